@@ -15,7 +15,7 @@ check-e2e: e2e-tools
 e2e-tools: all tests/e2e/tools/attack$(EXEEXT) tests/e2e/tools/iofault.so$(EXEEXT) tests/e2e/tools/slow_link$(EXEEXT) \
 	tests/e2e/tools/wrong_clock.so$(EXEEXT) \
 	tests/e2e/tools/ignore_case.so$(EXEEXT) tests/e2e/tools/print_routes$(EXEEXT) \
-	tests/e2e/tools/bad_key.so$(EXEEXT) tests/e2e/tools/spoil_map$(EXEEXT) $(POWER_DISK) $(nemesis_programs)
+	tests/e2e/tools/bad_key.so$(EXEEXT) tests/e2e/tools/corrupt_store$(EXEEXT) $(POWER_DISK) $(nemesis_programs)
 .PHONY: check-e2e e2e-tools
 
 # A client that means no good.
@@ -34,7 +34,7 @@ tests/e2e/etcd/slow.log tests/e2e/store/hung-disk.log tests/e2e/store/hung-store
 tests/e2e/backups/faults.log tests/e2e/backups/hung-directory.log: tests/e2e/tools/iofault.so$(EXEEXT)
 tests/e2e/backups/command.log tests/e2e/backups/schedule.log: tests/nemesis/clock.so$(EXEEXT)
 tests/e2e/backups/faults.log tests/e2e/backups/long-weekend.log: tests/nemesis/clock.so$(EXEEXT)
-tests/e2e/backups/schedule.log: tests/e2e/tools/spoil_map$(EXEEXT)
+tests/e2e/backups/schedule.log: tests/e2e/tools/corrupt_store$(EXEEXT)
 
 # A wall clock that is wrong; likewise.
 EXTRA_PROGRAMS += tests/e2e/tools/wrong_clock.so
@@ -78,8 +78,8 @@ tests/e2e/server/long-entry.log tests/e2e/server/one-megabit.log tests/e2e/serve
 	tests/e2e/tools/slow_link$(EXEEXT)
 
 # Corruption of the store of a stopped member.
-EXTRA_PROGRAMS += tests/e2e/tools/spoil_map
-tests_e2e_tools_spoil_map_SOURCES = tests/e2e/tools/spoil_map.c tests/store/spoil.c tests/store/spoil.h
-tests_e2e_tools_spoil_map_LDADD = libbase.a $(LMDB_LIBS) $(XXHASH_LIBS)
-tests/e2e/store/integrity.log: tests/e2e/tools/spoil_map$(EXEEXT)
+EXTRA_PROGRAMS += tests/e2e/tools/corrupt_store
+tests_e2e_tools_corrupt_store_SOURCES = tests/e2e/tools/corrupt_store.c tests/store/corrupt.c tests/store/corrupt.h
+tests_e2e_tools_corrupt_store_LDADD = libbase.a $(LMDB_LIBS) $(XXHASH_LIBS)
+tests/e2e/store/integrity.log: tests/e2e/tools/corrupt_store$(EXEEXT)
 tests/e2e/etcd/load.log: tests/bench/etcd_load$(EXEEXT) tests/bench/bare_write$(EXEEXT)

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../store/spoil.h"
+#include "../store/corrupt.h"
 #include "../store/store_test.h"
 #include "../suite.h"
 #include "base/clock.h"
@@ -154,7 +154,7 @@ static void corrupt_user(struct server *s, const char *name)
 
     close_server(s);
     snprintf(path, sizeof path, "%s/kv", s->name);
-    ck_assert_int_eq(spoil_user(temp_path(path), name, 130), 0);
+    ck_assert_int_eq(corrupt_user_record(temp_path(path), name, 130), 0);
     reopen_at_new_port(s);
 }
 

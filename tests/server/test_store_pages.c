@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../store/spoil.h"
+#include "../store/corrupt.h"
 #include "../store/store_test.h"
 #include "../suite.h"
 #include "server_test.h"
@@ -58,7 +58,7 @@ static void expect_quarantine(void)
 START_TEST(a_wrong_child_is_found_at_startup)
 {
     open_member();
-    ck_assert_int_gt(spoil_branches(STORE_FILE), 0);
+    ck_assert_int_gt(corrupt_branches(STORE_FILE), 0);
     member_reopen(&m);
     expect_quarantine();
     member_destroy(&m);
@@ -70,7 +70,7 @@ START_TEST(the_scrub_finds_a_wrong_child)
     open_member();
     scrub_once();
     ck_assert(!m.s.integrity.quarantined);
-    ck_assert_int_gt(spoil_branches(STORE_FILE), 0);
+    ck_assert_int_gt(corrupt_branches(STORE_FILE), 0);
     scrub_once();
     expect_quarantine();
     member_destroy(&m);
@@ -114,7 +114,7 @@ START_TEST(a_large_store_is_checked_in_steps)
     ck_assert_int_eq(kv_store_commit(kv), 0);
     ck_assert_int_eq(scrub_pages(kv, &steps), ERR_NOT_FOUND);
     ck_assert_uint_gt(steps, KV_STARTUP_CHECK_BYTES / KV_PAGE_STEP_BYTES);
-    ck_assert_int_gt(spoil_branches(STORE_FILE), 0);
+    ck_assert_int_gt(corrupt_branches(STORE_FILE), 0);
     ck_assert(!kv_store_find_corrupt_page(kv, KV_STARTUP_CHECK_BYTES, &page));
     ck_assert(kv_store_find_corrupt_page(kv, UINT64_MAX, &page));
     ck_assert_int_eq(scrub_pages(kv, &steps), ERR_CORRUPT);

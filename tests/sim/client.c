@@ -57,14 +57,14 @@ struct view value_bytes(struct world *w, uint64_t value)
     static uint8_t bytes[SIM_VALUE_MAX];
 
     codec_put_u64(bytes, value);
-    return view_of(bytes, sim_chance(w, w->config.large) ? w->config.value_max : 8);
+    return view_of(bytes, sim_random_event(w, w->config.large) ? w->config.value_max : 8);
 }
 
 uint64_t ttl_draw(const struct machine *leader)
 {
     struct world *w = leader->world;
 
-    if (!sim_chance(w, w->config.ttls))
+    if (!sim_random_event(w, w->config.ttls))
         return 0;
     return 1 + sim_below(w, w->config.ttl_max_ms);
 }
@@ -107,20 +107,20 @@ void client_overwrite(struct world *w, struct machine *leader, unsigned key)
 
 static bool begin_write(struct world *w, struct client *c, struct machine *m, struct pending *p, unsigned key)
 {
-    enum op_kind kind = sim_chance(w, w->config.deletes) ? OP_DELETE : OP_SET;
+    enum op_kind kind = sim_random_event(w, w->config.deletes) ? OP_DELETE : OP_SET;
 
     if (raft_status(m->shared.raft).role != RAFT_LEADER)
         return false;
-    if (!c->unsure && sim_chance(w, w->config.many))
+    if (!c->unsure && sim_random_event(w, w->config.many))
         return many_begin(w, c, m, p);
-    if (!c->unsure && sim_chance(w, w->config.txns))
+    if (!c->unsure && sim_random_event(w, w->config.txns))
         return txn_begin(w, c, m, p);
     /* After a write with an unknown outcome the client repeats it, on the condition that the first
      * one had no effect. */
     if (c->unsure && key == c->again) {
         kind = OP_SET_IF;
         c->unsure = false;
-    } else if (sim_chance(w, w->config.conditions))
+    } else if (sim_random_event(w, w->config.conditions))
         kind = OP_SET_IF;
     p->ops = 1;
     request_begin_batched_write(&m->shared, &p->request, write_entry(m, c, op_new(w, c, kind, key), ttl_draw(m)));
@@ -162,12 +162,12 @@ static bool begin_one(struct world *w, struct client *c, struct machine *m, stru
 {
     bool again = c->unsure && c->again + 1 != w->quiet;
     unsigned key = again ? c->again : (unsigned)sim_below(w, w->config.keys);
-    bool reads = sim_chance(w, w->config.reads);
+    bool reads = sim_random_event(w, w->config.reads);
 
     memset(p, 0, sizeof *p);
     p->op = w->op_count;
     /* A key that is written all the time would never expire. */
-    if (!reads && !again && w->checker.model.records[key].ttl_ms != 0 && sim_chance(w, 900))
+    if (!reads && !again && w->checker.model.records[key].ttl_ms != 0 && sim_random_event(w, 900))
         key = 0;
     if (reads || key + 1 == w->quiet) {
         op_new(w, c, OP_READ, key);
@@ -199,7 +199,7 @@ static bool begin_restore(struct world *w, struct client *c, struct machine *m)
     struct pending *p = &c->pending[0];
 
     memset(p, 0, sizeof *p);
-    if (!sim_chance(w, w->config.restores) || !restore_begin(w, c, m, p))
+    if (!sim_random_event(w, w->config.restores) || !restore_begin(w, c, m, p))
         return false;
     begun(w, c, m, p);
     return true;
@@ -210,7 +210,7 @@ static void guess(struct world *w, struct client *c, const struct machine *m)
 {
     const struct machine *leader = m->up ? machine_by_id(w, m->seen.leader) : NULL;
 
-    if (leader != NULL && leader != m && sim_chance(w, 800))
+    if (leader != NULL && leader != m && sim_random_event(w, 800))
         c->guess = leader->slot;
     else
         c->guess = (unsigned)sim_below(w, w->machine_count);
@@ -237,23 +237,23 @@ static void client_begin(struct world *w, struct client *c)
     c->count = 0;
     if (w->silent)
         return;
-    if (m->up && m->paused && m->resume_at < w->now + w->config.client_timeout && sim_chance(w, 500)) {
+    if (m->up && m->paused && m->resume_at < w->now + w->config.client_timeout && sim_random_event(w, 500)) {
         /* the request lies in a socket buffer until then */
         schedule(w, c, m->resume_at > w->now ? m->resume_at - w->now : 0);
         return;
     }
     if (m->up && !m->paused && m->shared.lifecycle.phase == PHASE_SERVING && machine_serves_keys(m)) {
         w->current = m;
-        if (w->config.history_uses > 0 && sim_chance(w, w->config.history_uses))
+        if (w->config.history_uses > 0 && sim_random_event(w, w->config.history_uses))
             history_use(m);
-        if (w->config.user_changes > 0 && sim_chance(w, w->config.user_changes))
+        if (w->config.user_changes > 0 && sim_random_event(w, w->config.user_changes))
             users_change(m);
         if (begin_restore(w, c, m))
             c->count = wanted = 1;
         while (c->count < wanted && begin_one(w, c, m, &c->pending[c->count]))
             c->count++;
     }
-    if (c->count < wanted || sim_chance(w, 100))
+    if (c->count < wanted || sim_random_event(w, 100))
         guess(w, c, m);
     if (c->count == 0) {
         schedule(w, c, sim_below(w, 10000) + 1);
@@ -481,7 +481,7 @@ static void begin_renewal_entry(struct world *w, struct machine *m, struct pendi
     const struct command command = countdowns_renewal_command(&found);
 
     /* At the worst the thread gets the lock only when its member leads again. */
-    if (!w->healed && m->shared.countdowns.term == 0 && sim_chance(w, 998))
+    if (!w->healed && m->shared.countdowns.term == 0 && sim_random_event(w, 998))
         return;
     if (!countdowns_may_log_renewal(&m->shared, p->request.term)) {
         p->active = false;
@@ -529,14 +529,14 @@ static void client_reads(struct world *w, struct client *c, struct machine *m)
             begin_renewal_entry(w, m, p);
         } else if (p->renews.revision != 0) {
             renew(w, c, m, p);
-            is_slow = is_slow || (p->active && !w->healed && sim_chance(w, 50));
+            is_slow = is_slow || (p->active && !w->healed && sim_random_event(w, 50));
         } else {
             read_store(w, c, m, p);
         }
         renews = renews || p->active;
         waits = waits || (p->active && p->renewal_step == RENEWAL_AWAITS_ENTRY);
     }
-    is_slow = is_slow || (renews && sim_chance(w, w->config.slow_wakeup));
+    is_slow = is_slow || (renews && sim_random_event(w, w->config.slow_wakeup));
     if (waits)
         client_waits(w, c, m);
     else if (renews)
@@ -577,7 +577,7 @@ static void client_poll(struct world *w, struct client *c)
     if (waiting > 0)
         return;
     c->state = CLIENT_READS; /* the handler's thread wakes up, and reads the store a little later */
-    schedule(w, c, sim_chance(w, 500) ? 0 : sim_below(w, 2000));
+    schedule(w, c, sim_random_event(w, 500) ? 0 : sim_below(w, 2000));
 }
 
 void clients_poll(struct world *w, struct machine *m)

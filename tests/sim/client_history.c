@@ -15,7 +15,7 @@
 /* Mostly a recent one, since a run has thousands. */
 static raft_index revision_draw(struct world *w, raft_index least, raft_index most)
 {
-    if (most - least > RECENT_REVISIONS && sim_chance(w, 900))
+    if (most - least > RECENT_REVISIONS && sim_random_event(w, 900))
         least = most - RECENT_REVISIONS;
     return sim_between(w, least, most);
 }
@@ -93,7 +93,7 @@ static void read_changes(struct machine *m, struct kv_read_txn *t)
 
     query.keys = span_draw(w, end, &keys);
     query.begin.revision = revision_draw(w, metadata->first, metadata->store_revision + 1);
-    query.newest_first = sim_chance(w, 500);
+    query.newest_first = sim_random_event(w, 500);
     for (raft_index i = query.begin.revision; i <= metadata->store_revision; i++)
         all += (uint64_t)__builtin_popcount(w->checker.facts[i].changed & keys);
     replay = kv_replay_open(t, NULL, &query);
@@ -150,14 +150,14 @@ static void undo(struct machine *leader)
     uint32_t keys = 0;
     bool has_plan = false;
 
-    u.bytes_max = sim_chance(w, 900) ? UINT64_MAX : 0;
-    if (sim_chance(w, 500)) {
+    u.bytes_max = sim_random_event(w, 900) ? UINT64_MAX : 0;
+    if (sim_random_event(w, 500)) {
         u.scope = UNDO_PREFIX;
         u.prefix = prefix_draw(w, &keys);
-        u.seen = sim_chance(w, 500) ? any_revision(w, metadata) : 0;
+        u.seen = sim_random_event(w, 500) ? any_revision(w, metadata) : 0;
     }
     /* The model knows no plans: an undo has the same effect with and without one. */
-    has_plan = u.bytes_max != 0 && disk_store_is_correct(&leader->kv) && sim_chance(w, 500);
+    has_plan = u.bytes_max != 0 && disk_store_is_correct(&leader->kv) && sim_random_event(w, 500);
     if (!has_plan || plan_undo(leader, &u, &runs))
         propose(leader, &(struct command){.op = COMMAND_UNDO, .undo = u});
     bytes_clear(&runs);
@@ -184,9 +184,9 @@ void history_use(struct machine *m)
     }
     if (!raft_is_leader(m->shared.raft))
         return;
-    if (sim_chance(w, 100))
+    if (sim_random_event(w, 100))
         propose(m, &(struct command){.op = COMMAND_COMPACT,
                                      .compact_revision = any_revision(w, &m->shared.store.metadata)});
-    else if (sim_chance(w, 500) && may_undo(w))
+    else if (sim_random_event(w, 500) && may_undo(w))
         undo(m);
 }

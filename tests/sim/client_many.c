@@ -48,7 +48,7 @@ static void many_records(struct world *w, struct client *c, struct machine *m, s
 
         if (key + 1 == w->quiet)
             continue;
-        if (sim_chance(w, 100))
+        if (sim_random_event(w, 100))
             append_record(m, records, key, w->next_value++);
         append_record(m, records, key, op_new(w, c, OP_PUT, key)->value);
     }
@@ -92,7 +92,7 @@ bool restore_begin(struct world *w, struct client *c, struct machine *m, struct 
     p->op = w->op_count;
     p->ops = (unsigned)w->config.keys;
     for (unsigned key = 0; key < p->ops; key++)
-        op_new(w, c, sim_chance(w, 300) ? OP_DROP : OP_PUT, key);
+        op_new(w, c, sim_random_event(w, 300) ? OP_DROP : OP_PUT, key);
     return true;
 }
 

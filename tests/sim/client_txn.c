@@ -47,7 +47,7 @@ static void add_writes(struct world *w, const struct client *c, const struct mac
 
     for (unsigned i = 0; i < count; i++) {
         unsigned key = (first + i) % (unsigned)w->config.keys;
-        struct txn_step step = {.kind = sim_chance(w, 200) ? TXN_DELETE : TXN_PUT, .key = key_name(key)};
+        struct txn_step step = {.kind = sim_random_event(w, 200) ? TXN_DELETE : TXN_PUT, .key = key_name(key)};
         struct op *op = NULL;
 
         if (key + 1 == w->quiet)
@@ -72,11 +72,11 @@ static void append_comparison(struct world *w, unsigned skip, struct bytes *out)
     uint8_t end[COMMAND_KEY_MAX];
     uint32_t keys = 0;
 
-    if (sim_chance(w, 200)) {
+    if (sim_random_event(w, 200)) {
         step.target = (uint8_t)sim_between(w, TXN_REVISION, TXN_VERSION);
         step.relation = (uint8_t)sim_between(w, TXN_EQUAL, TXN_NOT_EQUAL);
     }
-    if (sim_chance(w, 100)) {
+    if (sim_random_event(w, 100)) {
         step.key = prefix_draw(w, &keys);
         step.end = txn_prefix_end(step.key, end);
     }
@@ -93,11 +93,11 @@ bool txn_begin(struct world *w, struct client *c, struct machine *m, struct pend
     bytes_init(&then.steps, ROOM);
     bytes_init(&otherwise.steps, ROOM);
     bytes_init(&steps, ROOM);
-    if (w->quiet == 0 && sim_chance(w, 200))
+    if (w->quiet == 0 && sim_random_event(w, 200))
         add_prefix_delete(w, c, &then);
     else
         add_writes(w, c, m, &then);
-    if (comparisons > 0 && sim_chance(w, 200)) {
+    if (comparisons > 0 && sim_random_event(w, 200)) {
         add_writes(w, c, m, &otherwise);
         add_step(&then, &(struct txn_step){.kind = TXN_SKIP, .skip = (uint16_t)otherwise.count});
     }

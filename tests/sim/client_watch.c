@@ -44,7 +44,7 @@ static void open_feed(struct machine *m)
 
     m->feed = xmalloc(sizeof *m->feed);
     feed_init(m->feed, (struct feed_source){m, read_changes, read_entry, read_reach});
-    if (sim_chance(w, 200))
+    if (sim_random_event(w, 200))
         return;
     m->feed->limits.held_bytes = sim_between(w, 1, 2000);
     m->feed->limits.batch_bytes = sim_between(w, 1, 600);
@@ -62,7 +62,7 @@ static void schedule_turn_within(struct machine *m, uint64_t us)
 
 static void schedule_turn(struct machine *m)
 {
-    schedule_turn_within(m, !m->world->healed && sim_chance(m->world, 100) ? 50000 : 1000);
+    schedule_turn_within(m, !m->world->healed && sim_random_event(m->world, 100) ? 50000 : 1000);
 }
 
 /* As service_read_catch_up. It leaves the search for corruption of the scrubber. */
@@ -119,7 +119,7 @@ static void disconnect(struct watcher *c)
 static void gone(struct world *w, struct watcher *c)
 {
     w->tally.watches_gone++;
-    c->resumes = sim_chance(w, 500);
+    c->resumes = sim_random_event(w, 500);
 }
 
 /* A wrong value with the right checksum reaches watches, as it does reads, until members compare
@@ -141,7 +141,7 @@ static void take_change(struct machine *m, struct watcher *c, struct key_change 
     struct world *w = m->world;
     uint8_t value[8], previous_value[8];
 
-    if (!w->healed && sim_chance(w, 100)) {
+    if (!w->healed && sim_random_event(w, 100)) {
         feed_put_back(m->feed, &c->watch);
         return;
     }
@@ -178,7 +178,7 @@ static void serve(struct machine *m, struct watcher *c)
     enum feed_result step = FEED_SKIPPED;
     struct key_change change;
 
-    if (c->watch.open != 0 && !w->healed && sim_chance(w, 100)) {
+    if (c->watch.open != 0 && !w->healed && sim_random_event(w, 100)) {
         feed_rewind(m->feed, &c->watch, 0);
         c->stream.had = 0;
     }
@@ -195,7 +195,7 @@ static void serve(struct machine *m, struct watcher *c)
             check_gone(m, c->watch.index);
         gone(w, c);
         disconnect(c);
-    } else if (c->slow && !w->healed && sim_chance(w, 300))
+    } else if (c->slow && !w->healed && sim_random_event(w, 300))
         c->blocked = true;
     else if (has_more(step))
         feed_make_due(m->feed, &c->watch);
@@ -271,11 +271,12 @@ static void begin(struct world *w, struct watcher *c)
         return;
     }
     trace(w, TRACE_WATCH, m, (uint64_t)(c - w->watchers), c->stream.keys, c->stream.revision, c->resumes);
-    c->watch = (struct watch){.keys = c->watch.keys, .wants_previous = sim_chance(w, 500), .index = c->stream.revision};
+    c->watch =
+        (struct watch){.keys = c->watch.keys, .wants_previous = sim_random_event(w, 500), .index = c->stream.revision};
     c->machine = m;
     c->resumes = true;
     c->blocked = false;
-    c->slow = sim_chance(w, 400);
+    c->slow = sim_random_event(w, 400);
     feed_add(m->feed, &c->watch);
     schedule_turn(m);
 }
@@ -285,14 +286,14 @@ void watcher_step(struct world *w, uint32_t number)
 {
     struct watcher *c = &w->watchers[number];
 
-    if (c->machine != NULL && !w->healed && sim_chance(w, 150))
+    if (c->machine != NULL && !w->healed && sim_random_event(w, 150))
         disconnect(c);
     if (c->machine == NULL) {
         /* Another program takes its place, and begins further back. */
-        if (!w->healed && sim_chance(w, 200))
+        if (!w->healed && sim_random_event(w, 200))
             c->stream.revision -= sim_below(w, MIN(c->stream.revision, 200) + 1);
         begin(w, c);
-    } else if (c->blocked || (!w->healed && sim_chance(w, 200))) {
+    } else if (c->blocked || (!w->healed && sim_random_event(w, 200))) {
         c->blocked = false;
         feed_make_due(c->machine->feed, &c->watch);
         schedule_turn(c->machine);

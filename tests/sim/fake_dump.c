@@ -40,7 +40,7 @@ void disk_files_start(struct machine *m)
     if (m->dump.limit == 0)
         disk_files_clear(m);
     bytes_reset(&m->dump);
-    if (m->incoming.size > 0 && sim_chance(m->world, 300))
+    if (m->incoming.size > 0 && sim_random_event(m->world, 300))
         m->incoming.size = sim_below(m->world, m->incoming.size);
 }
 
@@ -142,7 +142,7 @@ int dump_file_write(struct dump_file *f, uint64_t offset, struct view bytes)
     struct bytes *file = file_at(f->path);
     struct machine *m = sim_world()->current;
 
-    if (m->disk_full && sim_chance(m->world, 500))
+    if (m->disk_full && sim_random_event(m->world, 500))
         return ERR_NO_SPACE;
     if (disk_fails(m))
         return ERR_IO;
@@ -244,7 +244,7 @@ int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const
 
     (void)fresh;
     (void)cancel;
-    if (m->disk_full && sim_chance(m->world, 500))
+    if (m->disk_full && sim_random_event(m->world, 500))
         return ERR_NO_SPACE;
     if (s->committed.corrupt != 0)
         return ERR_CORRUPT;
@@ -313,7 +313,7 @@ int kv_store_load(struct kv_store *s, uint64_t cluster, const char *path, const 
     (void)path;
     (void)cancel;
     CHECK(s->now.applied.index == s->committed.applied.index);
-    if (m->disk_full && sim_chance(m->world, 500))
+    if (m->disk_full && sim_random_event(m->world, 500))
         return ERR_NO_SPACE;
     if (disk_fails(m))
         return ERR_IO;

@@ -303,7 +303,7 @@ static int fails(struct kv_store *s)
     struct machine *m = s->machine;
     int err = 0;
 
-    if (m->disk_full && sim_chance(m->world, 500))
+    if (m->disk_full && sim_random_event(m->world, 500))
         err = ERR_NO_SPACE;
     else if (disk_fails(m))
         err = ERR_IO;
@@ -315,7 +315,7 @@ static int fails(struct kv_store *s)
 /* The same, or a page that LMDB cannot split. */
 static int fails_or_repeats(struct kv_store *s)
 {
-    if (!sim_chance(s->machine->world, s->machine->world->config.repeats))
+    if (!sim_random_event(s->machine->world, s->machine->world->config.repeats))
         return fails(s);
     state_replace(&s->now, &s->committed);
     return ERR_AGAIN;

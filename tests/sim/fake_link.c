@@ -90,7 +90,7 @@ int link_send_now(struct link *l, enum frame_type type, struct iovec *parts, int
     if (net_send_wait(w, l->conn) > 0)
         return LINK_UNSENT;
     /* A full send buffer: the peer reads slowly. */
-    return w->clog[l->from][l->conn->to] != 0 && sim_chance(w, 200) ? LINK_UNSENT : 0;
+    return w->clog[l->from][l->conn->to] != 0 && sim_random_event(w, 200) ? LINK_UNSENT : 0;
 }
 
 /* The thread waits for the bandwidth, which exceeds LINK_RATE_MIN, or up to its deadline. */
@@ -104,7 +104,7 @@ int link_send_rest(struct link *l, int timeout_ms, struct refusal *refusal)
         return 0;
     }
     w->work_extra += sim_below(w, (uint64_t)timeout_ms * 1000);
-    if (!sim_chance(w, 300))
+    if (!sim_random_event(w, 300))
         return 0;
     link_close(l);
     return ERR_TIMEOUT;

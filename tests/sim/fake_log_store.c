@@ -127,7 +127,7 @@ int log_store_write(struct log_store *s, const struct log_write *w)
         return ERR_NO_SPACE;
     if (disk_fails(s->machine)) {
         /* After a failed sync the content of the disk is unknown. */
-        if (!s->machine->killed && sim_chance(world, 500))
+        if (!s->machine->killed && sim_random_event(world, 500))
             write_all(s, w);
         return ERR_IO;
     }

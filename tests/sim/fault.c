@@ -47,12 +47,12 @@ static void draw_network(struct sim_config *c, struct world *r)
 
     c->delay_min = 30;
     c->delay_max = slowest[sim_below(r, 4)];
-    c->stream = sim_chance(r, 600);
-    if (sim_chance(r, 500))
-        c->loss = (unsigned)sim_below(r, sim_chance(r, 200) ? 300 : 40);
-    if (sim_chance(r, 500))
-        c->duplicate = (unsigned)sim_below(r, sim_chance(r, 200) ? 500 : 50);
-    if (sim_chance(r, 500))
+    c->stream = sim_random_event(r, 600);
+    if (sim_random_event(r, 500))
+        c->loss = (unsigned)sim_below(r, sim_random_event(r, 200) ? 300 : 40);
+    if (sim_random_event(r, 500))
+        c->duplicate = (unsigned)sim_below(r, sim_random_event(r, 200) ? 500 : 50);
+    if (sim_random_event(r, 500))
         c->straggle = (unsigned)sim_below(r, 30);
 }
 
@@ -64,19 +64,19 @@ static void draw_disk(struct sim_config *c, struct world *r)
     c->sync_max = slowest[sim_below(r, 4)];
     if ((c->faults & BIT(FAULT_SLOW_DISK)) != 0)
         c->slow_sync = (unsigned)sim_below(r, 100);
-    c->wakeup_max = sim_chance(r, 500) ? 50 : 1000;
-    if (sim_chance(r, 400))
+    c->wakeup_max = sim_random_event(r, 500) ? 50 : 1000;
+    if (sim_random_event(r, 400))
         c->slow_wakeup = (unsigned)sim_below(r, 20);
-    c->instant = sim_chance(r, 500) ? 900 : 300;
+    c->instant = sim_random_event(r, 500) ? 900 : 300;
 }
 
 static void draw_clients(struct sim_config *c, struct world *r)
 {
     c->clients = (unsigned)sim_between(r, 1, SIM_CLIENTS_MAX);
     c->keys = (unsigned)sim_between(r, 1, SIM_KEYS_MAX);
-    c->think_max = sim_chance(r, 500) ? 5000 : 100000;
+    c->think_max = sim_random_event(r, 500) ? 5000 : 100000;
     c->client_timeout = c->election_ms * 1000 * sim_between(r, 1, 10);
-    c->batch = sim_chance(r, 300) ? CLIENT_BATCH : 1;
+    c->batch = sim_random_event(r, 300) ? CLIENT_BATCH : 1;
     c->reads = (unsigned)sim_between(r, 100, 700);
     c->deletes = (unsigned)sim_below(r, 200);
     c->conditions = (unsigned)sim_below(r, 300);
@@ -87,23 +87,23 @@ static void draw_features(struct sim_config *c, struct world *r)
 {
     uint64_t longest_ms = c->election_ms < 250 ? 4 * c->election_ms : 1000;
 
-    c->commit_max = sim_chance(r, 500) ? sim_below(r, 50000) : 0;
-    if (sim_chance(r, 400))
-        c->formats_behind = sim_chance(r, 700) ? 1 : sim_between(r, 2, KV_STORE_FORMAT - FORMAT_OLDEST);
-    if (c->formats_behind == 1 && sim_chance(r, 850)) {
+    c->commit_max = sim_random_event(r, 500) ? sim_below(r, 50000) : 0;
+    if (sim_random_event(r, 400))
+        c->formats_behind = sim_random_event(r, 700) ? 1 : sim_between(r, 2, KV_STORE_FORMAT - FORMAT_OLDEST);
+    if (c->formats_behind == 1 && sim_random_event(r, 850)) {
         c->format_upgrade_ms = sim_between(r, 1, longest_ms / 2);
         c->older = sim_below(r, 500);
     }
-    if (sim_chance(r, 550)) {
+    if (sim_random_event(r, 550)) {
         c->ttls = sim_between(r, 100, 900);
         c->ttl_max_ms = sim_between(r, 1, longest_ms);
-        c->short_ttl_ms = sim_chance(r, 700) ? 10 + sim_below(r, c->ttl_max_ms / 2) : 0;
+        c->short_ttl_ms = sim_random_event(r, 700) ? 10 + sim_below(r, c->ttl_max_ms / 2) : 0;
     }
-    if (sim_chance(r, 500))
+    if (sim_random_event(r, 500))
         c->txns = sim_below(r, 400);
-    if (sim_chance(r, 400))
+    if (sim_random_event(r, 400))
         c->watchers = sim_between(r, 1, SIM_WATCHERS_MAX);
-    if (sim_chance(r, 500))
+    if (sim_random_event(r, 500))
         c->history_uses = sim_below(r, 300);
     if (sim_mix(c->seed, SIM_USERS) % 5 == 0) /* no draw, so the other seeds keep their runs */
         c->user_changes = 100;
@@ -122,38 +122,38 @@ void config_draw(struct sim_config *c, uint64_t seed)
     memset(c, 0, sizeof *c);
     c->seed = seed;
     c->voters = sizes[sim_below(r, sizeof sizes / sizeof *sizes)];
-    c->learners = sim_chance(r, 200) ? 1 : 0;
+    c->learners = sim_random_event(r, 200) ? 1 : 0;
     c->election_ms = timeouts[sim_below(r, sizeof timeouts / sizeof *timeouts)];
     c->heartbeat_ms = c->election_ms / sim_between(r, 3, 10);
     for (unsigned f = 0; f < FAULT_COUNT; f++)
-        if (sim_chance(r, 350))
+        if (sim_random_event(r, 350))
             c->faults |= BIT(f);
     c->fault_every = c->election_ms * 1000 * sim_between(r, 1, 12) / 4 + 1;
     draw_network(c, r);
     draw_disk(c, r);
     draw_clients(c, r);
     c->events = 5000;
-    if (sim_chance(r, 80)) {
+    if (sim_random_event(r, 80)) {
         c->large = (unsigned)sim_below(r, 200);
         c->value_max = SIM_VALUE_MAX >> sim_between(r, 3, 9);
-    } else if (sim_chance(r, 10))
+    } else if (sim_random_event(r, 10))
         c->events = 50000;
-    c->whole_history = sim_chance(r, 100);
-    c->log_max = sim_chance(r, 700) ? sim_between(r, 2, 150) : 1000000;
+    c->whole_history = sim_random_event(r, 100);
+    c->log_max = sim_random_event(r, 700) ? sim_between(r, 2, 150) : 1000000;
     c->chunk = (uint32_t)sim_between(r, 20, 500);
     if (!c->stream) /* a history in small chunks that arrive out of order would take too long */
         c->chunk = 400 + 3 * c->chunk;
-    if (sim_chance(r, 400))
+    if (sim_random_event(r, 400))
         c->many = (unsigned)sim_below(r, 300);
-    if (sim_chance(r, 250))
+    if (sim_random_event(r, 250))
         c->restores = (unsigned)sim_below(r, 60);
-    c->log_bytes = sim_chance(r, 600) ? c->log_max * SIM_ENTRY_COST : SIM_LOG_BYTES;
+    c->log_bytes = sim_random_event(r, 600) ? c->log_max * SIM_ENTRY_COST : SIM_LOG_BYTES;
     draw_features(c, r);
-    if (c->restores != 0 && sim_chance(r, 500))
+    if (c->restores != 0 && sim_random_event(r, 500))
         c->bumps = sim_between(r, 1, 3);
-    if (sim_chance(r, 100))
+    if (sim_random_event(r, 100))
         c->repeats = sim_between(r, 1, 100);
-    if (c->large != 0 && sim_chance(r, 500))
+    if (c->large != 0 && sim_random_event(r, 500))
         c->bandwidth = sim_between(r, 125, 1000);
 }
 
@@ -194,7 +194,7 @@ static uint64_t some_time(struct world *w)
 {
     uint64_t election = w->config.election_ms * 1000;
 
-    return sim_chance(w, 300) ? sim_below(w, election) + 1 : sim_below(w, 8 * election) + 1;
+    return sim_random_event(w, 300) ? sim_below(w, election) + 1 : sim_below(w, 8 * election) + 1;
 }
 
 static struct machine *some_machine(struct world *w)
@@ -202,7 +202,7 @@ static struct machine *some_machine(struct world *w)
     struct machine *leader = machine_leader(w);
     struct machine *m = &w->machines[sim_below(w, w->machine_count)];
 
-    return leader != NULL && sim_chance(w, 350) ? leader : m;
+    return leader != NULL && sim_random_event(w, 350) ? leader : m;
 }
 
 static void stop_for(struct machine *m, unsigned lost, uint64_t time)
@@ -225,7 +225,7 @@ static void fault_stop(struct world *w, enum sim_fault f)
 
 static void fault_kill_all(struct world *w)
 {
-    bool power = sim_chance(w, 500);
+    bool power = sim_random_event(w, 500);
 
     begin(w, FAULT_KILL_ALL, power, 0, 0);
     for (unsigned i = 0; i < w->machine_count; i++) {
@@ -336,7 +336,7 @@ static void fault_pause(struct world *w)
 static void fault_transfer(struct world *w)
 {
     struct machine *m = machine_leader(w);
-    raft_id to = sim_chance(w, 500) ? 0 : 1 + sim_below(w, w->machine_count);
+    raft_id to = sim_random_event(w, 500) ? 0 : 1 + sim_below(w, w->machine_count);
 
     if (m == NULL || m->paused)
         return;
@@ -391,7 +391,7 @@ static void fault_move(struct world *w)
 {
     struct machine *leader = machine_leader(w);
     struct machine *newest = &w->machines[w->machine_count - 1];
-    struct machine *m = sim_chance(w, 200) ? newest : some_machine(w);
+    struct machine *m = sim_random_event(w, 200) ? newest : some_machine(w);
     uint64_t time = some_time(w);
 
     if (leader == NULL || !m->up || !knows_one(m, leader) ||
@@ -536,7 +536,7 @@ static void fault_begin(struct world *w, enum sim_fault f)
         fault_stop(w, f);
         break;
     case FAULT_KILL_ALL:
-        if (sim_chance(w, 300))
+        if (sim_random_event(w, 300))
             fault_kill_all(w);
         break;
     case FAULT_PAUSE:

@@ -155,9 +155,9 @@ static uint64_t late(struct world *w)
 {
     uint64_t most = w->config.election_ms * 1000;
 
-    if (!sim_chance(w, w->config.slow_wakeup))
+    if (!sim_random_event(w, w->config.slow_wakeup))
         return 0;
-    return sim_below(w, sim_chance(w, 200) ? 8 * most : most);
+    return sim_below(w, sim_random_event(w, 200) ? 8 * most : most);
 }
 
 /* From the moment when a task is due until its thread has the lock. */
@@ -208,7 +208,7 @@ static uint64_t sync_time(struct machine *m)
         m->disk_hangs = 0;
         if (w->now + time > m->hangs_until)
             m->hangs_until = w->now + time;
-    } else if (sim_chance(w, w->config.slow_sync))
+    } else if (sim_random_event(w, w->config.slow_sync))
         time = sim_below(w, 1000000);
     return time;
 }
@@ -243,13 +243,13 @@ static uint64_t work_time(struct machine *m, unsigned task)
     if (task == TASK_APPLIER && m->shared.store.may_decide)
         time += sim_below(w, w->config.commit_max);
     /* In a large store, searching it and freeing its countdowns take long. */
-    if (task == TASK_EXPIRER && !w->healed && sim_chance(w, 200))
+    if (task == TASK_EXPIRER && !w->healed && sim_random_event(w, 200))
         time += sim_below(w, 3000 * w->config.election_ms);
-    if (sim_chance(w, w->config.instant))
+    if (sim_random_event(w, w->config.instant))
         return time;
     if (task == TASK_APPLIER || task == TASK_SNAPSHOTTER)
         return time + sim_below(w, w->config.sync_max);
-    return time + sim_below(w, sim_chance(w, 900) ? 100 : 5000);
+    return time + sim_below(w, sim_random_event(w, 900) ? 100 : 5000);
 }
 
 bool disk_fails(struct machine *m)
@@ -305,7 +305,7 @@ static void take_task(struct machine *m, struct sim_task *r)
     w->current = m;
     r->ops->take(&m->shared, machine_ms(m), r->job);
     time = work_time(m, number);
-    before = sim_chance(w, 300) ? 0 : sim_below(w, time + 1);
+    before = sim_random_event(w, 300) ? 0 : sim_below(w, time + 1);
     trace(w, TRACE_TAKE, m, number, time, before, 0);
     if (before > 0)
         sim_push(w, before, EVENT_WORK, m->slot, m->generation, number);
@@ -438,7 +438,7 @@ static void choose_format(struct machine *m)
     m->shared.format_upgrade.hash_key = (struct hash_key){m->slot + 1, m->generation};
     if (w->config.format_upgrade_ms != 0)
         m->shared.format_upgrade.wait_ms = w->config.format_upgrade_ms;
-    if (may_be_older && !w->healed && sim_chance(w, w->config.older)) {
+    if (may_be_older && !w->healed && sim_random_event(w, w->config.older)) {
         w->tally.older_starts++;
         m->shared.self.about.store_format = KV_STORE_FORMAT - 1;
         sim_push(w, sim_below(w, 5000 * w->config.election_ms), EVENT_UPGRADE, m->slot, m->generation, 0);

@@ -32,7 +32,7 @@ static uint64_t frame_delay(struct world *w, unsigned from, unsigned to)
 
     if (w->clog[from][to] != 0)
         delay += sim_below(w, w->clog[from][to]);
-    if (sim_chance(w, w->config.straggle))
+    if (sim_random_event(w, w->config.straggle))
         delay += sim_below(w, 4 * 1000 * w->config.election_ms);
     return delay;
 }
@@ -229,8 +229,8 @@ void net_transmit(struct world *w, struct conn *c, enum frame_type type, const s
         conn_break(w, c); /* answered by a reset, if a packet gets there and back */
         return;
     }
-    if (sim_chance(w, w->config.loss) ||
-        (type == FRAME_CHUNK && w->machines[c->to].loses_chunks && sim_chance(w, 700))) {
+    if (sim_random_event(w, w->config.loss) ||
+        (type == FRAME_CHUNK && w->machines[c->to].loses_chunks && sim_random_event(w, 700))) {
         trace(w, TRACE_LOST, &w->machines[c->from], c->to + 1, 0, 0, 0);
         if (w->config.stream)
             conn_break(w, c);
@@ -245,7 +245,7 @@ void net_transmit(struct world *w, struct conn *c, enum frame_type type, const s
     c->refs++;
     packet_fill(&w->packets[packet], parts, count);
     send_one(w, packet);
-    if (!w->config.stream && sim_chance(w, w->config.duplicate))
+    if (!w->config.stream && sim_random_event(w, w->config.duplicate))
         send_one(w, packet);
     net_drop_packet(w, packet);
 }
@@ -257,7 +257,7 @@ static bool hold_back(struct world *w, uint32_t packet, unsigned generation)
 
     if (net_open(w, p->conn->from, p->conn->to))
         return false;
-    if (p->held++ < HELD_MAX && sim_chance(w, 700)) {
+    if (p->held++ < HELD_MAX && sim_random_event(w, 700)) {
         sim_push(w, sim_between(w, 1000, 1000 * w->config.election_ms), EVENT_PACKET, p->conn->to, generation, packet);
         return true;
     }

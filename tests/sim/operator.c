@@ -40,9 +40,9 @@ static unsigned plan_add(struct world *w, struct members *next, bool moving)
     if (m == NULL)
         return 0;
     machine_describe(m, &next->list[next->count]);
-    next->list[next->count].stays_learner = sim_chance(w, 250);
+    next->list[next->count].stays_learner = sim_random_event(w, 250);
     /* replaces another member, which the leader removes when this one has its vote */
-    if (!moving && sim_chance(w, 400))
+    if (!moving && sim_random_event(w, 400))
         next->list[next->count].replaces = next->list[sim_below(w, next->count)].id;
     next->count++;
     return m->slot + 1;
@@ -172,7 +172,7 @@ void operator_step(struct world *w)
         break;
     default:
         next.list[victim].role = RAFT_LEARNER;
-        next.list[victim].stays_learner = sim_chance(w, 500);
+        next.list[victim].stays_learner = sim_random_event(w, 500);
         break;
     }
     fault_choices_end(w);

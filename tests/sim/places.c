@@ -41,7 +41,7 @@ void place_grant(struct machine *m, raft_index index)
     }
     w->tally.claims_repeated += m->place.owner != 0;
     m->place.owner = m->place.claimant;
-    if (w->healed || sim_chance(w, 400)) /* the response is lost */
+    if (w->healed || sim_random_event(w, 400)) /* the response is lost */
         return;
     w->tally.places_started++;
     m->known = true;
@@ -81,7 +81,7 @@ static struct service_reconfig request_about(const struct machine *m, enum recon
 
 static void type_address(const struct machine *m, char out[ADDRESS_MAX])
 {
-    snprintf(out, ADDRESS_MAX, "sim:%u", sim_chance(m->world, 300) ? MISTYPED_PORT_FIRST + m->slot : m->port);
+    snprintf(out, ADDRESS_MAX, "sim:%u", sim_random_event(m->world, 300) ? MISTYPED_PORT_FIRST + m->slot : m->port);
 }
 
 /* Each try has a new id, and therefore a new machine. */
@@ -97,10 +97,10 @@ static void add(struct machine *leader)
     w->tally.places_added++;
     m->place.is_added = true;
     /* Stores are corrupted only while the voters stay the same (may_corrupt). */
-    m->place.has_servers = (w->config.faults & 1u << FAULT_CORRUPT) == 0 && sim_chance(w, 700);
+    m->place.has_servers = (w->config.faults & 1u << FAULT_CORRUPT) == 0 && sim_random_event(w, 700);
     asked = request_about(m, RECONFIG_EXPECT);
     asked.id = m->id;
-    asked.role = sim_chance(w, 500) ? SERVICE_ROLE_LEARNER : SERVICE_ROLE_VOTER;
+    asked.role = sim_random_event(w, 500) ? SERVICE_ROLE_LEARNER : SERVICE_ROLE_VOTER;
     type_address(m, asked.peer);
     (void)submit(leader, &asked);
 }
@@ -130,9 +130,9 @@ static void change(struct machine *leader, const struct machine *m)
 {
     struct service_reconfig asked = request_about(m, RECONFIG_UPDATE);
 
-    if (is_unstarted(m) && sim_chance(m->world, 50))
+    if (is_unstarted(m) && sim_random_event(m->world, 50))
         asked.kind = RECONFIG_REMOVE;
-    else if (is_unstarted(m) && sim_chance(m->world, 500))
+    else if (is_unstarted(m) && sim_random_event(m->world, 500))
         type_address(m, asked.peer);
     else
         asked.role = SERVICE_ROLE_VOTER;
@@ -174,9 +174,9 @@ void places_step(struct world *w)
     sim_push(w, sim_below(w, 500 * w->config.election_ms), EVENT_INSTALLER, 0, 0, 0);
     if (leader == NULL || w->operator_.waits)
         return;
-    if (may_add && (m == NULL || sim_chance(w, 300)))
+    if (may_add && (m == NULL || sim_random_event(w, 300)))
         add(leader);
-    else if (m != NULL && sim_chance(w, 600))
+    else if (m != NULL && sim_random_event(w, 600))
         claim(leader, m);
     else if (m != NULL)
         change(leader, m);

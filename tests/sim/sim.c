@@ -61,7 +61,7 @@ uint64_t sim_between(struct world *w, uint64_t low, uint64_t high)
     return low + sim_below(w, high - low + 1);
 }
 
-bool sim_chance(struct world *w, uint64_t per_mille)
+bool sim_random_event(struct world *w, uint64_t per_mille)
 {
     return per_mille != 0 && sim_below(w, 1000) >= 1000 - per_mille;
 }
@@ -405,7 +405,7 @@ static void leave_minority_stopped(struct world *w)
     for (unsigned i = 0; i < latest->count && to_stop > 0; i++) {
         struct machine *m = machine_by_id(w, latest->list[i].id);
 
-        if (latest->list[i].role == RAFT_VOTER && m->up && sim_chance(w, 500)) {
+        if (latest->list[i].role == RAFT_VOTER && m->up && sim_random_event(w, 500)) {
             machine_stop(m, 0);
             to_stop--;
         }
@@ -459,7 +459,7 @@ void world_heal(struct world *w)
     }
     for (unsigned i = 0; i < w->config.clients; i++)
         w->clients[i].successes = 0;
-    if (!fault_corrupt_for_good(w) && sim_chance(w, 300))
+    if (!fault_corrupt_for_good(w) && sim_random_event(w, 300))
         leave_minority_stopped(w);
 }
 

@@ -49,7 +49,7 @@ struct machine;
 uint64_t sim_random(struct world *w);
 uint64_t sim_below(struct world *w, uint64_t n);                    /* 0 .. n - 1; n 0: 0 */
 uint64_t sim_between(struct world *w, uint64_t low, uint64_t high); /* both included */
-bool sim_chance(struct world *w, uint64_t per_mille);
+bool sim_random_event(struct world *w, uint64_t per_mille);
 /* As sim_below, from a generator for faults alone. */
 uint64_t sim_fault_below(struct world *w, uint64_t n);
 uint64_t sim_mix(uint64_t a, uint64_t b); /* a hash of two numbers */

@@ -75,7 +75,7 @@ static struct world *a_slow_world(uint64_t seed)
     c.log_max = 50;
     c.chunk = SNAPSHOT_CHUNK_BYTES_MAX;
     w = world_new(&c);
-    w->config.bandwidth = sim_chance(w, 700) ? ONE_MBIT : sim_between(w, ONE_MBIT, 8 * ONE_MBIT);
+    w->config.bandwidth = sim_random_event(w, 700) ? ONE_MBIT : sim_between(w, ONE_MBIT, 8 * ONE_MBIT);
     w->config.delay_max = sim_between(w, 1000, 15000);
     world_run_for(w, 2 * SECOND);
     require(w, machine_leader(w) != NULL, "no leader is elected");
@@ -85,7 +85,7 @@ static struct world *a_slow_world(uint64_t seed)
 /* Half of the bursts have the largest values, so that transactions are sent in pieces. */
 static void send_large_requests(struct world *w)
 {
-    w->config.value_max = sim_chance(w, 500) ? SIM_VALUE_MAX : SIM_VALUE_MAX >> sim_below(w, 10);
+    w->config.value_max = sim_random_event(w, 500) ? SIM_VALUE_MAX : SIM_VALUE_MAX >> sim_below(w, 10);
     w->config.large = sim_between(w, 300, 1000);
     world_run_for(w, sim_between(w, SECOND, 3 * SECOND));
     w->config.large = 0;
@@ -109,7 +109,7 @@ static void require_outcomes(const struct world *w, size_t begin, size_t end)
 static void restart_some(struct world *w)
 {
     for (struct machine *m = w->machines; m < w->machines + w->machine_count; m++) {
-        if (m->up && sim_chance(w, 700)) {
+        if (m->up && sim_random_event(w, 700)) {
             machine_stop(m, 0);
             machine_start(m);
         }

@@ -162,7 +162,7 @@ void users_change(struct machine *leader)
     if (!raft_is_leader(leader->shared.raft) || format_upgrade_state(&leader->shared, FORMAT_USERS) != SERVICE_OK)
         return;
     change.name = user_name((unsigned)sim_below(w, SIM_USERS));
-    change.roles = roles_of(change.kind != AUTH_USER_ADD || sim_chance(w, 500));
+    change.roles = roles_of(change.kind != AUTH_USER_ADD || sim_random_event(w, 500));
     auth_change_encode(&change, &encoded);
     e = envelopes_entry(&leader->shared.envelopes,
                         &(struct command){.op = COMMAND_AUTH, .value = bytes_view(&encoded)});

@@ -4,7 +4,7 @@
 check_LIBRARIES += tests/store/libsupport.a
 tests_store_libsupport_a_SOURCES = \
 	tests/store/history.c tests/store/history.h \
-	tests/store/spoil.c tests/store/spoil.h \
+	tests/store/corrupt.c tests/store/corrupt.h \
 	tests/store/store_test.c tests/store/store_test.h
 store_test_libs = tests/store/libsupport.a libstore.a libwire.a libbase.a \
 	$(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(CHECK_LIBS)

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "spoil.h"
+#include "corrupt.h"
 #include "store/disk/dump_file.h"
 #include "store/kv/auth_mirror.h"
 #include "store/verify.h"
@@ -671,7 +671,7 @@ START_TEST(corruption_is_found_and_gives_no_permission)
     ck_assert_int_eq(kv_store_scrub_auth(s, &looked), ERR_NOT_FOUND);
     ck_assert_uint_eq(looked, 6);
     close_store();
-    ck_assert_int_eq(spoil_user(temp_path("kv"), "web", 300), 0);
+    ck_assert_int_eq(corrupt_user_record(temp_path("kv"), "web", 300), 0);
     verify("kv");
     ck_assert_uint_eq(faults, 1);
     open_store("kv");

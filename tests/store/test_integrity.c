@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "../records.h"
-#include "spoil.h"
+#include "corrupt.h"
 #include "store/disk/dump_file.h"
 #include "store/lmdb/guard.h"
 #include "store/lmdb/library.h"
@@ -90,7 +90,7 @@ static void reopen(void)
 static void spoil(const char *key, size_t bit)
 {
     kv_store_close(s);
-    ck_assert_int_eq(spoil_record(temp_path("kv"), key, bit), 0);
+    ck_assert_int_eq(corrupt_record(temp_path("kv"), key, bit), 0);
     s = open_at("kv");
 }
 
@@ -354,7 +354,7 @@ START_TEST(no_snapshot_is_made_of_a_store_with_a_wrong_hash)
 
     set("a", "1");
     kv_store_close(s);
-    ck_assert_int_eq(spoil_sum(temp_path("kv"), 1), 0);
+    ck_assert_int_eq(corrupt_sum(temp_path("kv"), 1), 0);
     s = open_at("kv");
     ck_assert_int_eq(get("a"), 0);
     ck_assert_int_eq(dump(s, &id), ERR_CORRUPT);
@@ -370,7 +370,7 @@ START_TEST(another_value_gives_another_hash)
     set("a", "1");
     before = hash_of(s);
     kv_store_close(s);
-    ck_assert_int_eq(spoil_value(temp_path("kv"), "a", "3", 1), 0);
+    ck_assert_int_eq(corrupt_value(temp_path("kv"), "a", "3", 1), 0);
     s = open_at("kv");
     ck_assert_uint_ne(hash_of(s), before);
     ck_assert_int_eq(get("a"), 0);
@@ -390,7 +390,7 @@ START_TEST(a_store_of_format_1_is_refused)
     ck_assert_int_eq(apply_and_commit(old, &e, 1, &result), 0);
     entry_unref(e);
     kv_store_close(old);
-    ck_assert_int_eq(spoil_format(temp_path("old")), 0);
+    ck_assert_int_eq(corrupt_format(temp_path("old")), 0);
     ck_assert_int_eq(kv_store_open(temp_path("old"), 0, 1, &old, &why), ERR_FORMAT);
     ck_assert_ptr_nonnull(strstr(why.text, "has format 1"));
 }
@@ -447,7 +447,7 @@ START_TEST(a_quarantined_store_stays_until_the_snapshot_was_verified)
 
     set("a", "1");
     ck_assert_int_eq(dump(s, &id), 0);
-    ck_assert_int_eq(spoil_file(temp_path("dump"), 400, 1) > 0, true);
+    ck_assert_int_eq(corrupt_file(temp_path("dump"), 400, 1) > 0, true);
     ck_assert_int_eq(kv_store_quarantine(s, "it differs"), 0);
     ck_assert_int_ne(kv_store_load(s, 7, temp_path("dump"), &cancel), 0);
     ck_assert_int_eq(get("a"), 0);

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/codec.h"
-#include "spoil.h"
+#include "corrupt.h"
 #include "store/disk/dump_file.h"
 #include "store/verify.h"
 #include "store_test.h"
@@ -386,7 +386,7 @@ START_TEST(a_corrupt_lease_is_found_by_a_read_the_scrub_and_verify)
     for (unsigned i = 0; i < 3; i++)
         grant(codec_get_u64(ids[i]));
     close_and_verify();
-    ck_assert_int_eq(spoil_lease(temp_path("kv"), ids[1], 1000), 0);
+    ck_assert_int_eq(corrupt_lease(temp_path("kv"), ids[1], 1000), 0);
     verify_store(temp_path("kv"), &faults, &verified);
     ck_assert_uint_gt(faults.errors, 0);
     open_store();

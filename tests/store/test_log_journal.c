@@ -216,7 +216,7 @@ static void write_records(unsigned count)
 
 /* In the copy, inverts a bit of record `number` of generation 1, `offset` bytes after its
  * beginning. */
-static void spoil_journal(unsigned number, off_t offset)
+static void corrupt_journal(unsigned number, off_t offset)
 {
     size_t offsets[JOURNAL_HALF_SIZE / BLOCK];
     int fd = open(temp_path("copy/journal"), O_RDWR);
@@ -336,7 +336,7 @@ START_TEST(a_corrupt_last_record_is_reported)
 
     for (unsigned i = 0; i < 4 * SECTOR; i += 97) {
         copy_log();
-        spoil_journal(last, (off_t)i);
+        corrupt_journal(last, (off_t)i);
         expect_refused("journal is corrupt");
     }
 }
@@ -366,7 +366,7 @@ START_TEST(corruption_before_a_valid_record_is_reported)
     write_records(10);
     for (unsigned i = 0; i < 9; i++) {
         copy_log();
-        spoil_journal(i, 20);
+        corrupt_journal(i, 20);
         expect_refused("journal is corrupt");
     }
 }
@@ -528,11 +528,11 @@ START_TEST(corruption_at_the_end_of_a_generation_is_reported)
 
     go_beyond_a_half(0);
     copy_log();
-    spoil_journal(find_records(offsets) - 1, 20);
+    corrupt_journal(find_records(offsets) - 1, 20);
     expect_refused("journal is corrupt");
     write_steps(5);
     copy_log();
-    spoil_journal(find_records(offsets) - 1, 20);
+    corrupt_journal(find_records(offsets) - 1, 20);
     expect_refused("journal is corrupt");
 }
 END_TEST
@@ -552,7 +552,7 @@ START_TEST(corruption_between_generations_is_reported_whatever_follows)
         ck_assert_int_eq(log_store_write(s, &w), 0);
     }
     copy_log();
-    spoil_journal(find_records(offsets) - 1, 20);
+    corrupt_journal(find_records(offsets) - 1, 20);
     expect_refused("journal is corrupt");
 }
 END_TEST

@@ -296,7 +296,7 @@ START_TEST(a_restore_of_long_keys_that_descend_is_abandoned)
 END_TEST
 
 /* Flips a bit wherever the closed store has these bytes. */
-static void spoil_text(const char *text)
+static void corrupt_text(const char *text)
 {
     static char data[4u << 20];
     FILE *f = fopen(temp_path("kv/data.mdb"), "r+e");
@@ -328,7 +328,7 @@ START_TEST(corruption_of_a_long_key_is_found_by_reads_scrub_and_verify)
     transfer(); /* so that the history does not have the key */
     ck_assert_uint_eq(faults(), 0);
     kv_store_close(s);
-    spoil_text(places[_i]);
+    corrupt_text(places[_i]);
     s = open_store("kv");
 
     ck_assert_int_eq(kv_read_txn_open(s, &t), 0);

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "spoil.h"
+#include "corrupt.h"
 #include "store/disk/file.h"
 #include "store/kv/kv_salvage.h"
 #include "store/lmdb/page.h"
@@ -276,7 +276,7 @@ END_TEST
 
 START_TEST(a_corrupt_record_is_the_only_loss)
 {
-    ck_assert_int_eq(spoil_record(temp_path("kv"), "k0010", 150), 0);
+    ck_assert_int_eq(corrupt_record(temp_path("kv"), "k0010", 150), 0);
     salvage();
     ck_assert_uint_eq(lost_keys, 1);
     ck_assert_uint_eq(reports[KV_LOSS_KEY], 1);
@@ -286,7 +286,7 @@ END_TEST
 
 START_TEST(the_keys_of_a_corrupt_lease_stay)
 {
-    ck_assert_int_eq(spoil_lease(temp_path("kv"), "LLLLLLLL", 70), 0);
+    ck_assert_int_eq(corrupt_lease(temp_path("kv"), "LLLLLLLL", 70), 0);
     salvage();
     ck_assert_uint_eq(lost_keys, 0);
     ck_assert_uint_eq(reports[KV_LOSS_LEASES], 1);
@@ -296,7 +296,7 @@ END_TEST
 
 START_TEST(a_corrupt_user_is_left_out)
 {
-    ck_assert_int_eq(spoil_user(temp_path("kv"), "user-3", 150), 0);
+    ck_assert_int_eq(corrupt_user_record(temp_path("kv"), "user-3", 150), 0);
     salvage();
     ck_assert_uint_eq(kept_users, USERS - 1);
 }

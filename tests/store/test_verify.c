@@ -11,7 +11,7 @@
 
 #include "base/checksum.h"
 #include "base/codec.h"
-#include "spoil.h"
+#include "corrupt.h"
 #include "store/verify.h"
 #include "store_test.h"
 
@@ -237,19 +237,19 @@ static void quarantine(void)
 
 START_TEST(faults_in_the_store_are_reported)
 {
-    ck_assert_int_eq(spoil_record(temp_path("kv"), "key7", 140), 0);
+    ck_assert_int_eq(corrupt_record(temp_path("kv"), "key7", 140), 0);
     expect("record 51: its hash does not match its key, index and value");
-    ck_assert_int_eq(spoil_record(temp_path("kv"), "key7", 140), 0);
+    ck_assert_int_eq(corrupt_record(temp_path("kv"), "key7", 140), 0);
     ck_assert_msg(look() == 0, "%s", reported);
-    ck_assert_int_eq(spoil_sum(temp_path("kv"), 1), 0);
+    ck_assert_int_eq(corrupt_sum(temp_path("kv"), 1), 0);
     expect("the hash of its content does not match the hash stored with entry 55");
-    ck_assert_int_eq(spoil_sum(temp_path("kv"), UINT64_MAX), 0);
+    ck_assert_int_eq(corrupt_sum(temp_path("kv"), UINT64_MAX), 0);
     ck_assert_msg(look() == 0, "%s", reported);
     quarantine();
     expect("it is quarantined: somebody said so");
     ck_assert_int_eq(unlink(temp_path("kv.doubt")), 0);
     ck_assert_msg(look() == 0, "%s", reported);
-    ck_assert_int_eq(spoil_format(temp_path("kv")), 0);
+    ck_assert_int_eq(corrupt_format(temp_path("kv")), 0);
     expect("has format 1");
 }
 END_TEST
@@ -352,7 +352,7 @@ START_TEST(a_corrupt_file_ends_at_most_the_process_that_reads_it)
         pid_t pid = 0;
         int status = 0;
 
-        ck_assert_int_ge(spoil_file(temp_path(seed % 2 ? "kv/data.mdb" : "log/data.mdb"), 200000u / seed, seed), 0);
+        ck_assert_int_ge(corrupt_file(temp_path(seed % 2 ? "kv/data.mdb" : "log/data.mdb"), 200000u / seed, seed), 0);
         pid = fork();
         if (pid == 0) {
             if (freopen("/dev/null", "w", stderr) == NULL)

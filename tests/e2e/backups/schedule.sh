@@ -183,7 +183,7 @@ eventually "which ends the condition" 10 status_has 2 '"conditions":\[\]'
 
 stop 2
 stop 1
-check "a record of member 2 is corrupt" "$build/tests/e2e/tools/spoil_map" bit node.2/kv first 70
+check "a record of member 2 is corrupt" "$build/tests/e2e/tools/corrupt_store" bit node.2/kv first 70
 rm "$directory"/*-kv2.dump
 start 2 -backup-dir "$directory" -backup-every 1s
 eventually "it quarantines its store" 20 status_has 2 '"map_trusted":false'

@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../lib.sh"
 begin 11
 use_memory
-spoil_map=$build/tests/e2e/tools/spoil_map
+corrupt_store=$build/tests/e2e/tools/corrupt_store
 advice='stop raftd and run raftd recover -salvage DATADIR'
 data=$dir/node.1
 
@@ -45,7 +45,7 @@ cp -a "$dir/earlier-log/." "$dir/copy/log"
 recover -salvage "$dir/copy"
 matches "a log that has lost entries does not replace the store" 'the store is ahead of the log' "$output"
 
-check "a record is corrupted" "$spoil_map" bit "$data/kv" key-7 150
+check "a record is corrupted" "$corrupt_store" bit "$data/kv" key-7 150
 start 1
 eventually "the scrub finds it" 20 is_quarantined
 stop 1
@@ -75,7 +75,7 @@ kill9 1
 rm -r "$data/kv"
 cp -a "$dir/earlier-kv" "$data/kv" # as after a power failure
 for key in key-7 $'odd\n\ekey'; do
-    check "a record is corrupted" "$spoil_map" bit "$data/kv" "$key" 150
+    check "a record is corrupted" "$corrupt_store" bit "$data/kv" "$key" 150
 done
 
 start 1
@@ -139,7 +139,7 @@ equals "more keys than the scrub verifies at once" 200 \
     "$(seq -f '{"key":"many-%g","value":"v"}' 50000 | curl -s -o /dev/null -w '%{http_code}' --data-binary @- "localhost:$(port 1)/txn")"
 answers PUT 1 /db/zz 201 -d last
 stop 1
-check "the last record is corrupted" "$spoil_map" bit "$data/kv" zz 150
+check "the last record is corrupted" "$corrupt_store" bit "$data/kv" zz 150
 start 1
 eventually "the member is ready" 10 ready 1
 start 2 -join "localhost:$(port 1)"
@@ -168,7 +168,7 @@ answers POST 1 /v3/auth/enable 200 -d '{}'
 kill9 1
 rm -r "$data/kv"
 cp -a "$dir/earlier-kv" "$data/kv"
-check "the administrator is corrupted" "$spoil_map" user "$data/kv" root 150
+check "the administrator is corrupted" "$corrupt_store" user "$data/kv" root 150
 printf 'unreadable\nit has an invalid page\n' >"$data/kv.doubt" # as after a fault in LMDB
 start 1
 eventually "the store is set aside" 20 grep -q "to-do=\"if no other voter.*$advice" "$dir/node.1.log"

@@ -9,7 +9,7 @@ start_named
 
 # ---- answers that are lost or corrupt ----
 
-# Passes requests on to a member, lists them in `relayed`, and spoils answers as `fault` says.
+# Passes requests on to a member, lists them in `relayed`, and corrupts answers as `fault` says.
 python3 - "$(port 8)" "$(port "$(leader)")" "$(at 9)" <<'EOF' &
 import http.client, http.server, pathlib, re, sys, time
 

@@ -5,8 +5,8 @@
 # installed snapshot (D8).
 . "$(dirname "$0")/../lib.sh"
 begin 15
-spoil_map=$build/tests/e2e/tools/spoil_map
-[ -x "$spoil_map" ] || skip "$spoil_map is not built"
+corrupt_store=$build/tests/e2e/tools/corrupt_store
+[ -x "$corrupt_store" ] || skip "$corrupt_store is not built"
 limits=(-log-max-entries 1000 -log-max-size 4M)
 
 hash_of() {
@@ -58,11 +58,12 @@ a_follower() {
     followers | head -n 1
 }
 
-# corrupt_follower HOW...: corrupts its store with tests/e2e/tools/spoil_map while it is stopped.
+# corrupt_follower HOW...: corrupts its store with tests/e2e/tools/corrupt_store while it is
+# stopped.
 corrupt_follower() {
     victim=$(a_follower)
     stop "$victim"
-    check "the store of member $victim is corrupted: $*" "$spoil_map" "$1" "$dir/node.$victim/kv" "${@:2}"
+    check "the store of member $victim is corrupted: $*" "$corrupt_store" "$1" "$dir/node.$victim/kv" "${@:2}"
     start "$victim" "${limits[@]}"
     eventually "there is a leader" 20 has_leader
 }
@@ -113,7 +114,7 @@ matches "and that the store is not quarantined" 'raftd_map_trusted 1' "$body"
 # One bit of a record at a follower.
 victim=$(a_follower)
 stop "$victim"
-check "a bit of a record is flipped" "$spoil_map" bit "$dir/node.$victim/kv" key-7 150
+check "a bit of a record is flipped" "$corrupt_store" bit "$dir/node.$victim/kv" key-7 150
 start "$victim" "${limits[@]}"
 eventually "it is found" 20 says "$victim" 'ERROR.*a record is corrupt'
 eventually "and repaired by a snapshot of the leader" 30 says "$victim" 'the quarantined store was replaced by a snapshot'
@@ -127,7 +128,7 @@ eventually "all have the same hash" 10 same_hash 1 2 3
 # checked.
 victim=$(a_follower)
 stop "$victim"
-check "a value is exchanged" "$spoil_map" value "$dir/node.$victim/kv" key-9 evil
+check "a value is exchanged" "$corrupt_store" value "$dir/node.$victim/kv" key-9 evil
 start "$victim" "${limits[@]}"
 eventually "the leader logs that" 20 says "$(leader)" 'ERROR.*a member.s store differs.*index=.*its-hash=.* hash='
 eventually "and the member, with both hashes" 20 says "$victim" 'ERROR.*it differs from the others.: index=[0-9]* hash=[0-9a-f]* theirs='
@@ -142,7 +143,7 @@ victim=$(a_follower)
 others=$(for n in 1 2 3; do [ "$n" = "$victim" ] || echo "$n"; done)
 for n in $others; do stop "$n"; done
 stop "$victim"
-check "a bit of a record is flipped" "$spoil_map" bit "$dir/node.$victim/kv" key-11 70
+check "a bit of a record is flipped" "$corrupt_store" bit "$dir/node.$victim/kv" key-11 70
 start "$victim" "${limits[@]}"
 eventually "it is found" 20 says "$victim" 'a record is corrupt: key=key-11'
 eventually "and it listens" 20 listens "$victim"
@@ -168,7 +169,7 @@ eventually "all have the same hash" 20 same_hash 1 2 3
 victim=$(leader)
 for n in $(followers); do stop "$n"; done
 stop "$victim"
-check "the leader's value is exchanged" "$spoil_map" value "$dir/node.$victim/kv" key-13 evil
+check "the leader's value is exchanged" "$corrupt_store" value "$dir/node.$victim/kv" key-13 evil
 start "$victim" "${limits[@]}"
 for n in 1 2 3; do [ "$n" = "$victim" ] || start "$n" "${limits[@]}"; done
 eventually "there is a leader" 20 has_leader
@@ -209,7 +210,7 @@ for ((round = 1; round <= rounds; round++)); do
         one_in=100000
         # Half of the rounds leave the log alone, because a fault in it ends the member for good.
         [[ $file == */kv/* ]] || [ $((round % 2)) = 0 ] || continue
-        flipped=$((flipped + $("$spoil_map" flip "$file" $one_in $((first_seed + round * 7919)))))
+        flipped=$((flipped + $("$corrupt_store" flip "$file" $one_in $((first_seed + round * 7919)))))
     done
     echo "# round $round: member $victim, $flipped bits"
     outcome=

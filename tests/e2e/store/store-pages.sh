@@ -7,7 +7,7 @@ begin 15
 # corrupt N: the store of that stopped member.
 corrupt() {
     check "member $1 gets a wrong page number" \
-        "$build/tests/e2e/tools/spoil_map" branches "$dir/node.$1/kv/data.mdb"
+        "$build/tests/e2e/tools/corrupt_store" branches "$dir/node.$1/kv/data.mdb"
 }
 
 # expect_report N

@@ -1,4 +1,4 @@
-#include "spoil.h"
+#include "corrupt.h"
 
 #include <lmdb.h>
 #include <stdio.h>
@@ -98,12 +98,12 @@ static int invert_bit(const char *path, const char *table, const char *key, size
     return end(&o, rc);
 }
 
-int spoil_record(const char *path, const char *key, size_t bit)
+int corrupt_record(const char *path, const char *key, size_t bit)
 {
     return invert_bit(path, "map", key, bit);
 }
 
-int spoil_user(const char *path, const char *name, size_t bit)
+int corrupt_user_record(const char *path, const char *name, size_t bit)
 {
     char key[64];
 
@@ -111,7 +111,7 @@ int spoil_user(const char *path, const char *name, size_t bit)
     return invert_bit(path, "auth", key, bit);
 }
 
-int spoil_lease(const char *path, const char *key, size_t bit)
+int corrupt_lease(const char *path, const char *key, size_t bit)
 {
     return invert_bit(path, "map.leases", key, bit);
 }
@@ -142,7 +142,7 @@ static int move_sum(struct opened *o, uint64_t by)
     return rc;
 }
 
-int spoil_sum(const char *path, uint64_t by)
+int corrupt_sum(const char *path, uint64_t by)
 {
     struct opened o = {0};
     int rc = begin(path, &o);
@@ -152,7 +152,7 @@ int spoil_sum(const char *path, uint64_t by)
     return end(&o, rc);
 }
 
-int spoil_value(const char *path, const char *key, const void *value, size_t size)
+int corrupt_value(const char *path, const char *key, const void *value, size_t size)
 {
     struct opened o = {0};
     uint8_t *old = NULL, *fresh = malloc(RECORD_HEAD + size);
@@ -200,7 +200,7 @@ static int strip_hashes(struct opened *o)
     return rc == MDB_NOTFOUND ? 0 : rc;
 }
 
-int spoil_format(const char *path)
+int corrupt_format(const char *path)
 {
     struct opened o = {0};
     uint8_t *format = NULL, *position = NULL;
@@ -224,7 +224,7 @@ int spoil_format(const char *path)
     return end(&o, rc);
 }
 
-long spoil_file(const char *path, uint64_t one_in, uint64_t seed)
+long corrupt_file(const char *path, uint64_t one_in, uint64_t seed)
 {
     FILE *f = fopen(path, "r+b");
     uint64_t at = 0, state = seed;
@@ -250,7 +250,7 @@ long spoil_file(const char *path, uint64_t one_in, uint64_t seed)
     return fclose(f) == 0 ? count : -1;
 }
 
-long spoil_branches(const char *path)
+long corrupt_branches(const char *path)
 {
     /* Positions in a page, in 16-bit words. A node begins with the 3 words of its child. */
     enum { TYPE = 5, OFFSETS = 8, META_PAGE_SIZE = 20, BRANCH = 1 };
