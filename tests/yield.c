@@ -27,11 +27,11 @@ static uint64_t next_state(void)
 
 void yield_perhaps(void)
 {
-    uint64_t chance = next_state();
+    uint64_t random_state = next_state();
     int before = errno;
 
-    if (chance % SLEEP_ONE_IN != 0)
+    if (random_state % SLEEP_ONE_IN != 0)
         return;
-    nanosleep(&(struct timespec){.tv_nsec = (long)(chance / SLEEP_ONE_IN % SLEEP_NS)}, NULL);
+    nanosleep(&(struct timespec){.tv_nsec = (long)(random_state / SLEEP_ONE_IN % SLEEP_NS)}, NULL);
     errno = before;
 }

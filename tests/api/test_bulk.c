@@ -418,12 +418,12 @@ END_TEST
 
 /* ---- the parser of lines ---- */
 
-static unsigned chance;
+static unsigned random_state;
 
 static unsigned random_below(unsigned n)
 {
-    chance = chance * 1103515245u + 12345u;
-    return (chance >> 8) % n;
+    random_state = random_state * 1103515245u + 12345u;
+    return (random_state >> 8) % n;
 }
 
 /* A line that is almost always JSON, and often an object. */
@@ -515,7 +515,7 @@ START_TEST(json_lines_are_parsed_as_jansson_parses_them)
     struct bytes line;
 
     bytes_init(&line, 10000);
-    for (chance = 1; taken < 20000;) {
+    for (random_state = 1; taken < 20000;) {
         json_t *object = NULL;
         json_error_t why;
         int err = 0;

@@ -10,7 +10,7 @@ import urllib.parse
 
 from clients import Answer, Connection
 import gateway
-from replay import Changes, Compact, Edit, Floor, Read, Refusal, Undo
+from replay import Changes, Compact, Edit, CompactRevision, Read, Refusal, Undo
 from users import FAILED, User, Watcher, parse, short
 
 ALL = "h/"
@@ -83,9 +83,9 @@ class Historian(User):
         answer = self.get(member, f"/db/?prefix={ALL}&at=1", JSON)
         if not self.expect("the read at 1", answer, 200, 410):
             return 0
-        floor = json.loads(answer.body)["floor"] if answer.status == 410 else 1
-        self.history.append(Floor(floor, invoked, time.monotonic()))
-        return floor
+        compacted = json.loads(answer.body)["floor"] if answer.status == 410 else 1
+        self.history.append(CompactRevision(compacted, invoked, time.monotonic()))
+        return compacted
 
 
 class Editor(Historian):
@@ -151,11 +151,11 @@ class Reader(Historian):
 
     def step(self):
         member = self.anybody()
-        floor = self.ask_compact_revision(member)
-        if floor == 0 or not self.edited.revisions:
+        compacted = self.ask_compact_revision(member)
+        if compacted == 0 or not self.edited.revisions:
             return
-        if floor > 1 and self.rng.random() < 0.1:
-            self.has_all(member, floor, 0.3)
+        if compacted > 1 and self.rng.random() < 0.1:
+            self.has_all(member, compacted, 0.3)
         for _ in range(5):
             self.ask_anything(member)
 
@@ -288,10 +288,10 @@ class Reader(Historian):
     def has_all(self, member, last, seconds):
         """Whether the member answers everything from the compact revision up to `last`.
         It may lack the compact revision's own changes."""
-        floor = self.ask_compact_revision(member)
-        return (floor > 0 and self.read_pages(ALL, floor, 100, lambda: member)
-                and self.read_range(member, ALL, end_of(ALL), floor) and self.read_history(member, ALL, last, 1000)
-                and any(self.watch(member, first, last, seconds) for first in (floor, floor + 1)))
+        compacted = self.ask_compact_revision(member)
+        return (compacted > 0 and self.read_pages(ALL, compacted, 100, lambda: member)
+                and self.read_range(member, ALL, end_of(ALL), compacted) and self.read_history(member, ALL, last, 1000)
+                and any(self.watch(member, first, last, seconds) for first in (compacted, compacted + 1)))
 
 
 class FinalReader(Reader):

@@ -28,13 +28,13 @@ Changes = collections.namedtuple("Changes", "api member prefix first last lines 
 Undo = collections.namedtuple("Undo", "undone prefix to status answer")
 # outcome: done compacted unknown
 Compact = collections.namedtuple("Compact", "revision outcome invoked returned")
-Floor = collections.namedtuple("Floor", "revision invoked returned")
+CompactRevision = collections.namedtuple("CompactRevision", "revision invoked returned")
 # 410, "gone" or "compacted". needs: the revision to read at, or the first of the changes.
 Refusal = collections.namedtuple("Refusal", "what member needs of_changes returned")
 # The run has neither a small -history-size nor a disk that may be full.
 OnlyCompact = collections.namedtuple("OnlyCompact", "")
 
-KINDS = (Edit, Read, Changes, Undo, Compact, Floor, Refusal, OnlyCompact, Watch)
+KINDS = (Edit, Read, Changes, Undo, Compact, CompactRevision, Refusal, OnlyCompact, Watch)
 
 
 def load(path):
@@ -102,16 +102,16 @@ class Check(Findings):
         self.counts = collections.Counter()
         self.only_compact = bool(of[OnlyCompact])
         self.compacts = of[Compact]
-        self.above = sorted((floor.invoked, floor.revision) for floor in of[Floor])
+        self.above = sorted((compacted.invoked, compacted.revision) for compacted in of[CompactRevision])
         below = sorted((record.returned, record.revision)
-                       for record in of[Floor] + [c for c in self.compacts if c.outcome == "done"])
+                       for record in of[CompactRevision] + [c for c in self.compacts if c.outcome == "done"])
         self.below = list(itertools.accumulate(below, lambda before, now: (now[0], max(before[1], now[1]))))
-        self.lowest = min((floor.revision for floor in of[Floor]), default=0)
+        self.lowest = min((compacted.revision for compacted in of[CompactRevision]), default=0)
         self.origins = {}  # (revision, key): time, user and client
-        self.counts["floors"] = len({floor.revision for floor in of[Floor]})
+        self.counts["compact revisions"] = len({compacted.revision for compacted in of[CompactRevision]})
         for kind, check in ((Edit, self.check_edit), (Read, self.check_read), (Changes, self.check_changes),
                             (Undo, self.check_undo), (Compact, self.check_compact),
-                            (Floor, self.check_compact_revision),
+                            (CompactRevision, self.check_compact_revision),
                             (Refusal, self.check_refusal)):
             for record in of[kind]:
                 check(record)
@@ -136,13 +136,13 @@ class Check(Findings):
         i = bisect.bisect_left(self.below, (time, 0))
         return self.below[i - 1][1] if i > 0 else 0
 
-    def check_compact_revision(self, floor):
-        if floor.revision < self.compact_revision_at_least(floor.invoked):
+    def check_compact_revision(self, compacted):
+        if compacted.revision < self.compact_revision_at_least(compacted.invoked):
             self.fail("the compact revision holds",
-                      f"{floor} after it was {self.compact_revision_at_least(floor.invoked)}")
-        if self.only_compact and floor.revision > self.lowest and not any(
-                c.revision == floor.revision and c.invoked < floor.returned for c in self.compacts):
-            self.fail("the compact revision has a cause", f"nobody has compacted to {floor}")
+                      f"{compacted} after it was {self.compact_revision_at_least(compacted.invoked)}")
+        if self.only_compact and compacted.revision > self.lowest and not any(
+                c.revision == compacted.revision and c.invoked < compacted.returned for c in self.compacts):
+            self.fail("the compact revision has a cause", f"nobody has compacted to {compacted}")
 
     def check_compact(self, compact):
         self.counts["compactions"] += compact.outcome == "done"
@@ -154,10 +154,10 @@ class Check(Findings):
     def check_refusal(self, refusal):
         """The compact revision's own changes are kept, unless they lacked space."""
         self.counts["refusals"] += 1
-        floor = self.compact_revision_at_most(refusal.returned)
-        may_lack_its_changes = refusal.of_changes and (not self.only_compact or floor == self.lowest)
-        if refusal.needs >= floor + may_lack_its_changes:
-            self.fail("never refused", f"{refusal}, but the compact revision was at most {floor}")
+        compacted = self.compact_revision_at_most(refusal.returned)
+        may_lack_its_changes = refusal.of_changes and (not self.only_compact or compacted == self.lowest)
+        if refusal.needs >= compacted + may_lack_its_changes:
+            self.fail("never refused", f"{refusal}, but the compact revision was at most {compacted}")
 
     # ---- the replay ----
 

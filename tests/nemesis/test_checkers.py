@@ -15,7 +15,7 @@ import historians  # noqa: E402
 import jepsen  # noqa: E402
 import logins  # noqa: E402
 import replay  # noqa: E402
-from replay import Changes, Compact, Edit, Floor, OnlyCompact, Read, Refusal, Undo  # noqa: E402
+from replay import Changes, Compact, Edit, CompactRevision, OnlyCompact, Read, Refusal, Undo  # noqa: E402
 import permissions  # noqa: E402
 from revisions import Check, Era, Listing, Probe, Watch, Write, load, save  # noqa: E402
 
@@ -217,10 +217,10 @@ PAST = {
     "changes": changes(3, 6, "a=3<a=1 lock=3 b-5<b=1 c=5", time="noon"),
     "of_revision": undo(7, 1, 1, 0, undone=5),
     "of_prefix": undo(9, 1, 1, 1, to=2),
-    "before": Floor(1, 11, 12),
+    "before": CompactRevision(1, 11, 12),
     "compact": Compact(5, "done", 20, 21),
     "refusal": Refusal("a read", 1, 4, False, 22),
-    "after": Floor(5, 23, 24),
+    "after": CompactRevision(5, 23, 24),
     "cause": OnlyCompact(),
 }
 
@@ -304,11 +304,12 @@ class Past(unittest.TestCase):
 
     def test_the_compact_revision_holds(self):
         self.breaks("the compact revision holds", read=read(4, "a=3 b=1 lock=3", invoked=21.5))
-        self.breaks("the compact revision holds", later=Floor(1, 25, 26), compact=Compact(5, "unknown", 20, 21))
+        self.breaks("the compact revision holds", later=CompactRevision(1, 25, 26),
+                    compact=Compact(5, "unknown", 20, 21))
 
     def test_the_compact_revision_has_a_cause(self):
-        self.breaks("the compact revision has a cause", later=Floor(7, 25, 26))
-        self.passes(later=Floor(7, 25, 26), cause=None)
+        self.breaks("the compact revision has a cause", later=CompactRevision(7, 25, 26))
+        self.passes(later=CompactRevision(7, 25, 26), cause=None)
 
 
 class Registers(unittest.TestCase):

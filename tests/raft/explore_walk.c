@@ -27,16 +27,16 @@ static struct message {
 } late; /* type 0: none */
 
 static raft_time now;
-static uint64_t chance;
+static uint64_t random_state;
 static unsigned crashes, crashes_max;
 static uint32_t members[MEMBERS];
 
 static unsigned below(unsigned n)
 {
-    chance ^= chance << 13;
-    chance ^= chance >> 7;
-    chance ^= chance << 17;
-    return (unsigned)((chance >> 20) % n);
+    random_state ^= random_state << 13;
+    random_state ^= random_state >> 7;
+    random_state ^= random_state << 17;
+    return (unsigned)((random_state >> 20) % n);
 }
 
 /* Called after each event of a member. False: it has left the bounds, and the run ends. */
@@ -55,7 +55,7 @@ static void start(unsigned i, raft_index applied)
 {
     struct raft_config c = {.count = 3, .members = {{1, RAFT_VOTER}, {2, RAFT_VOTER}, {3, RAFT_VOTER}}};
     const struct short_disk *disk = &walkers[i].disk.now;
-    struct raft *r = raft_new(i + 1, chance, ELECTION, HEARTBEAT);
+    struct raft *r = raft_new(i + 1, random_state, ELECTION, HEARTBEAT);
 
     raft_free(walkers[i].raft);
     walkers[i].raft = r;
@@ -179,7 +179,7 @@ uint64_t walk(uint64_t seed, unsigned crashes_at_most)
 {
     uint64_t steps = 0;
 
-    chance = (seed + 1) * UINT64_C(0x9e3779b97f4a7c15);
+    random_state = (seed + 1) * UINT64_C(0x9e3779b97f4a7c15);
     now = 1000;
     crashes = 0;
     crashes_max = crashes_at_most;

@@ -107,7 +107,7 @@ static struct world {
         }                                                                                                              \
     } while (0)
 
-static uint64_t chance(uint64_t below)
+static uint64_t random_below(uint64_t below)
 {
     w.random += UINT64_C(0x9e3779b97f4a7c15); /* splitmix64 */
     uint64_t z = w.random;
@@ -192,7 +192,7 @@ static void node_start(struct node *n)
         n->disk.base = n->store.at;
         n->disk.last = last = n->store.at.index;
     }
-    n->raft = raft_new(n->id, chance(UINT64_MAX), ELECTION_MS, 20);
+    n->raft = raft_new(n->id, random_below(UINT64_MAX), ELECTION_MS, 20);
     raft_recover(n->raft, n->disk.hard, n->disk.base, &n->store.config.config, n->store.config.index);
     memcpy(n->log, n->disk.log, sizeof n->log);
     for (raft_index i = n->disk.base.index + 1; i <= last; i++)
@@ -229,9 +229,9 @@ static void write_lands(struct node *n)
 
 static void node_crash(struct node *n)
 {
-    if (n->writing && chance(2) == 0)
+    if (n->writing && random_below(2) == 0)
         write_lands(n);
-    if (chance(2) == 0 && n->store_before.at.index >= n->disk.base.index)
+    if (random_below(2) == 0 && n->store_before.at.index >= n->disk.base.index)
         n->store = n->store_before;
     free(n->written);
     n->written = NULL;
@@ -239,14 +239,14 @@ static void node_crash(struct node *n)
     raft_free(n->raft);
     n->raft = NULL;
     memset(n->reads, 0, sizeof n->reads);
-    n->up_at = w.now + chance(400);
+    n->up_at = w.now + random_below(400);
 }
 
 /* ---- the network ---- */
 
 static void post(struct node *n, const struct raft_message *m, const struct store *store)
 {
-    unsigned copies = 1 + (chance(100) < w.twice);
+    unsigned copies = 1 + (random_below(100) < w.twice);
 
     check_spoken(n, m);
     if (w.cut[n->id - 1][m->to - 1])
@@ -254,10 +254,10 @@ static void post(struct node *n, const struct raft_message *m, const struct stor
     for (unsigned c = 0; c < copies; c++) {
         struct mail *mail = &w.mail[w.mail_count];
 
-        if (w.mail_count == MAIL_MAX || chance(100) < w.loss)
+        if (w.mail_count == MAIL_MAX || random_below(100) < w.loss)
             continue;
         mail->m = *m;
-        mail->at = w.now + chance(w.delay + 1);
+        mail->at = w.now + random_below(w.delay + 1);
         if (store != NULL)
             mail->store = *store;
         for (unsigned i = 0; m->type == RAFT_APPEND_ENTRIES && i < m->append.count; i++) {
@@ -277,8 +277,8 @@ static void node_sends(struct node *n, raft_id to)
         raft_next_message(n->raft, w.now, to, &m);
         MUST(m.type != 0);
         if (m.type == RAFT_APPEND_ENTRIES && m.append.count > BATCH_MAX)
-            m.append.count = 1 + (unsigned)chance(BATCH_MAX);
-        if (chance(50) == 0 && !w.calm) {
+            m.append.count = 1 + (unsigned)random_below(BATCH_MAX);
+        if (random_below(50) == 0 && !w.calm) {
             raft_unreachable(n->raft, w.now, to);
             continue;
         }
@@ -287,7 +287,7 @@ static void node_sends(struct node *n, raft_id to)
         post(n, &m, NULL);
         raft_check(n->raft);
     }
-    if (raft_progress(n->raft, w.now, to, &progress) && progress.state == RAFT_NEEDS_SNAPSHOT && chance(20) == 0) {
+    if (raft_progress(n->raft, w.now, to, &progress) && progress.state == RAFT_NEEDS_SNAPSHOT && random_below(20) == 0) {
         m = (struct raft_message){.type = RAFT_SNAPSHOT, .from = n->id, .to = to, .term = status_of(n).term};
         m.snapshot.pos = n->store.at;
         if (raft_sending(n->raft, w.now, &m, 0))
@@ -346,7 +346,7 @@ static void node_writes(struct node *n)
 {
     if (n->writing && n->write_at <= w.now) {
         n->writing = false;
-        if (!w.calm && chance(30) == 0) {
+        if (!w.calm && random_below(30) == 0) {
             raft_write_failed(n->raft, w.now);
         } else {
             write_lands(n);
@@ -366,7 +366,7 @@ static void node_writes(struct node *n)
         /* Of the new base. */
         n->written[count].term = raft_term_at(n->raft, n->write.keep_from - 1);
         n->writing = true;
-        n->write_at = w.now + (w.calm || chance(50) > 0 ? chance(10) : chance(500));
+        n->write_at = w.now + (w.calm || random_below(50) > 0 ? random_below(10) : random_below(500));
     }
 }
 
@@ -387,7 +387,7 @@ static void node_applies(struct node *n)
             n->store.config = (struct config_at){.index = i, .config = n->log[i].config};
     }
     raft_applied(n->raft, w.now, last);
-    if (chance(10) == 0) {
+    if (random_below(10) == 0) {
         raft_compact(n->raft, n->store_before.at.index, 1u << 20);
         n->store_before = n->store_before.at.index < n->store.at.index ? n->store_before : n->store;
     }
@@ -406,14 +406,14 @@ static void remember_entry(struct node *n, raft_index index, enum raft_entry_typ
 static void node_changes_members(struct node *n)
 {
     struct raft_config c = *raft_config_latest(n->raft);
-    raft_id id = 1 + chance(NODES);
+    raft_id id = 1 + random_below(NODES);
     unsigned at = 0;
 
     while (at < c.count && c.members[at].id != id)
         at++;
     if (at == c.count) {
-        c.members[c.count++] = (struct raft_member){.id = id, .role = chance(2) == 0 ? RAFT_VOTER : RAFT_LEARNER};
-    } else if (chance(2) == 0) {
+        c.members[c.count++] = (struct raft_member){.id = id, .role = random_below(2) == 0 ? RAFT_VOTER : RAFT_LEARNER};
+    } else if (random_below(2) == 0) {
         c.members[at].role = c.members[at].role == RAFT_VOTER ? RAFT_LEARNER : RAFT_VOTER;
     } else if (c.count > 2) {
         c.members[at] = c.members[--c.count];
@@ -426,19 +426,19 @@ static void node_changes_members(struct node *n)
 
 static void node_is_used(struct node *n)
 {
-    struct read *read = &n->reads[chance(READS_MAX)];
+    struct read *read = &n->reads[random_below(READS_MAX)];
 
-    if (raft_wants_noop(n->raft) && (w.calm || chance(w.lazy) == 0))
+    if (raft_wants_noop(n->raft) && (w.calm || random_below(w.lazy) == 0))
         remember_entry(n, raft_propose(n->raft, w.now, RAFT_NOOP, NULL), RAFT_NOOP, NULL);
-    if (chance(100) < w.pace && status_of(n).last + 64 < LOG_MAX && (w.lazy == 1 || !raft_wants_noop(n->raft)))
+    if (random_below(100) < w.pace && status_of(n).last + 64 < LOG_MAX && (w.lazy == 1 || !raft_wants_noop(n->raft)))
         remember_entry(n, raft_propose(n->raft, w.now, RAFT_COMMAND, NULL), RAFT_COMMAND, NULL);
-    for (uint64_t i = chance(300) == 0 ? chance(200) : 0; i > 0 && status_of(n).last + 512 < LOG_MAX; i--)
+    for (uint64_t i = random_below(300) == 0 ? random_below(200) : 0; i > 0 && status_of(n).last + 512 < LOG_MAX; i--)
         remember_entry(n, raft_propose(n->raft, w.now, RAFT_COMMAND, NULL), RAFT_COMMAND, NULL);
-    if (!w.calm && chance(w.churn) == 0)
+    if (!w.calm && random_below(w.churn) == 0)
         node_changes_members(n);
-    if (!w.calm && chance(500) == 0)
-        raft_transfer(n->raft, w.now, chance(2) == 0 ? 0 : 1 + chance(NODES));
-    if (read->ticket == 0 && chance(10) == 0) {
+    if (!w.calm && random_below(500) == 0)
+        raft_transfer(n->raft, w.now, random_below(2) == 0 ? 0 : 1 + random_below(NODES));
+    if (read->ticket == 0 && random_below(10) == 0) {
         read->ticket = raft_read(n->raft, w.now);
         read->at_least = w.commit;
     }
@@ -474,17 +474,17 @@ static void node_lives(struct node *n)
             node_start(n);
         return;
     }
-    if (!w.calm && chance(w.crash) == 0) {
+    if (!w.calm && random_below(w.crash) == 0) {
         node_crash(n);
         return;
     }
     if (w.now < n->paused_until)
         return;
-    if (!w.calm && chance(20) == 0)
+    if (!w.calm && random_below(20) == 0)
         return; /* its threads are delayed */
-    if (!w.calm && chance(1000) == 0)
-        n->paused_until = w.now + chance(6 * ELECTION_MS);
-    if (chance(2) == 0) { /* threads wake in random order */
+    if (!w.calm && random_below(1000) == 0)
+        n->paused_until = w.now + random_below(6 * ELECTION_MS);
+    if (random_below(2) == 0) { /* threads wake in random order */
         node_is_used(n);
         node_polls(n);
     }
@@ -504,13 +504,13 @@ static void node_lives(struct node *n)
 
 static void cut_and_heal(void)
 {
-    if (chance(400) != 0)
+    if (random_below(400) != 0)
         return;
     memset(w.cut, 0, sizeof w.cut);
-    if (chance(2) == 0)
+    if (random_below(2) == 0)
         return;
-    for (unsigned i = 0; i < 1 + chance(6); i++)
-        w.cut[chance(NODES)][chance(NODES)] = true;
+    for (unsigned i = 0; i < 1 + random_below(6); i++)
+        w.cut[random_below(NODES)][random_below(NODES)] = true;
 }
 
 static void begin(uint64_t seed)
@@ -518,16 +518,16 @@ static void begin(uint64_t seed)
     memset(&w, 0, sizeof w);
     w.seed = seed;
     w.random = seed;
-    w.loss = (unsigned)(chance(2) * chance(30));
-    w.twice = (unsigned)(chance(2) * chance(50));
-    w.delay = (unsigned)(1 + chance(2) * chance(60));
+    w.loss = (unsigned)(random_below(2) * random_below(30));
+    w.twice = (unsigned)(random_below(2) * random_below(50));
+    w.delay = (unsigned)(1 + random_below(2) * random_below(60));
     w.next_value = 1;
-    w.pace = 1 + (unsigned)chance(30);
-    w.lazy = chance(2) == 0 ? 1 : 50;
-    w.churn = chance(2) == 0 ? 300 : 20;
-    w.crash = chance(2) == 0 ? 3000 : 300;
+    w.pace = 1 + (unsigned)random_below(30);
+    w.lazy = random_below(2) == 0 ? 1 : 50;
+    w.churn = random_below(2) == 0 ? 300 : 20;
+    w.crash = random_below(2) == 0 ? 3000 : 300;
     w.now = 1;
-    unsigned members = 1 + (unsigned)chance(NODES);
+    unsigned members = 1 + (unsigned)random_below(NODES);
     for (unsigned i = 0; i < NODES; i++) {
         struct node *n = &w.nodes[i];
 
@@ -552,7 +552,7 @@ static void end(void)
 
 static void step(void)
 {
-    w.now += chance(3);
+    w.now += random_below(3);
     deliver();
     for (unsigned i = 0; i < NODES; i++)
         node_lives(&w.nodes[i]);

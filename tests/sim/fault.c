@@ -115,8 +115,8 @@ void config_draw(struct sim_config *c, uint64_t seed)
 {
     static const raft_time timeouts[] = {50, 100, 150, 300, 1000};
     static const unsigned sizes[] = {1, 2, 3, 3, 3, 3, 4, 5, 5, 7};
-    static struct world chance; /* used for its random numbers only */
-    struct world *r = &chance;
+    static struct world random_state; /* used for its random numbers only */
+    struct world *r = &random_state;
 
     r->rng = sim_mix(seed, 0);
     memset(c, 0, sizeof *c);

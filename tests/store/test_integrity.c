@@ -87,7 +87,7 @@ static void reopen(void)
     s = open_at("kv");
 }
 
-static void spoil(const char *key, size_t bit)
+static void flip_bit(const char *key, size_t bit)
 {
     kv_store_close(s);
     ck_assert_int_eq(corrupt_record(temp_path("kv"), key, bit), 0);
@@ -183,7 +183,7 @@ START_TEST(a_flipped_bit_is_noticed_by_every_read)
         set("key", "a value of some bytes");
         before = hash_of(s);
         ck_assert_int_eq(get("key"), 0);
-        spoil("key", bits[i]);
+        flip_bit("key", bits[i]);
         ck_assert_int_eq(get("key"), ERR_CORRUPT);
         ck_assert_int_eq(get("good"), 0);
         /* LMDB does not notice, hence the hash in each record */
@@ -249,7 +249,7 @@ START_TEST(a_scan_reports_a_corrupt_key_and_continues)
     set("a", "1");
     set("b", "2");
     set("c", "3");
-    spoil("b", 130);
+    flip_bit("b", 130);
     ck_assert_int_eq(kv_read_txn_open(s, &v), 0);
     ck_assert_int_eq(kv_read_txn_seek(v, view_of(NULL, 0), false), 0);
     ck_assert_int_eq(read_txn_next(v, &key, &value, &index), 0);
@@ -275,7 +275,7 @@ START_TEST(a_condition_on_a_corrupt_record_is_an_error)
     struct entry *e = NULL;
 
     set("key", "value");
-    spoil("key", 1);
+    flip_bit("key", 1);
     e = command_at(2, 1, &c);
     ck_assert_int_eq(kv_store_apply(s, &e, 1, &result, NULL, NULL), ERR_CORRUPT);
     entry_unref(e);
@@ -295,7 +295,7 @@ START_TEST(an_overwritten_record_is_valid_again)
     temp_remove(temp_path("kv"));
     s = open_at("kv");
     set("key", "value");
-    spoil("key", 140);
+    flip_bit("key", 140);
     set("key", "other");
     ck_assert_int_eq(get("key"), 0);
     ck_assert_uint_eq(hash_of(s), expected);
@@ -342,7 +342,7 @@ START_TEST(no_snapshot_is_made_of_a_corrupt_store)
     set("a", "1");
     set("b", "2");
     ck_assert_int_eq(dump(s, &id), 0);
-    spoil("b", 129);
+    flip_bit("b", 129);
     ck_assert_int_eq(dump(s, &id), ERR_CORRUPT);
 }
 END_TEST
@@ -584,9 +584,9 @@ START_TEST(a_scrub_finds_each_corrupt_record)
         snprintf(key, sizeof key, "key-%03u", i);
         set(key, "value");
     }
-    spoil("key-000", 3);
-    spoil("key-117", 70);
-    spoil("key-299", 130);
+    flip_bit("key-000", 3);
+    flip_bit("key-117", 70);
+    flip_bit("key-299", 130);
     for (unsigned i = 0; i < 100 && err != ERR_NOT_FOUND; i++) {
         err = kv_store_scrub(s, &after, 32, 1u << 20, &looked);
         total += looked;

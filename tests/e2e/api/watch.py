@@ -245,9 +245,9 @@ def compact_log(url, index):
 
 
 def raise_compact_revision(url):
-    floor = put(url, "filler", b"")["etag"]
-    same(200, send(url, "POST", "/v3/kv/compaction", b'{"revision":%d}' % floor).status)
-    return floor
+    compacted = put(url, "filler", b"")["etag"]
+    same(200, send(url, "POST", "/v3/kv/compaction", b'{"revision":%d}' % compacted).status)
+    return compacted
 
 
 def behind_log(url):
@@ -261,11 +261,11 @@ def behind_compact_revision(url):
     watch, idle = Watch(url, "floor/"), Watch(url, "idle")
     lines = backlog(url, "floor/")
     compact_log(url, lines[-1]["etag"])
-    floor = raise_compact_revision(url)
-    same(410, send(url, "HEAD", f"/db/?watch&since={floor - 2}").status)
-    same(200, send(url, "HEAD", f"/db/?watch&since={floor - 1}").status)
+    compacted = raise_compact_revision(url)
+    same(410, send(url, "HEAD", f"/db/?watch&since={compacted - 2}").status)
+    same(200, send(url, "HEAD", f"/db/?watch&since={compacted - 1}").status)
     got = [line for line in map(json.loads, watch.answer.read().splitlines()) if "revision" not in line]
-    same(lines[:len(got) - 1] + [{"gone": True, "floor": floor}], got)
+    same(lines[:len(got) - 1] + [{"gone": True, "floor": compacted}], got)
     idle.expect([put(url, "idle", b"")])
 
 

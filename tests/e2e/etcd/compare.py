@@ -73,7 +73,7 @@ class Requests:
         self.random = random.Random(seed)
         self.all_keys = KEYS + long_keys(self.random)
         self.present = 1  # revisions are etcd's
-        self.floor = 1
+        self.compacted = 1
 
     def some(self, chance, **fields):
         return {name: value for name, value in fields.items() if self.random.random() < chance}
@@ -83,10 +83,11 @@ class Requests:
 
     def past(self):
         """Mostly within the history; else at one of its ends, or beyond."""
-        recent = max(self.floor, self.present - 5)
+        recent = max(self.compacted, self.present - 5)
         return self.random.choices(
-            [self.random.randint(self.floor, self.present), self.random.randint(recent, self.present), self.floor,
-             max(1, self.floor - 1), self.random.randint(1, self.floor), self.present + 1], [12, 6, 2, 1, 1, 1])[0]
+            [self.random.randint(self.compacted, self.present), self.random.randint(recent, self.present),
+             self.compacted, max(1, self.compacted - 1), self.random.randint(1, self.compacted), self.present + 1],
+            [12, 6, 2, 1, 1, 1])[0]
 
     def key(self):
         return b64(self.random.choice(self.all_keys))
@@ -242,7 +243,7 @@ class Comparison:
         """Any revision of raftd that means the same in this field."""
         if name == "revision" and 0 < revision < self.requests.present:
             return self.gaps.randrange(self.ours[revision], self.ours[revision + 1])
-        if name == "start_revision" and self.requests.floor < revision <= self.requests.present:
+        if name == "start_revision" and self.requests.compacted < revision <= self.requests.present:
             return self.gaps.randint(self.ours[revision - 1] + 1, self.ours[revision])
         return self.to_ours(revision, name)
 
@@ -265,7 +266,7 @@ class Comparison:
         self.note_revision(expected, got)
         self.counts["answers"] += 1
         self.counts["errors"] += "code" in expected
-        self.counts["below the floor"] += "compacted" in expected.get("message", "")
+        self.counts["below the compact revision"] += "compacted" in expected.get("message", "")
         self.counts["keys of the past"] += len(expected.get("kvs", [])) if request.get("revision") else 0
         if path == "kv/txn" and "code" in expected and got.get("code") == expected["code"]:
             return expected  # of several faults either may be named
@@ -278,7 +279,7 @@ class Comparison:
     def compact(self):
         request = self.requests.compaction()
         if "code" not in self.ask("kv/compaction", request):
-            self.requests.floor = request["revision"]
+            self.requests.compacted = request["revision"]
             self.counts["compactions"] += 1
 
     # ---- watches ----
@@ -296,17 +297,17 @@ class Comparison:
 
     def compare_watch(self, request, of_etcd, of_raftd):
         """Returns etcd's events."""
-        last, floor = self.make_last_event(request), self.requests.floor
+        last, compacted = self.make_last_event(request), self.requests.compacted
         expected, their_end = of_etcd.finish(last)
         got, our_end = of_raftd.finish(self.ours[last])
         if translate(their_end, unchanged) != translate(our_end, self.to_theirs):
             differ("the end of the watch", request, their_end, our_end)
-        if request.get("start_revision") == floor and not their_end:
+        if request.get("start_revision") == compacted and not their_end:
             # Of the compact revision's own revision etcd has lost prev_kv, and some versions the
             # deletions. So raftd is compared with what etcd sent before its Compact.
-            own = [seen for event in self.events[floor] for seen in as_watched(event, request)]
-            expected = own + [event for event in expected if revision_of(event) > floor]
-            self.counts["events at the floor"] += len(own)
+            own = [seen for event in self.events[compacted] for seen in as_watched(event, request)]
+            expected = own + [event for event in expected if revision_of(event) > compacted]
+            self.counts["events at the compact revision"] += len(own)
         for theirs, ours in itertools.zip_longest(translate(expected, unchanged), translate(got, self.to_theirs)):
             if theirs != ours:
                 differ("an event of the watch", request, theirs, ours)
@@ -323,7 +324,7 @@ class Comparison:
 
     def round(self):
         wanted = self.standing_watches() + [self.requests.watch() for _ in range(5)]
-        wanted.append({**wanted[0], "start_revision": self.requests.floor})
+        wanted.append({**wanted[0], "start_revision": self.requests.compacted})
         of_all_keys, *others = [self.open_watch(request) for request in wanted]
         for _ in range(REQUESTS_IN_ROUND):
             self.ask(*self.requests.next())

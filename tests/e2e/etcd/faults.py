@@ -207,15 +207,15 @@ def streams_that_need_a_leader_survive_a_short_election():
 @case(Grpc, Gateway)
 def a_watch_is_cancelled_below_the_compact_revision_and_not_below_the_log(client):
     c, key = client(leader()), fresh()
-    old, floor = c.set(key, b"old"), c.set(key, b"new")
-    until(lambda: [c.set(fresh()) for _ in range(50)] and status(leader())["log_first"] > floor + 1)
+    old, compacted = c.set(key, b"old"), c.set(key, b"new")
+    until(lambda: [c.set(fresh()) for _ in range(50)] and status(leader())["log_first"] > compacted + 1)
     with c.watch(key=key, start_revision=old) as watch:
         same([event.kv.value for event in watch.events(2)], [b"old", b"new"])
-    c.compact(revision=floor)
+    c.compact(revision=compacted)
     fails(11, COMPACTED, c.range, key=key, revision=old)
     with c.watch(key=key, start_revision=old) as watch:
-        same(next(watch).body, dict(canceled=True, compact_revision=floor))
-    with c.watch(key=key, start_revision=floor, prev_kv=True) as watch:
+        same(next(watch).body, dict(canceled=True, compact_revision=compacted))
+    with c.watch(key=key, start_revision=compacted, prev_kv=True) as watch:
         same([(event.kv.value, event.prev_kv.value) for event in watch.events(1)], [(b"new", b"old")])
 
 

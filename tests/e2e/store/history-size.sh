@@ -51,11 +51,11 @@ check "the second half of the rounds adds less than a tenth of what it writes" \
 promised=$(($(number_of 1 store_used) * 3 / 2 / 1024 + (history_mib * 3 / 2 + log_mib + 64) * 1024))
 check "the directory is within the $promised KiB of the manual" [ "${kib[20]}" -le "$promised" ]
 
-floor=$(number_of 1 floor)
+compacted=$(number_of 1 floor)
 http GET 1 /metrics
-matches "the metrics have the floor" $'\n'"raftd_history_floor $floor"$'\n' "$body"
+matches "the metrics have the compact revision" $'\n'"raftd_history_floor $compacted"$'\n' "$body"
 matches "its time" 'raftd_history_floor_timestamp_seconds [1-9][0-9]{9}[^0-9]' "$body"
 matches "and the size" 'raftd_history_bytes [1-9][0-9]{6}' "$body"
-answers GET 1 "/db/?prefix=key-1&at=$floor" 200
-answers GET 1 "/db/?prefix=key-1&at=$((floor - 1))" 410
+answers GET 1 "/db/?prefix=key-1&at=$compacted" 200
+answers GET 1 "/db/?prefix=key-1&at=$((compacted - 1))" 410
 finish

@@ -32,7 +32,7 @@ other=$((follower % 3 + 1))
 check "a key is set" ctl put app/colour blue
 answers DELETE "$first" "/db/?prefix=app/" 200
 mistake=$(number revision)
-floor=$(number_of "$first" floor)
+compacted=$(number_of "$first" floor)
 
 # ---- a follower ----
 
@@ -51,10 +51,10 @@ matches "the removal of a member with room is refused" 'only 1 of them reachable
 equals "writes of more than its ballast are taken" 64 "$(overwrite "$first" large 64)"
 eventually "it waits" 20 says "critical: kv$follower: .*\[no_space\]" status
 answers GET "$follower" "/db/app/colour?stale" 404
-check "the compact revision has stayed" has_compact_revision "$first" "$floor"
+check "the compact revision has stayed" has_compact_revision "$first" "$compacted"
 free_disk "$follower"
 eventually "it catches up by itself" 30 is_whole
-check "with the whole history" has_compact_revision "$follower" "$floor"
+check "with the whole history" has_compact_revision "$follower" "$compacted"
 
 # ---- the leader ----
 
@@ -62,7 +62,7 @@ fill_disk "$first"
 check "a write at a full leader is taken" ctl put other value
 eventually "another member leads" 10 is_led_by_another "$first"
 gives 0 'Done: 1 restored' undo "$mistake" -yes
-check "the compact revision has stayed" has_compact_revision "$(leader)" "$floor"
+check "the compact revision has stayed" has_compact_revision "$(leader)" "$compacted"
 
 # ---- a majority ----
 

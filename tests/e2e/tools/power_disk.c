@@ -91,14 +91,14 @@ static struct {
     unsigned change_count;
     struct name_change changes[CHANGES_MAX];
 } disk;
-static uint64_t chance = 88172645463325252u;
+static uint64_t random_state = 88172645463325252u;
 
 static uint32_t random_below(uint32_t n)
 {
-    chance ^= chance << 13;
-    chance ^= chance >> 7;
-    chance ^= chance << 17;
-    return (uint32_t)(chance >> 32) % n;
+    random_state ^= random_state << 13;
+    random_state ^= random_state >> 7;
+    random_state ^= random_state << 17;
+    return (uint32_t)(random_state >> 32) % n;
 }
 
 /* ---- files ---- */
@@ -827,7 +827,7 @@ int main(int argc, char **argv)
         perror("power_disk: setrlimit");
 #endif
     if (argc == 3)
-        chance ^= strtoull(argv[2], NULL, 10);
+        random_state ^= strtoull(argv[2], NULL, 10);
     put_name(&disk.now, "", root);
     put_name(&disk.safe, "", root);
     return fuse_main(3, arguments, &operations, NULL);
