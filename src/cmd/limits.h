@@ -132,39 +132,6 @@ _Static_assert(OPTIONS_VALUE_SIZE_DEFAULT < MMAP_OPEN_BYTES, "usual values come 
 
 _Static_assert(SORTER_PAIR_MAX < ETCD_FILE_SORT_BYTES, "the memory for sorting holds the largest pair");
 
-/* ---- raftd dev ---- */
-
-#define DEV_MEMBERS_INITIAL  3    /* a, b and c */
-#define DEV_MEMBERS_MAX      5    /* members d and e can be added */
-#define DEV_CALL_MS          7000 /* timeout for a request to a member, which responds within 5 s */
-#define DEV_CONNECT_MS       1000 /* timeout for testing whether a port is open */
-#define DEV_LISTEN_POLL_MS   10   /* poll interval until a member listens */
-#define DEV_LISTEN_POLLS_MAX 1000 /* maximum number of polls until a member listens */
-#define DEV_TURN_MS          50   /* poll interval for the logs */
-#define DEV_HELP_TURN        30   /* the turn that prints the help, after the startup logs */
-#define DEV_PACKETS_A_TURN   64   /* channel packets read before the network runs again */
-#define DEV_LINE_MAX         200  /* bytes of a command */
-
-#define NETWORK_CONNECTIONS_MAX 128         /* member connections; further ones are closed */
-#define NETWORK_READ_BYTES      (64u << 10) /* bytes per read */
-#define NETWORK_QUEUE_BYTES     (8u << 20)  /* per direction; a full queue blocks the sender */
-
-#define LESSON_PORT_OFFSET   20000      /* added to the first client port */
-#define LESSON_VIEWERS_MAX   4          /* open pages; a browser allows six connections to a port */
-#define LESSON_THREADS       "16"       /* threads for the viewers and their commands */
-#define LESSON_BACKLOG_BYTES (8u << 20) /* unsent steps at which a viewer must reconnect */
-#define LESSON_SEND_MS       40         /* interval at which a viewer is sent the new steps */
-/* Log entries whose terms a step includes. Must match COLUMNS in lesson/logs.js. */
-#define LESSON_LOG_ENTRIES 12
-/* Link latency is this fraction of the election timeout. Messages are slow enough to see, and a
- * round trip is still shorter than the heartbeat interval. */
-#define LESSON_LATENCY_PART 8
-/* The end of a connection is delayed by this many latencies, so that election timers expire
- * first, as in the paper. */
-#define LESSON_CLOSE_LATENCIES (3 * LESSON_LATENCY_PART)
-
-_Static_assert(START_LEAD_MS < DEV_LISTEN_POLLS_MAX * DEV_LISTEN_POLL_MS, "the first member has time to elect itself");
-
 /* ---- started as etcd ---- */
 
 #define ETCD_ELECTION_MS    1000 /* the default of etcd's --election-timeout */

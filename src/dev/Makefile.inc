@@ -6,6 +6,7 @@ raftd_SOURCES += \
 	src/dev/dev.c \
 	src/dev/lesson_server.c \
 	src/dev/lesson_server.h \
+	src/dev/limits.h \
 	src/dev/network.c \
 	src/dev/network.h \
 	src/dev/observer.c \

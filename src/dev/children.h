@@ -12,7 +12,7 @@
 #include <sys/types.h>
 
 #include "base/err.h"
-#include "cmd/limits.h"
+#include "dev/limits.h"
 #include "dev/observer.h"
 
 #define CLEAR_LINE "\r\033[K"

@@ -13,12 +13,12 @@
 
 #include "base/check.h"
 #include "base/text.h"
-#include "cmd/limits.h"
 #include "cmd/options/options.h"
 #include "cmd/subcommand.h"
 #include "dev/children.h"
 #include "dev/command.h"
 #include "dev/lesson_server.h"
+#include "dev/limits.h"
 #include "dev/observer.h"
 
 /* The peer port of member c must be a port, too. */

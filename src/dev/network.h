@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "cmd/limits.h"
+#include "dev/limits.h"
 
 /* An all-zero struct is a valid initial state. The owner may change latency_ms and is_cut between
  * calls. */

@@ -2,7 +2,7 @@
 
 #include <sys/param.h>
 
-#include "cmd/limits.h"
+#include "dev/limits.h"
 #include "server/replay.h"
 
 static void set_number(json_t *object, const char *name, uint64_t value)
