@@ -204,8 +204,8 @@ static void print_state(struct recovery *r)
     printf("store          %" PRIu64 " key%s, as of entry %" PRIu64 " of term %" PRIu64 "\n", r->stats.keys,
            text_plural(r->stats.keys), r->position.applied.index, r->position.applied.term);
     if (r->stats.has_users)
-        printf("users          as of auth revision %" PRIu64 "; checks are %s\n", r->position.metadata.auth.revision,
-               r->position.metadata.auth.is_on ? "on" : "off");
+        printf("users          as of auth revision %" PRIu64 "; authentication is %s\n",
+               r->position.metadata.auth.revision, r->position.metadata.auth.is_on ? "enabled" : "disabled");
     printf("configuration  of entry %" PRIu64 ":\n", r->config_index);
     for (unsigned k = 0; k < r->members.count; k++) {
         const struct member *m = &r->members.list[k];

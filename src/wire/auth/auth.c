@@ -383,9 +383,10 @@ struct auth_summary auth_summarise(const struct auth_census *census, bool is_on)
     char limits[48] = "";
 
     if (census->limits > 0)
-        snprintf(limits, sizeof limits, ", limits for %" PRIu64 " name%s", census->limits, text_plural(census->limits));
-    snprintf(summary.text, sizeof summary.text, "%" PRIu64 " user%s, %" PRIu64 " role%s%s; checks are %s",
+        snprintf(limits, sizeof limits, ", rate limits for %" PRIu64 " name%s", census->limits,
+                 text_plural(census->limits));
+    snprintf(summary.text, sizeof summary.text, "%" PRIu64 " user%s, %" PRIu64 " role%s%s; authentication is %s",
              census->users, text_plural(census->users), census->roles, text_plural(census->roles), limits,
-             is_on ? "on" : "off");
+             is_on ? "enabled" : "disabled");
     return summary;
 }

@@ -152,9 +152,10 @@ struct auth_census {
 };
 void auth_census_add(struct auth_census *census, enum auth_kind kind);
 struct auth_summary {
-    char text[128];
+    char text[160];
 };
-/* Formats a summary such as "2 users, 1 role, limits for 1 name; checks are on". */
+/* Formats a summary such as "2 users, 1 role, rate limits for 1 name; authentication is
+ * enabled". */
 struct auth_summary auth_summarise(const struct auth_census *census, bool is_on);
 
 /* These functions encode or decode the fields that records and changes (auth_change.h) share. */

@@ -179,9 +179,9 @@ check "they are deleted or replaced" data mend 9
 } >/dev/null 2>&1
 save mended --user root:secret
 matches "then the snapshot is taken, with notes" \
-    '1 key and .*5 old revisions.*Imported: 3 users, 2 roles; checks are on.*without a password: 1.*skipped: 0 users and 1 role .* 2097152 bytes.*-max-value-size.*status 0$' \
+    '1 key and .*5 old revisions.*Imported: 3 users, 2 roles; authentication is enabled.*without a password: 1.*skipped: 0 users and 1 role .* 2097152 bytes.*-max-value-size.*status 0$' \
     "$(said restore mended node.4)"
-matches "the directory has the users" 'sound.*it has 3 users, 2 roles; checks are on.status 0$' "$(said verify node.4)"
+matches "the directory has the users" 'sound.*it has 3 users, 2 roles; authentication is enabled.status 0$' "$(said verify node.4)"
 start 4
 eventually "member 4 is ready" 10 ready 4
 matches "it asks for a user" 'user name is empty' "$(at 4 get config 2>&1)"
@@ -192,7 +192,7 @@ matches "which cannot be read" 'permission denied' "$(at 4 --user other:secret g
 matches "nor can its single key be written" 'permission denied' "$(at 4 --user other:secret put config v 2>&1)"
 equals "root may do everything" v "$(at 4 --user root:secret get zz --print-value-only 2>&1)"
 at 4 --user root:secret snapshot save again >save.out 2>&1
-matches "and root's snapshot has the users" 'it has 3 users, 2 roles; checks are on' "$(said verify again)"
+matches "and root's snapshot has the users" 'it has 3 users, 2 roles; authentication is enabled' "$(said verify again)"
 stop 4
 
 # ---- the users of an etcd that never enabled authentication ----

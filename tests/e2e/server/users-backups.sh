@@ -73,7 +73,7 @@ answers HEAD 1 /backup 200 -H "$(bearer reader)"
 equals "a header says so" left-out "$(header Raftd-Users)"
 answers HEAD 1 /backup 200 -H "$(bearer ann)"
 equals "and that an administrator gets more" included "$(header Raftd-Users)"
-matches "verify counts them" 'it has 3 users, 0 roles, limits for 1 name; checks are on$' "$("$raftd" verify all.dump)"
+matches "verify counts them" 'it has 3 users, 0 roles, rate limits for 1 name; authentication is enabled$' "$("$raftd" verify all.dump)"
 matches "and finds none in the other dump" ' 1 key as of entry [0-9]+ of term [0-9]+$' "$("$raftd" verify keys.dump)"
 equals "which has the format of release 0.3.0" 4 "$(od -An -t u4 -j 8 -N 4 keys.dump | xargs)"
 for file in all.dump keys.dump; do
@@ -108,7 +108,7 @@ done >secrets
 equals "no token or hash is in log, metrics, history or recording" "" "$(grep -laFf secrets shown node.1.log recording*)"
 
 # ---- new clusters ----
-matches "restore takes the users" 'Imported: 3 users, 0 roles, limits for 1 name; checks are on' \
+matches "restore takes the users" 'Imported: 3 users, 0 roles, rate limits for 1 name; authentication is enabled' \
     "$("$raftd" restore all.dump node.2)"
 run 2
 admits 2 200 401
@@ -118,7 +118,7 @@ for file in keys.dump all.lines; do
     matches "and says that $file has none" 'no users.*Start it: raftd -users FILE' "$("$raftd" restore $file node.3)"
     does_not_start 3 'with -users FILE, or with -ignore-backup-auth'
 done
-matches "recover keeps them" 'users +as of auth revision 6; checks are on.*users that this member knew' \
+matches "recover keeps them" 'users +as of auth revision 6; authentication is enabled.*users that this member knew' \
     "$("$raftd" recover -force-new-cluster node.1)"
 matches "in a sound directory" 'sound.*it has 3 users' "$("$raftd" verify node.1)"
 run 1
