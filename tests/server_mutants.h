@@ -43,7 +43,7 @@
     X(RESTORE_NO_SEARCH, "restored keys get no countdowns")                                                            \
     X(SEARCH_TOO_SOON, "a new leader searches the store before it has applied the renewals of earlier terms")          \
     X(SHORT_TIME_GOES_ON, "a short time goes on under a new leader, although its renewals have no entry")              \
-    X(LONG_TIME_ANEW, "a new leader gives a long time anew")                                                           \
+    X(LONG_TTL_RESTARTS, "a new leader restarts a long TTL")                                                           \
     X(RESTORED_TIME_GOES_ON, "the time of a restored key counts from before the restore")                              \
     X(SET_WITHOUT_START, "a set does not note the counter of elapsed time")                                            \
     X(RENEWAL_UNLOGGED, "the renewal of a long time succeeds without an entry")                                        \

@@ -11,11 +11,12 @@ set -eu
 
 # check_code: covers identifiers, comments and strings. Released names keep their spelling.
 check_code() {
-    local retired='archiver|changeover|damag|leap|stranger'
+    local retired='(\b|_)anew|archiver|changeover|damag|leap|outlook|spoil|stranger|_look_ms|enum right|http_reply'
     local released='(kv|PATH|")[.]damaged|records_damaged_total|the log leaps|"leaped"|leap second'
 
     grep -rnIiE "$retired" src tests --exclude-dir=corpus | sed -E "s/$released//g" | grep -iE "$retired" || return 0
-    echo "replace these terms with: backup task, format upgrade, corrupt, revision bump, unauthenticated client"
+    echo "replace these terms with: again, backup task, format upgrade, corrupt, revision bump, preview," \
+        "unauthenticated client, poll, permission, response"
     return 1
 }
 

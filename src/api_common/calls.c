@@ -124,7 +124,7 @@ void call_abandon(struct call *call)
 }
 
 /* A call has something to do when its time has come, such as to propose a batch or to give up. */
-static void look_at_due(struct calls *all, const struct call_list *list)
+static void inspect_due(struct calls *all, const struct call_list *list)
 {
     const uint64_t now_us = clock_now_us();
 
@@ -186,7 +186,7 @@ static void turn(void *calls)
     service_record_turn(all->node);
     if (now_us >= all->due_us) {
         all->due_us = LOOP_NEVER;
-        look_at_due(all, &all->open);
+        inspect_due(all, &all->open);
     }
     while (end_next(all))
         continue;
@@ -208,7 +208,7 @@ static void tick(void *calls)
 {
     struct calls *all = calls;
 
-    look_at_due(all, &all->waits);
+    inspect_due(all, &all->waits);
 }
 
 void calls_init(struct calls *all, struct node *node, struct loop *loop, struct service_result *result)

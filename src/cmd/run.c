@@ -467,7 +467,7 @@ static int join_cluster(struct run *r, struct why *why)
 }
 
 /* Waits for the other members of -cluster, with open ports, so that /livez is answered. If none of
- * them has a cluster, the first of the list starts anew, without targets, and so creates it. */
+ * them has a cluster, the first of the list starts again, without targets, and so creates it. */
 static int await_list(struct run *r, struct why *why)
 {
     bool taken = false;
@@ -589,7 +589,7 @@ bool run_server(struct options *o, struct why *why)
         return false;
     if (security_files_init(&r.files, o, why) != 0)
         ending = NODE_FAILED;
-    while (ending == NODE_INVITED || ending == NODE_OLD_COPY) /* it starts anew, to join */
+    while (ending == NODE_INVITED || ending == NODE_OLD_COPY) /* it starts again, to join */
         ending = run_member(&r, why);
     security_files_clear(&r.files);
     return ending != NODE_FAILED;

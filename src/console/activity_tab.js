@@ -1,4 +1,4 @@
-// The tab Activity: the answer of /activity, which one member gathers from all.
+// The tab Activity: the response of /activity, which one member gathers from all.
 import {HOME, askJson, asFailure, pause} from './api.js';
 import {decode, shown} from './bytes.js';
 import {choice, el, emptyState, factList, fill, notice} from './dom.js';

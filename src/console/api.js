@@ -4,7 +4,7 @@ import {token} from './session.js';
 /** The server that has served the console, or a proxy before it. It ends with a slash. */
 export const HOME = new URL('.', location.href).href;
 
-export const NO_ANSWER = 0, NOT_LEADER = 307;
+export const NO_RESPONSE = 0, NOT_LEADER = 307;
 export const LINES = 'application/x-ndjson';
 
 const TIMEOUT_MS = 35000; // a member ends a listing after 30 s
@@ -76,7 +76,7 @@ export async function exchange(url, options, read) {
     if (!response.ok) throw refusal(response, await response.text());
     return await read(response);
   } catch (error) {
-    throw error instanceof Failure ? error : new Failure(NO_ANSWER, `${new URL(url).host} did not respond.`);
+    throw error instanceof Failure ? error : new Failure(NO_RESPONSE, `${new URL(url).host} did not respond.`);
   } finally {
     clearTimeout(timer);
     signal?.removeEventListener('abort', end);
@@ -96,7 +96,7 @@ export function parse(text) {
   try {
     return JSON.parse(text);
   } catch {
-    throw new Failure(NO_ANSWER, 'The response is not from raftd.');
+    throw new Failure(NO_RESPONSE, 'The response is not from raftd.');
   }
 }
 

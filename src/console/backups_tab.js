@@ -1,5 +1,5 @@
 // The tab Backups: each member's scheduled backups, from /backups.
-import {HOME, NO_ANSWER, askJson, asFailure} from './api.js';
+import {HOME, NO_RESPONSE, askJson, asFailure} from './api.js';
 import {toast} from './dialog.js';
 import {button, el, emptyState, fill, notice} from './dom.js';
 import {fetchFile, saveFile} from './download.js';
@@ -102,7 +102,7 @@ function absenceNote(member, source) {
       el('kbd', '', '-backup-dir DIRECTORY'), '. It then writes a backup every hour, or as set by ',
       el('kbd', '', '-backup-every'), '.');
   // A browser reports a rejected cross-origin request like a network failure.
-  if (failure?.status === NOT_FOUND || failure?.status === NO_ANSWER && member.reachedAt !== HOME)
+  if (failure?.status === NOT_FOUND || failure?.status === NO_RESPONSE && member.reachedAt !== HOME)
     return notice('warn', `The member (raftd ${member.status.version}) did not send its list. `,
       'Releases before 0.5.0 do not serve backups to the console.', ...otherWay);
   if (failure) return notice('bad', failure.message);

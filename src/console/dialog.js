@@ -1,5 +1,5 @@
 // Dialogues that lead to a write, and the line that says that it is done.
-import {NOT_LEADER, NO_ANSWER, asFailure} from './api.js';
+import {NOT_LEADER, NO_RESPONSE, asFailure} from './api.js';
 import {shown} from './bytes.js';
 import {button, byId, el, fill, notice} from './dom.js';
 import {refresh} from './live.js';
@@ -20,7 +20,7 @@ import {number} from './words.js';
  */
 
 const TOAST_MS = 5000;
-const OUTCOME_UNKNOWN = [NO_ANSWER, 502, 503, 504];
+const OUTCOME_UNKNOWN = [NO_RESPONSE, 502, 503, 504];
 
 let toastTimer = 0;
 

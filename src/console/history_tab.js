@@ -30,9 +30,9 @@ const SEARCH_REQUESTS = 8; // for one page; a member ends each after a part of t
 /** @type {(search: Search, parameters: import('./route.js').Parameters, signal: AbortSignal) => Promise<Page>} */
 async function readHistory({key, prefixes, filter}, parameters, signal) {
   const path = 'history/' + encode(key ?? '').replace(/\//g, '%2F');
-  const answer = await ask(readUrl(path, {prefix: prefixes, ...filter, ...parameters}), {signal});
-  const lines = parseLines(answer.text);
-  return {lines: lines.filter(line => !line.next), next: lines.find(line => line.next)?.next, index: answer.index};
+  const response = await ask(readUrl(path, {prefix: prefixes, ...filter, ...parameters}), {signal});
+  const lines = parseLines(response.text);
+  return {lines: lines.filter(line => !line.next), next: lines.find(line => line.next)?.next, index: response.index};
 }
 
 /** @type {(search: Search, before: string | undefined, signal: AbortSignal) => Promise<Page>} */

@@ -33,7 +33,7 @@ function copyButton({value}) {
 /** @type {(pair: Pair, signal: AbortSignal) => Promise<string>} Empty: the history does not have it. */
 async function lastChangeOf({key, etag}, signal) {
   const url = readUrl('history/', {prefix: key, revision: String(etag), summary: '1'});
-  const [line] = await ask(url, {signal, accept: LINES}).then(answer => parseLines(answer.text), () => []);
+  const [line] = await ask(url, {signal, accept: LINES}).then(response => parseLines(response.text), () => []);
   return line ? `${moment(new Date(line.time))}, by ${line.user ?? line.client}` : '';
 }
 
@@ -85,12 +85,12 @@ export function keyPanel(root, key, listLink, signal) {
   fill(root, title());
   // The value may be large, and most changes in its folder are of other keys.
   return async () => {
-    const answer = await ask(readUrl('db/', {prefix: key, limit: '1'}), {signal});
-    const [first] = parse(answer.text).items, etag = first && decode(first.key) === key ? first.etag : 0;
+    const response = await ask(readUrl('db/', {prefix: key, limit: '1'}), {signal});
+    const [first] = parse(response.text).items, etag = first && decode(first.key) === key ? first.etag : 0;
     if (etag !== shownEtag) {
       const pair = await readPair(key, signal), lastChange = pair.etag === 0 ? '' : await lastChangeOf(pair, signal);
       if (!signal.aborted) draw(pair, lastChange);
     }
-    return answer.index;
+    return response.index;
   };
 }

@@ -131,17 +131,17 @@ export function keysTab(root) {
     const revealed = new Set();
     let shownUpTo = Infinity;
     return async () => {
-      const answer = await ask(readUrl('db/', {prefix, after, contains: search, folders: search ? undefined : '1',
+      const response = await ask(readUrl('db/', {prefix, after, contains: search, folders: search ? undefined : '1',
         limit: String(PAGE_ITEMS), preview: String(PREVIEW_BYTES)}), {signal});
       /** @type {Page} */
-      const page = parse(answer.text);
+      const page = parse(response.text);
       const folders = page.items.flatMap(item => 'folder' in item ? folderRow(place, decode(item.folder)) : []);
       const keys = page.items.flatMap(item =>
         'key' in item ? el('li', item.etag > shownUpTo ? 'fresh' : '', ...keyRowParts(place, item, revealed)) : []);
       drawList([...folders, ...keys], nothingFound(place));
       fill(footer, ...pager(place, page));
-      shownUpTo = answer.index;
-      return answer.index;
+      shownUpTo = response.index;
+      return response.index;
     };
   }
 
@@ -182,7 +182,7 @@ export function keysTab(root) {
     else location.assign(searchedFor);
   }
 
-  // A member goes on with a search whose client has left, so the next one waits for its answer.
+  // A member goes on with a search whose client has left, so the next one waits for its response.
   function searchSoon() {
     clearTimeout(typingTimer);
     typingTimer = setTimeout(() => {

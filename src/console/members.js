@@ -38,7 +38,7 @@ import {user} from './session.js';
  */
 
 const POLL_MS = 1000, TIMEOUT_MS = 4000, RETRY_MS = 2000, WITNESS_POLL_MS = 5000;
-const BALANCED_MS = 5000; // so long a member counts as reached while others answer at its address
+const BALANCED_MS = 5000; // so long a member counts as reached while others respond at its address
 
 /**
  * @typedef {object} Cluster
@@ -92,7 +92,7 @@ function reader() {
 export const readUrl = (path, parameters) =>
   reader() + path + query({...parameters, stale: cluster.newest && !leader() ? '1' : undefined});
 
-/** @type {(listener: () => void, signal?: AbortSignal) => void} Calls it at once, and after each answer. */
+/** @type {(listener: () => void, signal?: AbortSignal) => void} Calls it at once, and after each response. */
 export function onMembers(listener, signal) {
   events.addEventListener('change', listener, {signal});
   listener();

@@ -86,11 +86,11 @@ const askedAt = new Map();
 /** @param {string} url */
 async function readGauges(url) {
   askedAt.set(url, Date.now());
-  const answer = await ask(url + 'metrics').catch(() => null);
-  if (!answer?.member) return;
+  const response = await ask(url + 'metrics').catch(() => null);
+  if (!response?.member) return;
   /** @param {string} name */
-  const value = name => Number(answer.text.match(new RegExp(`^${name} (.*)`, 'm'))?.[1]);
-  gauges.set(answer.member, {diskFreeBytes: value('raftd_disk_free_bytes'),
+  const value = name => Number(response.text.match(new RegExp(`^${name} (.*)`, 'm'))?.[1]);
+  gauges.set(response.member, {diskFreeBytes: value('raftd_disk_free_bytes'),
     certificateEndS: value('raftd_tls_certificate_expiry_timestamp_seconds')});
 }
 

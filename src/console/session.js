@@ -32,9 +32,9 @@ export function setToken(text) {
   else storage()?.removeItem(TOKEN_ITEM);
 }
 
-/** @param {User} answer Of /user, with encoded prefixes. */
-export function setUser(answer) {
-  Object.assign(user, answer, {read: answer.read.map(decode), write: answer.write.map(decode)});
+/** @param {User} response Of /user, with encoded prefixes. */
+export function setUser(response) {
+  Object.assign(user, response, {read: response.read.map(decode), write: response.write.map(decode)});
 }
 
 /** @param {Bytes} key Or a prefix. */

@@ -76,7 +76,7 @@ export function editPermissions({name, rights, roles}, changed) {
   async function run() {
     const wanted = permissionsIn(field);
     const granted = wanted.filter(permission => !rights.includes(permission));
-    // The answer has them as the list spells them: a permission in another spelling is not revoked.
+    // The response has them as the list spells them: a permission in another spelling is not revoked.
     const kept = granted.length > 0 ? [...wanted, ...(await post('grant', {name, rights: granted})).rights] : wanted;
     const revoked = rights.filter(permission => !kept.includes(permission));
     const last = revoked.length > 0 ? await post('revoke', {name, rights: revoked}) : {};

@@ -1,4 +1,4 @@
-// The tab Users: the answer of /users, with the buttons that change it.
+// The tab Users: the response of /users, with the buttons that change it.
 import {HOME, askJson, asFailure, pause} from './api.js';
 import {badge, button, el, emptyState, fill, notice} from './dom.js';
 import {leader} from './members.js';

@@ -28,8 +28,8 @@ const CONDITION_FAILED = 412;
  */
 export async function readPair(key, signal) {
   // Unlike /db/KEY, a listing has the time to live, and can name the keys "." and "..".
-  const answer = await ask(readUrl('db/', {prefix: key, limit: '1'}), {signal, accept: LINES});
-  const [line] = parseLines(answer.text);
+  const response = await ask(readUrl('db/', {prefix: key, limit: '1'}), {signal, accept: LINES});
+  const [line] = parseLines(response.text);
   if (!line || decode(line.key) !== key) return {key, value: '', etag: 0};
   return {key, value: valueOf(line), etag: line.etag, ttl: line.ttl, leaseTtl: line.lease_ttl};
 }
@@ -92,10 +92,10 @@ export const deleteFolder = (folder, seen) => doIf(
 
 /** @type {(folder: Bytes, named: number) => Promise<{total: number, first: Bytes[], seen: number}>} */
 export async function countFolder(folder, named) {
-  const answer = await callEtcd('range', {...rangeOf(folder), keys_only: true, limit: named});
+  const response = await callEtcd('range', {...rangeOf(folder), keys_only: true, limit: named});
   /** @type {{key: string}[]} */
-  const pairs = answer.kvs ?? [];
-  return {total: Number(answer.count ?? 0), first: pairs.map(p => atob(p.key)), seen: Number(answer.header.revision)};
+  const pairs = response.kvs ?? [];
+  return {total: Number(response.count ?? 0), first: pairs.map(p => atob(p.key)), seen: Number(response.header.revision)};
 }
 
 /** @param {Bytes} folder It ends with a slash, and "0" is the byte after that. */

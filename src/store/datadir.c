@@ -275,7 +275,7 @@ static int enter_to_fill(struct datadir *d, struct why *why)
     return err;
 }
 
-static int enter_to_look(struct datadir *d, struct why *why)
+static int enter_read_only(struct datadir *d, struct why *why)
 {
     int err = lock_directory(d, LOCK_SH, why);
 
@@ -327,7 +327,7 @@ int datadir_create(const char *path, const char *owner, struct datadir **out, st
 
 int datadir_open_read_only(const char *path, struct datadir **out, struct why *why)
 {
-    return open_with(enter_to_look, path, "", out, why);
+    return open_with(enter_read_only, path, "", out, why);
 }
 
 /* Removes in reverse order. A file that cannot be removed keeps the directory from being used, as

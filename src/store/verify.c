@@ -106,7 +106,7 @@ static void check_revision(struct walk *w, const struct record *r)
                      w->count, r->revision, w->kv.state.applied.index);
 }
 
-static void look_at_record(struct walk *w, struct view key, const MDB_val *data)
+static void inspect_record(struct walk *w, struct view key, const MDB_val *data)
 {
     struct record r;
     uint64_t hash = 0;
@@ -137,7 +137,7 @@ static int walk_keys(struct walk *w)
     /* The count ends the walk, because a corrupt tree may have cycles. */
     while (err == 0 && w->count <= w->listed) {
         w->count++;
-        look_at_record(w, c->key, &c->value);
+        inspect_record(w, c->key, &c->value);
         err = key_cursor_next(c);
     }
     return err == ERR_NOT_FOUND ? 0 : err;
@@ -204,7 +204,7 @@ static uint64_t walk_store(struct walk *w)
     return keys;
 }
 
-static int look_at_row(void *last_revision, const struct history_row *row, const struct record *old)
+static int inspect_row(void *last_revision, const struct history_row *row, const struct record *old)
 {
     (void)old;
     *(raft_index *)last_revision = row->position.revision;
@@ -215,7 +215,7 @@ static void walk_history(struct walk *w)
 {
     struct kv_read_txn t = {.store = &w->kv, .reader = w->r, .state = w->kv.state};
     raft_index last_revision = t.state.metadata.compact_revision;
-    int err = kv_rows_visit_all(&t, look_at_row, &last_revision);
+    int err = kv_rows_visit_all(&t, inspect_row, &last_revision);
 
     mdb_cursor_close(t.rows.cursor);
     if (err != 0)
@@ -223,7 +223,7 @@ static void walk_history(struct walk *w)
                      last_revision);
 }
 
-static int look_at_auth(void *census, const struct record *r)
+static int inspect_auth(void *census, const struct record *r)
 {
     auth_census_add(census, (enum auth_kind)r->key.data[0]);
     return 0;
@@ -234,7 +234,7 @@ static struct auth_census walk_auth(struct walk *w)
     struct kv_read_txn t = {.store = &w->kv, .reader = w->r, .state = w->kv.state};
     struct auth_census census = {0, 0, 0};
 
-    if (kv_auth_visit_all(&t, look_at_auth, &census) != 0)
+    if (kv_auth_visit_all(&t, inspect_auth, &census) != 0)
         verify_error(w->v, "a user, role or rate limit record is corrupt or missing");
     return census;
 }
@@ -310,7 +310,7 @@ static void check_run_and_config(struct walk *w, const struct entry *e, raft_ind
     log_state_add(&w->log, (struct raft_pos){index, term > before ? term : before}, entry_type(e));
 }
 
-static void look_at_entry(struct walk *w, const MDB_val *key, const MDB_val *data)
+static void inspect_entry(struct walk *w, const MDB_val *key, const MDB_val *data)
 {
     struct view in = view_of(data->mv_data, data->mv_size);
     struct entry *e = NULL;
@@ -342,7 +342,7 @@ static void look_at_entry(struct walk *w, const MDB_val *key, const MDB_val *dat
 static void walk_tables(struct walk *w)
 {
     const struct log_state *s = &w->log;
-    int err = walk(w, ENTRIES, look_at_entry);
+    int err = walk(w, ENTRIES, inspect_entry);
 
     if (err != 0)
         verify_error(w->v, "the entries cannot be read beyond %" PRIu64 ": %s", s->last, err_text(err));
@@ -356,7 +356,7 @@ static void walk_tables(struct walk *w)
 }
 
 /* Checks that a record of the journal can be applied to the log. */
-static int look_at_write(void *context, uint64_t generation, const struct log_write *write, struct raft_pos base)
+static int inspect_write(void *context, uint64_t generation, const struct log_write *write, struct raft_pos base)
 {
     struct walk *w = context;
     struct why why;
@@ -402,9 +402,9 @@ void verify_log(const char *path, const struct verify_store *store, struct verif
     s->last = s->base.index;
     walk_tables(&w);
     if (table.journal.salt != 0) { /* else the log has no journal yet */
-        const int err = log_journal_replay(&journal, path, table.journal, look_at_write, &w, &why);
+        const int err = log_journal_replay(&journal, path, table.journal, inspect_write, &w, &why);
 
-        if (err != 0 && err != ERR_STOPPED) /* look_at_write has named that fault */
+        if (err != 0 && err != ERR_STOPPED) /* inspect_write has named that fault */
             verify_error(v, "%s", why.text);
     }
     if (s->hard.term < log_term(s, s->last))

@@ -208,7 +208,7 @@ build_release() {
 
 # ---- chance ----
 
-# Every run makes the same choices; SEED=N makes others. Bash seeds each subshell anew, so only the
+# Every run makes the same choices; SEED=N makes others. Bash seeds each subshell again, so only the
 # shell of the test itself may draw from RANDOM.
 SEED=${SEED:-1}
 RANDOM=$SEED

@@ -302,7 +302,7 @@ class FinalReader(Reader):
 
 
 class Chronicler(Watcher):
-    """Has all changes, and begins anew only when the compact revision has passed it."""
+    """Has all changes, and begins again only when the compact revision has passed it."""
 
     def step(self):
         if self.refusals:

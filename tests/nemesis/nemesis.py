@@ -19,7 +19,7 @@ The clients of single keys (clients.py) are checked by check_history.c; a third 
     transactions  and deletions by prefix take effect at one revision or not at all, and only if their
                   conditions hold. Each listing has what the writes up to its revision have left.
     watches       begin with or after a listing, break off at any line, resume with since at any
-                  member, and begin anew after three times 410 or "gone"; one at each member reads its
+                  member, and begin again after three times 410 or "gone"; one at each member reads its
                   stream to the end. They have each change once, in order, none left out, and agree with
                   all listings and each other. After the faults each reaches the last write, and every
                   member resumes one.

@@ -27,7 +27,7 @@ Watch = collections.namedtuple("Watch", "listing streams")
 Era = collections.namedtuple("Era", "member rate begin end")
 
 ROUNDING_S = 0.002  # members count whole milliseconds
-SHORT_TTL_S = 60  # a new leader begins such a time anew; a longer one goes on
+SHORT_TTL_S = 60  # a new leader restarts such a TTL; a longer one goes on
 
 
 def save(history, path):

@@ -210,7 +210,7 @@ class Tenant(Locker):
 
 
 class Watcher(User):
-    """Follows a prefix from member to member, and begins anew when several do not know the changes."""
+    """Follows a prefix from member to member, and begins again when several do not know the changes."""
 
     def __init__(self, cluster, number, seed, wrong, prefix):
         super().__init__(cluster, number, seed, wrong)

@@ -163,7 +163,7 @@ static void unpack_peer(const struct packed_peer *from, bool leads, struct progr
 }
 
 /* Copies only the used part of the large arrays: this runs for every step. */
-static void work_anew(void)
+static void restart_work(void)
 {
     size_t runs = offsetof(struct raft, terms.runs) + (ENTRIES_LIMIT + 1) * sizeof blank->terms.runs[0];
     size_t after_terms = offsetof(struct raft, terms) + sizeof blank->terms;
@@ -182,7 +182,7 @@ static struct raft *unpack(uint32_t member)
     struct packed p;
 
     memcpy(&p, members.things + member * members.size, sizeof p);
-    work_anew();
+    restart_work();
     work->role = (enum raft_role)p.role;
     work->term = p.term;
     work->vote = p.vote;
@@ -345,7 +345,7 @@ static uint32_t crash(struct raft *r, enum step how)
         return 0; /* the same as without */
     if (written)
         disk.now = disk.after;
-    work_anew();
+    restart_work();
     r->peer_count = 0;
     memset(r->peers, 0, 2 * sizeof r->peers[0]);
     raft_recover(r, (struct raft_hard_state){.term = disk.now.term, .vote = disk.now.vote},
@@ -706,7 +706,7 @@ void members_begin(unsigned terms, unsigned entries)
 
 uint32_t member_new(void)
 {
-    work_anew();
+    restart_work();
     disk = (struct member_disk){.until = 0};
     return write_all(work);
 }

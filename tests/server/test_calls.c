@@ -567,7 +567,7 @@ START_TEST(a_limit_shortens_the_deadline_of_a_call)
 }
 END_TEST
 
-/* Its client is gone, but not its effect, and the call can be used anew. */
+/* Its client is gone, but not its effect, and the call can be used again. */
 START_TEST(an_abandoned_write_goes_on)
 {
     struct node *n = NULL;

@@ -455,7 +455,7 @@ START_TEST(a_key_of_30_days_ends_although_the_member_restarts_daily)
 }
 END_TEST
 
-START_TEST(a_time_of_a_minute_is_given_anew_and_logs_nothing)
+START_TEST(a_ttl_of_a_minute_restarts_and_logs_nothing)
 {
     struct record r;
 
@@ -662,7 +662,7 @@ TEST_MAIN("countdowns", a_key_outlives_turns_of_the_wheel, a_renewal_that_waits_
           a_restored_key_gets_a_countdown_although_its_revision_is_lower, a_long_time_goes_on_after_a_restart,
           a_large_deletion_ends_all_countdowns_except_those_of_new_keys,
           a_restore_ends_the_countdowns_of_the_keys_that_it_lacks,
-          a_key_that_is_deleted_during_the_search_keeps_no_countdown, a_time_of_a_minute_is_given_anew_and_logs_nothing,
+          a_key_that_is_deleted_during_the_search_keeps_no_countdown, a_ttl_of_a_minute_restarts_and_logs_nothing,
           an_older_key_counts_from_the_format_upgrade, a_logged_renewal_changes_nothing_but_the_start,
           a_renewal_is_logged_only_in_the_term_of_its_countdown, a_restored_key_counts_from_the_end_of_the_restore,
           the_counter_makes_up_for_the_time_of_a_full_disk, a_key_of_30_days_ends_although_the_member_restarts_daily,

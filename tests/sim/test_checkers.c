@@ -812,7 +812,7 @@ static struct world *a_world_with_a_long_time(void)
     return w;
 }
 
-START_TEST(a_long_time_that_is_given_anew)
+START_TEST(a_long_ttl_that_restarts)
 {
     struct world *w = a_world_with_a_long_time();
     struct machine *m = machine_leader(w);
@@ -1008,7 +1008,7 @@ static void add_key_tests(TCase *tests)
     tcase_add_test(tests, an_expiry_of_a_key_that_stays);
     tcase_add_test(tests, a_fast_clock_may_halve_the_time);
     tcase_add_test(tests, a_renewal_that_succeeds_after_the_expiry);
-    tcase_add_test(tests, a_long_time_that_is_given_anew);
+    tcase_add_test(tests, a_long_ttl_that_restarts);
     tcase_add_test(tests, a_long_time_that_has_lost_a_renewal);
     tcase_add_test(tests, a_renewal_by_a_deposed_leader);
     tcase_add_loop_test(tests, a_broken_stream, 0, sizeof streams / sizeof *streams);

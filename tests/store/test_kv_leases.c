@@ -45,7 +45,7 @@ static uint64_t close_and_verify(void)
     return verified.keys;
 }
 
-static void begin_anew(void)
+static void start_over(void)
 {
     close_and_verify();
     ck_assert_int_eq(kv_store_remove(temp_path("kv")), 0);
@@ -271,7 +271,7 @@ static void transfer(void)
     const uint64_t hash = position()->hash;
 
     write_dump();
-    begin_anew();
+    start_over();
     ck_assert_int_eq(kv_store_load(s, CLUSTER, temp_path("dump"), NULL), 0);
     ck_assert_uint_eq(position()->hash, hash);
 }
@@ -467,7 +467,7 @@ START_TEST(a_restore_goes_on_through_the_format_upgrade_whatever_the_snapshots_w
     const uint64_t hash = restore_across_format_upgrade(0);
 
     for (unsigned transfer_at = 1; transfer_at <= 2; transfer_at++) {
-        begin_anew();
+        start_over();
         begin_in_format_4();
         ck_assert_uint_eq(restore_across_format_upgrade(transfer_at), hash);
     }
@@ -496,7 +496,7 @@ START_TEST(an_old_dump_is_loaded_into_the_table_of_leases)
     grant(7);
     put(T("a"), 7);
     write_dump();
-    begin_anew();
+    start_over();
     file = fopen(temp_path("dump"), "re");
     backup = dump_stream_reader(file);
     ck_assert(reader_begin_backup(backup));

@@ -294,7 +294,7 @@ static void find_inactive(void *is_found, const struct user_info *facts)
         *(bool *)is_found = true;
 }
 
-static const char *outlook_of(const struct exchange *x, const struct user_request *r)
+static const char *preview_of(const struct exchange *x, const struct user_request *r)
 {
     bool has_inactive = false;
 
@@ -320,7 +320,7 @@ static void change_auth_setting(struct exchange *x, const struct user_request *r
         return;
     }
     json_t *response = response_of(x, r);
-    json_object_set_new(response, "message", json_string(outlook_of(x, r)));
+    json_object_set_new(response, "message", json_string(preview_of(x, r)));
     send_response(x, response);
 }
 

@@ -190,8 +190,8 @@ static void show_dry_run(struct ctl *ctl, const struct reconfig *r)
         output_write(&ctl->client.body);
         return;
     }
-    json_auto_t *outlook = fields_parse(&ctl->client.body);
-    puts(field_text(outlook, "message"));
+    json_auto_t *preview = fields_parse(&ctl->client.body);
+    puts(field_text(preview, "message"));
 }
 
 int run_reconfigure(struct ctl *ctl)

@@ -130,7 +130,7 @@ bool draft_finds(const struct draft *d, const char *name)
 }
 
 /* A pipe or a device could block the reader for ever. */
-static struct stat look_at_file(const char *path)
+static struct stat inspect_file(const char *path)
 {
     struct stat st;
 
@@ -144,7 +144,7 @@ static struct stat look_at_file(const char *path)
 void draft_read(const struct draft *d, const char *name, struct bytes *out)
 {
     const struct path path = path_of(d->dir, name);
-    const size_t size = (size_t)look_at_file(path.text).st_size;
+    const size_t size = (size_t)inspect_file(path.text).st_size;
     uint8_t *text = bytes_reserve(out, size + 1);
     FILE *file = fopen(path.text, "re");
 
@@ -229,7 +229,7 @@ static struct bytes *add_file_like(struct draft *d, const char *name, const stru
 
 struct bytes *draft_replace_file(struct draft *d, const char *name)
 {
-    const struct stat old = look_at_file(path_of(d->dir, name).text);
+    const struct stat old = inspect_file(path_of(d->dir, name).text);
     struct move *m = new_move(name, MOVE_REPLACES);
 
     TAILQ_INSERT_HEAD(&d->moves, m, link);

@@ -179,7 +179,7 @@ void process_tree_signal(struct process_tree *f, int signal)
     }
 }
 
-static bool had_ended_at_last_look(const struct process_tree *f)
+static bool had_ended_at_last_poll(const struct process_tree *f)
 {
     for (size_t i = 0; i < count_of(&f->processes); i++) {
         const struct process *p = process_at(&f->processes, i);
@@ -198,7 +198,7 @@ static bool signal_until_end(struct process_tree *f, int signal, uint64_t limit_
 
     for (;;) {
         process_tree_signal(f, signal);
-        if (had_ended_at_last_look(f))
+        if (had_ended_at_last_poll(f))
             return true;
         if (clock_now_ms() >= until_ms)
             return false;

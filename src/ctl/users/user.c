@@ -217,8 +217,8 @@ static void show_dry_run(struct ctl *ctl, const json_t *body)
         output_write(&ctl->client.body);
         return;
     }
-    json_auto_t *outlook = fields_parse(&ctl->client.body);
-    visible_print_text(field_text(outlook, "message"));
+    json_auto_t *preview = fields_parse(&ctl->client.body);
+    visible_print_text(field_text(preview, "message"));
     putchar('\n');
 }
 

@@ -128,7 +128,7 @@ static void lose_key(struct candidate *c)
 
 static void look(struct candidate *c);
 
-static void after_look(void *candidate, const struct internal_request_outcome *outcome)
+static void after_check(void *candidate, const struct internal_request_outcome *outcome)
 {
     struct candidate *c = candidate;
     struct etcd_txn_response txn;
@@ -167,7 +167,7 @@ static void look(struct candidate *c)
 
     recipe_then(&c->internal_request.request, "request_range", &own);
     recipe_then(&c->internal_request.request, "request_range", &ahead);
-    internal_request_begin(&c->internal_request, PATH_OF_TXN, after_look);
+    internal_request_begin(&c->internal_request, PATH_OF_TXN, after_check);
 }
 
 static void on_watch_due(struct key_watch *w)

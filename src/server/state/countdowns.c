@@ -197,7 +197,7 @@ static uint64_t stored_left_ms(const struct shared *s, raft_time now, const stru
 
     if (!has_long_time(s, r) && !BROKEN(SHORT_TIME_GOES_ON))
         return r->ttl_ms;
-    if (counter_ms < started_ms || BROKEN(LONG_TIME_ANEW))
+    if (counter_ms < started_ms || BROKEN(LONG_TTL_RESTARTS))
         return r->ttl_ms;
     return r->ttl_ms - MIN(counter_ms - started_ms, r->ttl_ms);
 }

@@ -116,7 +116,7 @@ raft_time format_upgrade_due(const struct shared *s)
 }
 
 /* The format that all members are ready for; 0: no higher one than the present. */
-static unsigned look_at_members(struct shared *s, raft_time now)
+static unsigned inspect_members(struct shared *s, raft_time now)
 {
     struct format_upgrade *c = &s->format_upgrade;
     unsigned common = KV_STORE_FORMAT;
@@ -149,7 +149,7 @@ unsigned format_upgrade_poll(struct shared *s, raft_time now)
 {
     s->format_upgrade.poll_at = now + FORMAT_UPGRADE_POLL_MS;
     if (format_upgrade_is_within_window(s))
-        return look_at_members(s, now);
+        return inspect_members(s, now);
     /* Only members of this release have acknowledged the entry that this leader has applied. */
     return KV_STORE_FORMAT;
 }

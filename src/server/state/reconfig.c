@@ -522,7 +522,7 @@ static enum service_code check_writes(const struct shared *s, raft_time now, str
                            next.all, text_plural(next.all), able_voters(next));
 }
 
-static void say_outlook(const struct reconfig *c, struct votes v, struct service_result *r)
+static void describe_preview(const struct reconfig *c, struct votes v, struct service_result *r)
 {
     const struct service_preview *o = &r->preview;
     size_t used =
@@ -570,7 +570,7 @@ enum service_code reconfig_plan(const struct shared *s, raft_time now, struct re
     o->quorum = quorum_of(v.all);
     o->can_lose = can_lose(v.all, able_voters(v));
     o->reconfigures = r->created || !reconfig_is_none(s, &c->next);
-    say_outlook(c, v, r);
+    describe_preview(c, v, r);
     if (c->request->force)
         return SERVICE_OK;
     if (o->reachable >= o->quorum)

@@ -22,7 +22,7 @@ struct reconfig {
 enum service_code reconfig_refuse(struct service_result *r, enum service_code code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* Plans the requested reconfiguration. Sets c->next, which is the current configuration if nothing
- * needs to change. Describes the resulting cluster in r->outlook and, as a sentence, in r->text,
+ * needs to change. Describes the resulting cluster in r->preview and, as a sentence, in r->text,
  * and sets r->created if the member is new. For an addition with ID 0, it only checks whether the
  * addition is possible. For a rejection, r->text has the message. The errors include:
  * - CONFLICT if the reachable voters would no longer form a quorum and `force` is not set, or if a

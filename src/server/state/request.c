@@ -328,7 +328,7 @@ static void note_needs(struct requests *q, const struct request *r)
     q->read_is_scan = !r->of_key;
 }
 
-/* After advance_reads, which sets read_needs anew. */
+/* After advance_reads, which sets read_needs again. */
 static void advance_local_reads(struct shared *s)
 {
     struct requests *q = &s->requests;

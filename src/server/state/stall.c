@@ -46,7 +46,7 @@ raft_time stall_poll_due(const struct shared *s)
 }
 
 /* From its first turn on the event loop always has a job: to make a turn when it is woken. */
-static void look_at_loop(struct shared *s)
+static void inspect_loop(struct shared *s)
 {
     if (atomic_exchange(&s->stall.loop_has_turned, false))
         stall_job_begins(s, STALL_EVENT_LOOP);
@@ -54,7 +54,7 @@ static void look_at_loop(struct shared *s)
         requests_wake_loop(s);
 }
 
-static void count_look(struct stall_watch *w)
+static void count_poll(struct stall_watch *w)
 {
     if (w->has_moved)
         w->polls = 0;
@@ -77,12 +77,12 @@ void stall_poll(struct shared *s, raft_time now, uint64_t store_steps)
     const char *reason = NULL;
 
     stall->poll_at = now + STALL_POLL_MS;
-    look_at_loop(s);
+    inspect_loop(s);
     if (store_steps != stall->store_steps)
         stall->threads[STALL_APPLIER].has_moved = true;
     stall->store_steps = store_steps;
     for (unsigned i = 0; i < STALL_THREADS; i++)
-        count_look(&stall->threads[i]);
+        count_poll(&stall->threads[i]);
 
     reason = BROKEN(STALL_UNNOTICED) ? NULL : find_reason(stall);
     if (reason == stall->reason)

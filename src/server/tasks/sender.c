@@ -365,7 +365,7 @@ static void sender_take(struct shared *s, raft_time now, void *job)
     link_set_secret(j->link, &s->self.secret);
 }
 
-static void look_at_round_trip(struct sender_job *j)
+static void inspect_round_trip(struct sender_job *j)
 {
     if (j->began < j->round_trip_due)
         return;
@@ -379,7 +379,7 @@ static int send_now(struct sender_job *j)
     struct iovec parts[LINK_PARTS_MAX];
 
     FAILPOINT("message-ready");
-    look_at_round_trip(j);
+    inspect_round_trip(j);
     parts[0] = (struct iovec){j->frame.data, j->frame.size};
     for (unsigned i = 0; i < j->count; i++)
         parts[1 + i] = (struct iovec){j->entries[i]->bytes, j->entries[i]->size};

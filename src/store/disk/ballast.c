@@ -71,7 +71,7 @@ void ballast_close(struct ballast *b)
     free(b);
 }
 
-/* A copy of the data directory may have holes in the place of its blocks. Then it begins anew. */
+/* A copy of the data directory may have holes in the place of its blocks. Then it begins again. */
 static void open_file(struct ballast *b)
 {
     const int flags = O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC;

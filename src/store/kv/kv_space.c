@@ -97,7 +97,7 @@ void kv_store_use_ballast(struct kv_store *s, struct ballast *b)
     env_use_ballast(s->env, b);
 }
 
-static void look_at_disk(struct kv_store *s)
+static void inspect_disk(struct kv_store *s)
 {
     atomic_store(&s->disk_free, env_disk_free(s->env));
     atomic_store(&s->disk_checked_at, clock_now_ms());
@@ -108,7 +108,7 @@ void kv_update_free_space(struct kv_store *s)
     const uint64_t size = env_file_size(s->env);
 
     ballast_fill(s->env->ballast);
-    look_at_disk(s);
+    inspect_disk(s);
     atomic_store(&s->file_size, size);
     atomic_store(&s->file_limit, file_growth(0));
     atomic_store(&s->file_growth, file_growth(size));
@@ -164,7 +164,7 @@ static uint64_t disk_left(struct kv_store *s)
 {
     if (atomic_load(&s->disk_free) < KV_DISK_NEAR_BYTES ||
         clock_now_ms() - atomic_load(&s->disk_checked_at) > KV_DISK_POLL_MS)
-        look_at_disk(s);
+        inspect_disk(s);
     return atomic_load(&s->disk_free);
 }
 

@@ -22,7 +22,7 @@ bool old_dump_can_have(unsigned format, const struct record *r)
     if (r->key.size > OLD_KEY_MAX)
         return false;
     if (r->version == 1 && r->created != r->revision)
-        return false; /* a restore created its keys anew */
+        return false; /* a restore created its keys again */
     if (format == FORMAT_ATTRIBUTES)
         return true;
     return r->version == 1 && r->lease == 0 && r->ttl_ms == 0;

@@ -84,8 +84,8 @@ matches "Allow has PATCH" PATCH "$(header Allow)"
 eventually "a key is written again without ttl" 5 in_time stays 0 PUT ''
 answers PATCH 1 /db/stays 409 -L
 eventually "another with a longer one" 5 in_time extended 0 PUT '?ttl=1h'
-eventually "a third is deleted" 5 in_time anew 0 DELETE ''
-answers PUT 1 /db/anew 201 -L -d 1
+eventually "a third is deleted" 5 in_time again 0 DELETE ''
+answers PUT 1 /db/again 201 -L -d 1
 eventually "a fourth is renewed" 5 in_time renewed 0.5 PATCH ''
 expires 2 renewed $((sent + 1000))
 answers PATCH 1 /db/renewed 404 -L
@@ -125,7 +125,7 @@ kill_under restart 1 2 3
 for n in 1 2 3; do start $n; done
 expires 1 restart $earliest
 answers PATCH 1 /db/long 204 -L -H "If-Match: \"$tag\""
-for key in stays extended anew lock; do answers GET 2 /db/$key 200; done
+for key in stays extended again lock; do answers GET 2 /db/$key 200; done
 
 # ---- backups: members 4 and 5 by raftd restore, 6 and 7 by PUT /backup ----
 

@@ -144,7 +144,7 @@ for option in -backup-keep-daily -backup-keep-weekly; do
     rm "$directory/$old"
 done
 
-# ---- a cluster that has formed anew, under the same name ----
+# ---- a cluster that has formed again, under the same name ----
 
 before=$(files)
 rm -r node.1

@@ -3,7 +3,7 @@
 A test gets the arguments RAFTD DIRECTORY FIRST-PORT SLOW, and uses ten ports. With
 RAFTD_TEST_KEEP=1 it leaves screenshots in DIRECTORY.
 
-The console draws itself again at any moment. So each step finds its element anew, and is repeated
+The console draws itself again at any moment. So each step finds its element again, and is repeated
 until it works.
 """
 import base64
@@ -103,7 +103,7 @@ def devtools(command, **parameters):
 
 
 def visit(url):
-    """Loads the page anew, also if only the fragment differs."""
+    """Loads the page again, also if only the fragment differs."""
     driver("/url", url="about:blank")
     driver("/url", url=url)
 

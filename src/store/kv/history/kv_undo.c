@@ -327,7 +327,7 @@ static int undo_turn(struct undoing *u, struct history_old old)
 }
 
 /* The row's key is copied, since other rows are found and appended meanwhile. */
-static int look_at_row(struct undoing *u, const struct history_row *row)
+static int inspect_row(struct undoing *u, const struct history_row *row)
 {
     bool is_listed = false;
     int err = 0;
@@ -419,7 +419,7 @@ static int undo_rows(struct undoing *u, struct kv_walk walk, raft_index to)
         u->before_row = u->walk;
         err = kv_walk_take(&u->walk, &row);
         if (err == 0)
-            err = look_at_row(u, &row);
+            err = inspect_row(u, &row);
     }
     end_lookups(u);
     return err == ERR_NOT_FOUND ? 0 : err;
