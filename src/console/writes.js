@@ -95,7 +95,8 @@ export async function countFolder(folder, named) {
   const response = await callEtcd('range', {...rangeOf(folder), keys_only: true, limit: named});
   /** @type {{key: string}[]} */
   const pairs = response.kvs ?? [];
-  return {total: Number(response.count ?? 0), first: pairs.map(p => atob(p.key)), seen: Number(response.header.revision)};
+  return {total: Number(response.count ?? 0), first: pairs.map(p => atob(p.key)),
+    seen: Number(response.header.revision)};
 }
 
 /** @param {Bytes} folder It ends with a slash, and "0" is the byte after that. */

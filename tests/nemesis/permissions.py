@@ -95,7 +95,8 @@ class Warden(Caller):
     def try_at(self, members, permission):
         self.attempts = [thread for thread in self.attempts if thread.is_alive()]
         for member in members:
-            self.attempts.append(threading.Thread(target=self.attempt, args=(permission, self.rng.choice(KINDS), member)))
+            arguments = (permission, self.rng.choice(KINDS), member)
+            self.attempts.append(threading.Thread(target=self.attempt, args=arguments))
             self.attempts[-1].start()
 
     def give(self):

@@ -287,7 +287,8 @@ static void node_sends(struct node *n, raft_id to)
         post(n, &m, NULL);
         raft_check(n->raft);
     }
-    if (raft_progress(n->raft, w.now, to, &progress) && progress.state == RAFT_NEEDS_SNAPSHOT && random_below(20) == 0) {
+    if (raft_progress(n->raft, w.now, to, &progress) && progress.state == RAFT_NEEDS_SNAPSHOT &&
+        random_below(20) == 0) {
         m = (struct raft_message){.type = RAFT_SNAPSHOT, .from = n->id, .to = to, .term = status_of(n).term};
         m.snapshot.pos = n->store.at;
         if (raft_sending(n->raft, w.now, &m, 0))
