@@ -23,8 +23,8 @@ struct api_port api_metrics_port(struct api_context *api);
 
 extern const struct http_protocol api_protocol; /* accepts every path */
 
-/* Responds to the surveys that members send for /activity. activity_responder_new adds the replier
- * to the event loop, which must not be running yet. */
+/* Responds to the surveys that members send for /activity. activity_responder_new adds the
+ * responder to the event loop, which must not be running yet. */
 struct activity_responder;
 struct activity_responder *activity_responder_new(struct api_context *api);
 /* Call it after http_stop; `r` may be NULL. */

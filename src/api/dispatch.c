@@ -135,8 +135,8 @@ static void handle(struct exchange *x)
     access_log_privilege(x);
 }
 
-/* The permission admin may have been taken away while the request waited for its worker.
- * A handler checks the permissions to keys itself. */
+/* The admin permission may have been taken away while the request waited for its worker.
+ * A handler checks the permissions for keys itself. */
 static void handle_in_worker(struct exchange *x)
 {
     if (x->privilege == PRIVILEGE_ADMIN && !access_may(x, PERMISSION_ADMIN, NO_KEY))

@@ -556,7 +556,7 @@ bool users_may(struct users *users, const struct user *u, enum permission_type p
 {
     uint8_t end[COMMAND_KEY_MAX];
 
-    if (prefix.size > sizeof end) /* the permission to a shorter prefix includes it */
+    if (prefix.size > sizeof end) /* a permission for a shorter prefix includes it */
         prefix.size = sizeof end;
     return users_may_range(users, u, permission, prefix, txn_prefix_end(prefix, end));
 }

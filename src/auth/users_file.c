@@ -1,5 +1,5 @@
-/* A line of the file is "NAME PERMISSION[,PERMISSION...] sha256:HASH...". It gives one permission
- * for each of its permissions and each of its hashes; a line without a hash counts as having one of
+/* A line of the file is "NAME PERMISSION[,PERMISSION...] sha256:HASH...". It gives one entry for
+ * each of its permissions and each of its hashes; a line without a hash counts as having one of
  * zeros. No message quotes the word in the place of a hash, since an operator may have put the
  * token itself there by mistake. */
 #include "auth/users_file.h"
@@ -111,7 +111,7 @@ static int refuse_permission(struct view permission, struct why *why)
     return why_set(why, ERR_INVALID, "unknown permission %.*s", (int)permission.size, (const char *)permission.data);
 }
 
-/* Appends a permission for each permission of "PERMISSION[,PERMISSION...]", until `all`
+/* Appends an entry for each item of "PERMISSION[,PERMISSION...]", until `all`
  * overflows. */
 static int add_permissions(const struct user *user, struct view permissions, struct bytes *all, struct why *why)
 {

@@ -85,7 +85,7 @@ struct request_head {
     struct view query;            /* as received, NUL-terminated; data is NULL without a "?" */
     bool is_http_1_0;             /* the client does not support chunked encoding */
     bool expects_continue;        /* the client waits for "100 Continue" before sending the body */
-    struct http_head_error error; /* if fault.text is set, the other fields may be incomplete */
+    struct http_head_error error; /* if error.text is set, the other fields may be incomplete */
 };
 
 /* The reason why no more of a body will arrive. */

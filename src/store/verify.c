@@ -404,7 +404,7 @@ void verify_log(const char *path, const struct verify_store *store, struct verif
     if (table.journal.salt != 0) { /* else the log has no journal yet */
         const int err = log_journal_replay(&journal, path, table.journal, inspect_write, &w, &why);
 
-        if (err != 0 && err != ERR_STOPPED) /* inspect_write has named that fault */
+        if (err != 0 && err != ERR_STOPPED) /* inspect_write has named that error */
             verify_error(v, "%s", why.text);
     }
     if (s->hard.term < log_term(s, s->last))

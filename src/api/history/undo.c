@@ -147,7 +147,7 @@ static void refuse_changed(struct undo_request *u)
     bytes_clear(&fields);
 }
 
-/* False: the request is answered. A user without the permission to one of the keys learns nothing
+/* False: the request is answered. A user without permission for one of the keys learns nothing
  * about any of them. */
 static bool make_plan(struct undo_request *u)
 {

@@ -73,7 +73,7 @@ static bool is_not_of_file(struct exchange *x, const struct user_request *r)
     return false;
 }
 
-/* For a change that takes the permission admin from the user. */
+/* For a change that takes the admin permission from the user. */
 static bool spares_sender(struct exchange *x, const struct user_request *r)
 {
     if (r->force || !users_auth_enabled(x->api->users) || strcmp(users_proven_name(&x->user), r->name) != 0)

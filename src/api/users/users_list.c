@@ -46,7 +46,7 @@ static void append_copy(void *end_of_list, const struct user_info *facts)
 
 /* ---- rows ---- */
 
-/* The role root is the permission admin. */
+/* The role root is the admin permission. */
 static json_t *names_of_roles(struct view roles)
 {
     json_t *names = json_array();

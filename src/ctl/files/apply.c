@@ -106,7 +106,7 @@ static const char *why_it_is_excluded(struct files *files, struct view name, mod
 {
     if (any_glob_matches(files->args->excludes, name, type))
         return "it matches -exclude";
-    /* git would take a missing directory for a file. Its response for a file within covers it. */
+    /* git would take a missing directory for a file. Its result for a file within covers it. */
     if (files->git == NULL || (S_ISDIR(type) && !exists_in(files->args->operands[0], name)))
         return NULL;
     return gitignore_matches(files->git, name) ? "git ignores it" : NULL;

@@ -131,7 +131,7 @@ static void after_revoke(struct rpc *r)
 }
 
 /* A revocation deletes keys, so only a user who may write all keys may revoke the lease of another.
- * Unless clients are checked, each has this permission. */
+ * If authentication is disabled, every client has this permission. */
 static bool may_revoke_any_lease(const struct rpc *r)
 {
     return users_may(r->api->users, &r->caller.user, PERMISSION_WRITE, ALL_KEYS);

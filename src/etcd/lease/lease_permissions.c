@@ -25,7 +25,7 @@
 
 #define NO_LEASE 0
 
-/* Unless clients are checked, each has this permission. */
+/* If authentication is disabled, every client has this permission. */
 static bool may_use_any_lease(const struct rpc *r)
 {
     return users_may(r->api->users, &r->caller.user, PERMISSION_WRITE, ALL_KEYS);

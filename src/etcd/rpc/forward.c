@@ -131,7 +131,7 @@ static void serve_request(struct etcd *e, const struct etcd_envelope *request)
     r->caller.message_id = request->id;
     (void)text_copy(r->caller.ip, sizeof r->caller.ip, request->client); /* else it stays empty */
     rpc_set_method(r, method_of_grpc_path(e->methods, request->method), request->method);
-    /* Its many responses would not fit one response. */
+    /* Its many responses would not fit in one forwarded message. */
     if (r->method != NULL && r->method->is_local)
         rpc_fail(r, GRPC_UNIMPLEMENTED, "this request cannot be forwarded to another member");
     rpc_submit(r, &user, request->message); /* for an rpc that has failed, this sends the error */

@@ -37,7 +37,7 @@ bool rpc_check_read(struct rpc *r)
     return rpc_check_result(r);
 }
 
-/* False: the output needs a greater limit, which is now in r->course.read_bytes. */
+/* False: the output needs a greater limit, which is now in r->execution.read_bytes. */
 static bool read_within_claim(struct rpc *r)
 {
     const size_t limit = MAX(r->execution.read_bytes, RPC_READ_FIRST_BYTES);

@@ -1,4 +1,4 @@
-/* The events of a turn are gathered in the `response` of the rpc, and then leave as one response. A
+/* The events of a turn are collected in the buffer r->response, and sent as one message. A
  * revision that does not fit there is left to watch_large.c. */
 #include "etcd/watch/watch_events.h"
 

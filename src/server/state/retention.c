@@ -192,7 +192,7 @@ void retention_reported(struct shared *s, raft_time now, raft_id from, const str
     retention_review_reports(s, now);
 }
 
-/* A member may have had room while another one led, so each leader begins the waits again. */
+/* A member may have had space while another one led, so each leader begins the waits again. */
 static void note_term(struct shared *s, raft_time now)
 {
     struct retention *r = &s->retention;

@@ -139,8 +139,8 @@ static bool core_agrees(struct shared *s, raft_time now, const struct peer *p, r
 }
 
 /* Bytes under way delay the heartbeats and entries that follow them. So their number is limited to
- * what the link and the receiver's disk handle in a quarter of the response time, which is half an
- * election timeout. */
+ * what the link and the receiver's disk handle in a quarter of the response timeout, which is half
+ * an election timeout. */
 static void fit_window(const struct shared *s, struct snapshot_out *t, raft_time took)
 {
     raft_time goal = s->snapshot.response_ms / 4;

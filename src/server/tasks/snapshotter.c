@@ -301,7 +301,7 @@ static void snapshotter_dumped(struct shared *s, raft_time now, const struct sna
         s->snapshot.dump.id = j->id;
         s->snapshot.dump.retry_at = 0;
         s->snapshot.dump.failure = 0;
-        /* By then all members that response have reported whether their stores differ. */
+        /* By then all members that respond have reported whether their stores differ. */
         s->snapshot.dump.offer_at = shared_has_other_voter(s) ? now + s->report_ms + s->report_ms / 4 : now;
         s->log.compact_at = pinned_until(s);
         log_info("snapshot written for members that fell behind: index=%llu bytes=%llu",

@@ -71,7 +71,8 @@ void ballast_close(struct ballast *b)
     free(b);
 }
 
-/* A copy of the data directory may have holes in the place of its blocks. Then it begins again. */
+/* A copy of the data directory may have holes in the place of its blocks. The file is then
+ * rebuilt. */
 static void open_file(struct ballast *b)
 {
     const int flags = O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC;

@@ -211,7 +211,7 @@ int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const
 
 /* ---- from a file ---- */
 
-/* Writes a position that the log need not have: a start then begins the log again. */
+/* Writes a position that the log need not have: a start then resets the log. */
 static int put_position(struct kv_store *s, MDB_txn *txn, const struct kv_state *state)
 {
     const int err = kv_put_state(s, txn, state);

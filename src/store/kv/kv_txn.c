@@ -308,7 +308,7 @@ static int read_past(struct kv_applying *a, const struct txn_step *step, uint64_
     struct kv_past *past = NULL;
     int err = 0;
 
-    /* An earlier step has found no room for its history. The transaction stands, without a
+    /* An earlier step has found no space for its history. The transaction stands, without a
      * response. */
     if (!metadata_can_read(a->metadata, step->store_revision)) {
         a->output->overflow = true;

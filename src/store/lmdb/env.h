@@ -70,7 +70,7 @@ struct env_options {
     /* Flags for mdb_env_open, in addition to MDB_NOTLS; with MDB_RDONLY no file is created. */
     unsigned flags;
     unsigned readers;          /* the maximum number of open env_readers */
-    struct guarded_file guard; /* the caller sets `note`, `text` and `advice` */
+    struct guarded_file guard; /* the caller sets `marker_path`, `text` and `advice` */
     /* A NULL-terminated list of all names for env_meta_put. env_open treats any other name as
      * corruption, so a new record needs a new format. If the list is NULL, names are not
      * checked. */

@@ -23,7 +23,7 @@ struct page_query {
     /* An optional predicate that selects among the keys. */
     bool (*selects)(void *context, struct view key);
     void *context;
-    /* Identifies `selects`. It may be equal only in queries whose `selects` selects the same
+    /* Identifies `selects`. It may be equal only in queries whose predicates select the same
      * keys. */
     struct view selects_id;
     struct page_start start;
