@@ -47,7 +47,7 @@ int main(int argc, char **argv)
         fprintf(stderr, "bare: cannot listen on port %s with %s threads\n", argv[1], argv[2]);
         return 1;
     }
-    mg_set_request_handler(context, "/", response, NULL);
+    mg_set_request_handler(context, "/", respond, NULL);
     sigwait(&ends, &number);
     mg_stop(context);
     mg_exit_library();

@@ -301,12 +301,12 @@ int kv_store_end_quarantine(struct kv_store *s)
     return 0;
 }
 
-int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, unsigned most, uint64_t bytes,
+int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, unsigned max, uint64_t bytes,
                            unsigned *checked)
 {
     (void)s;
     (void)pass;
-    (void)most;
+    (void)max;
     (void)bytes;
     *checked = 0;
     return ERR_NOT_FOUND;
@@ -327,11 +327,11 @@ int kv_store_scrub_auth(struct kv_store *s, unsigned *checked)
     return ERR_NOT_FOUND;
 }
 
-int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned most, unsigned *checked)
+int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned max, unsigned *checked)
 {
     (void)s;
     (void)after;
-    (void)most;
+    (void)max;
     *checked = 0;
     return ERR_NOT_FOUND;
 }
@@ -353,11 +353,11 @@ int kv_store_scrub_pages(struct kv_store *s, struct kv_page_pass *pass, const at
     return ERR_NOT_FOUND;
 }
 
-int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint64_t bytes, unsigned *checked)
+int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned max, uint64_t bytes, unsigned *checked)
 {
     (void)s;
     (void)after;
-    (void)most;
+    (void)max;
     (void)bytes;
     *checked = 0;
     return ERR_NOT_FOUND;

@@ -13,11 +13,11 @@
 #define RECENT_REVISIONS 20u
 
 /* Mostly a recent one, since a run has thousands. */
-static raft_index revision_draw(struct world *w, raft_index least, raft_index most)
+static raft_index revision_draw(struct world *w, raft_index min, raft_index max)
 {
-    if (most - least > RECENT_REVISIONS && sim_random_event(w, 900))
-        least = most - RECENT_REVISIONS;
-    return sim_between(w, least, most);
+    if (max - min > RECENT_REVISIONS && sim_random_event(w, 900))
+        min = max - RECENT_REVISIONS;
+    return sim_between(w, min, max);
 }
 
 /* One key, or a prefix. *keys: their bits. */

@@ -100,9 +100,9 @@ bool restore_begin(struct world *w, struct client *c, struct machine *m, struct 
 static void next_part(struct client *c, struct machine *m, struct pending *p, struct bytes *records, uint64_t *count)
 {
     struct world *w = m->world;
-    unsigned most = (unsigned)sim_between(w, 1, w->config.keys);
+    unsigned max = (unsigned)sim_between(w, 1, w->config.keys);
 
-    for (; c->restore.next < p->ops && *count < most; c->restore.next++) {
+    for (; c->restore.next < p->ops && *count < max; c->restore.next++) {
         const struct op *op = &w->ops[p->op + c->restore.next];
 
         if (op->kind == OP_DROP)

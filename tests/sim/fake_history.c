@@ -123,12 +123,12 @@ struct kv_rows sim_rows_committed(struct kv_store *s)
 }
 
 /* No fault corrupts a row. */
-int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, unsigned most, uint64_t bytes,
+int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, unsigned max, uint64_t bytes,
                            unsigned *checked)
 {
     (void)s;
     (void)pass;
-    (void)most;
+    (void)max;
     (void)bytes;
     *checked = 0;
     return ERR_NOT_FOUND;

@@ -572,11 +572,11 @@ int kv_store_end_quarantine(struct kv_store *s)
     return 0;
 }
 
-int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned most, unsigned *checked)
+int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned max, unsigned *checked)
 {
     (void)s;
     (void)after;
-    (void)most;
+    (void)max;
     *checked = 0;
     return ERR_NOT_FOUND;
 }
@@ -598,10 +598,10 @@ int kv_store_scrub_pages(struct kv_store *s, struct kv_page_pass *pass, const at
     return ERR_NOT_FOUND;
 }
 
-int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned most, uint64_t bytes, unsigned *checked)
+int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned max, uint64_t bytes, unsigned *checked)
 {
     (void)bytes;
-    for (*checked = 0; *checked < most; (*checked)++) {
+    for (*checked = 0; *checked < max; (*checked)++) {
         unsigned next = after->size == 0 ? 0 : key_number(bytes_view(after)) + 1;
 
         if (next >= SIM_KEYS_MAX)

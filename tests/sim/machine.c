@@ -153,11 +153,11 @@ static void tasks_init(struct machine *m)
 /* A thread may get the processor or the lock very late. */
 static uint64_t late(struct world *w)
 {
-    uint64_t most = w->config.election_ms * 1000;
+    uint64_t max = w->config.election_ms * 1000;
 
     if (!sim_random_event(w, w->config.slow_wakeup))
         return 0;
-    return sim_below(w, sim_random_event(w, 200) ? 8 * most : most);
+    return sim_below(w, sim_random_event(w, 200) ? 8 * max : max);
 }
 
 /* From the moment when a task is due until its thread has the lock. */

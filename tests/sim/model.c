@@ -292,11 +292,11 @@ static void undo_keys(struct turn *t, const struct undo *u)
 static void apply_undo(struct turn *t, const struct undo *u)
 {
     const struct metadata *m = &t->model->metadata;
-    const raft_index least = u->scope == UNDO_REVISION ? m->first : m->compact_revision;
+    const raft_index min = u->scope == UNDO_REVISION ? m->first : m->compact_revision;
 
     if (u->revision > m->store_revision || u->seen > m->store_revision)
         refuse(t, COMMAND_FUTURE_REVISION);
-    else if (u->revision < least || (u->seen != 0 && u->seen + 1 < m->first))
+    else if (u->revision < min || (u->seen != 0 && u->seen + 1 < m->first))
         refuse(t, COMMAND_PAST_REVISION);
     else
         undo_keys(t, u);

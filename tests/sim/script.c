@@ -18,11 +18,11 @@
 static const struct field {
     const char *name;
     size_t offset;
-    uint64_t plain, most;
+    uint64_t plain, max;
 } fields[] = {
-#define FIELD(name, plain, most)                                                                                       \
+#define FIELD(name, plain, max)                                                                                        \
     {                                                                                                                  \
-#name, offsetof(struct sim_config, name), plain, most                                                          \
+#name, offsetof(struct sim_config, name), plain, max                                                           \
     }
     /* clang-format off */
     FIELD(voters, 3, 7),
@@ -114,9 +114,9 @@ bool config_amplify(struct sim_config *c, unsigned field)
 {
     uint64_t *value = value_of(c, &fields[field]);
 
-    if (*value <= fields[field].plain || *value == fields[field].most)
+    if (*value <= fields[field].plain || *value == fields[field].max)
         return false;
-    *value = 2 * *value < fields[field].most ? 2 * *value : fields[field].most;
+    *value = 2 * *value < fields[field].max ? 2 * *value : fields[field].max;
     return true;
 }
 
@@ -245,7 +245,7 @@ static bool parse_line(char *line, struct script *out)
         return text_u64(value, UINT64_MAX, &out->runs) == 0;
     for (unsigned i = 0; i < FIELDS; i++)
         if (strcmp(name, fields[i].name) == 0)
-            return text_u64(value, fields[i].most, value_of(&out->config, &fields[i])) == 0;
+            return text_u64(value, fields[i].max, value_of(&out->config, &fields[i])) == 0;
     return false;
 }
 

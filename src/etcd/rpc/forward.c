@@ -5,7 +5,7 @@
  *       | request --->  handler: the service says "not leader"
  *       |               forward_request ---- message ---------> serve_request: a new rpc, whose
  *       |                                                       handler does the work
- *       | <--- response take_response <------- message ---------- send_response
+ *       | <-- response  take_response <------ message ---------- send_response
  *
  * Both messages are a struct etcd_envelope, and have the same id. Only a request names its sender,
  * which tells the two apart. A message arrives once or not at all.
