@@ -20,7 +20,8 @@ KNOWN_SETTINGS = {"cap_drop", "command", "entrypoint", "environment", "group_add
 
 
 def build(arguments):
-    engine.build_image(arguments.t, Path(arguments.f).resolve(), arguments.target)
+    engine.build_image(arguments.t, Path(arguments.f).resolve(), arguments.target,
+                       dict(pair.split("=", 1) for pair in arguments.build_arg))
 
 
 def run_once(container):
@@ -121,7 +122,9 @@ def add_command(commands, name, function, flags=(), options=(), **operands):
 def main():
     parser = argparse.ArgumentParser()
     commands = parser.add_subparsers(required=True)
-    add_command(commands, "build", build, options=["-t", "-f"], context=None).add_argument("--target")
+    build_parser = add_command(commands, "build", build, options=["-t", "-f"], context=None)
+    build_parser.add_argument("--target")
+    build_parser.add_argument("--build-arg", action="append", default=[])
     add_command(commands, "run", run, ["--rm"], ["-u", "-v", "-w"], image=None, command=argparse.REMAINDER)
     add_command(commands.add_parser("volume").add_subparsers(), "rm", remove_volume, volume=None)
     compose = commands.add_parser("compose").add_subparsers()

@@ -13,6 +13,7 @@ import re
 import shutil
 import signal
 import socket
+import string
 import struct
 import subprocess
 import sys
@@ -49,14 +50,31 @@ def write(path, text):
 
 # ---- images ----
 
-def build_image(tag, containerfile, target):
+def run_build_scripts(stage, source, root, build_arguments):
+    """Runs the stage's commands from scripts/. This machine is the base image, whatever BASE is."""
+    variables = dict(re.findall(r"^ARG (\w+)=(.*)", stage, re.MULTILINE))
+    for name, value in build_arguments.items():
+        if name in variables:
+            variables[name] = value
+        elif name != "BASE":
+            sys.exit(f"engine: the Containerfile has no argument {name}")
+    paths = {"/image": root, "raftd": shutil.which("raftd"), "raftctl": shutil.which("raftctl")}
+    for command in re.findall(r"^RUN (scripts/.*)", stage, re.MULTILINE):
+        words = string.Template(command).substitute(variables).split()
+        if subprocess.run([paths.get(word, word) for word in words], cwd=source).returncode:
+            shutil.rmtree(root)
+            sys.exit(f"engine: this step failed: {command}")
+
+
+def build_image(tag, containerfile, target, build_arguments):
     """Makes a stage of the Containerfile, by default the last, from the programs that are built already."""
     root = STATE / "images" / tag
-    run(containerfile.parent / "make-root.sh", root, shutil.which("raftd"), shutil.which("raftctl"))
+    text = containerfile.read_text().replace("\\\n", "")
+    stages = dict(re.findall(r"^FROM \S+ AS (\w+)\n((?:(?!FROM ).*\n)*)", text, re.MULTILINE))
+    run_build_scripts(stages["build"], containerfile.parents[2], root, build_arguments)
     for name in "etc/hosts", "etc/resolv.conf":
         (root / name).touch()
-    text = containerfile.read_text().replace("\\\n", "")
-    stage = text.split(f" AS {target}\n")[1].split("\nFROM ")[0] if target else text.split("\nFROM ")[-1]
+    stage = stages[target or list(stages)[-1]]
     lines = dict(re.findall(r"^([A-Z]+) (.*)", stage, re.MULTILINE))
     write(STATE / "configs" / tag, json.dumps({
         "user": lines["USER"],

@@ -13,6 +13,7 @@ umask 022
 declare -A addresses=([alpha]=192.0.2.1 [beta]=192.0.2.2 [gamma]=192.0.2.3 [delta]=192.0.2.4)
 manifests=etc/kubernetes/manifests
 registry='s/REGISTRY/registry.invalid/'
+tools_registry='s/REGISTRY/tools.invalid/'
 export KUBECONFIG=$machines/alpha/etc/kubernetes/super-admin.conf KUBECACHEDIR=$dir/cache
 export ETCDCTL_CACERT=$machines/alpha/etc/kubernetes/pki/etcd/ca.crt
 export ETCDCTL_CERT=${ETCDCTL_CACERT%/*}/healthcheck-client.crt ETCDCTL_KEY=${ETCDCTL_CACERT%/*}/healthcheck-client.key
@@ -168,6 +169,9 @@ join() { # NODE
 ln -s "$top/scripts" scripts
 type_example etcd-image "$registry; /push/d"
 raftd_image=$(cd /run/engine/configs && echo */etcd:*)
+use_etcd_archive
+publish_etcd_tools
+type_example etcd-tools-image "$tools_registry"
 etcd_tag=$(etcd --version | awk '{ print $3 "-0"; exit }')
 etcd_image=original.invalid/etcd:$etcd_tag
 must "etcd has an image too" scripts/containers/make-root.sh "/run/engine/images/$etcd_image" "$(command -v etcd)"
@@ -240,7 +244,8 @@ for node in gamma beta; do
     must "$node: and then the data" on $node "$(example kubeadm-empty)"
 done
 write_and_verify alpha
-must "alpha: the image is changed" on alpha "$(example kubeadm-switch | sed "$registry")"
+must "alpha: the image is changed, to the one with etcd's tools" on alpha \
+    "$(example kubeadm-switch | sed "$tools_registry")"
 stop_pod alpha
 start_pod alpha
 await_probes alpha
@@ -254,6 +259,8 @@ await_voters alpha beta gamma
 write_and_verify alpha beta gamma
 await "an object has kept its resource version" prints "$version" version_of_first
 await "raftctl status reports no problem" in_pod alpha raftctl status
+await "etcd's backup job runs in the pod" eval "$(example etcd-tools-job | sed 's/^kubectl .* etcd-alpha --/in_pod alpha/')"
+check "and leaves the snapshot on the node" [ -s "$machines/alpha/var/lib/etcd/snapshot.db" ]
 
 # ---- reset and join ----
 

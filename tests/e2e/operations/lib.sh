@@ -125,3 +125,40 @@ finish_containers() {
         "$(sort -u /run/engine/exits)"
     finish
 }
+
+# ---- Debian's etcd packages, for the build argument ETCD_TOOLS ----
+
+# use_etcd_archive: from now on, apt uses only an empty local archive, and keeps its lists there.
+use_etcd_archive() {
+    archive=/run/archive
+    mkdir -p $archive/{lists/partial,empty,programs}
+    : >$archive/Packages
+    echo "deb [trusted=yes] copy:$archive ./" >$archive/sources.list
+    printf '%s "%s";\n' Dir::Etc::SourceList $archive/sources.list Dir::Etc::SourceParts $archive/empty \
+        Dir::Etc::Parts $archive/empty Dir::State::Lists $archive/lists Dir::State::status /dev/null \
+        Dir::Cache $archive >$archive/apt.conf
+    export APT_CONFIG=$archive/apt.conf
+    ln -s "$(command -v etcdctl)" $archive/programs/etcdctl
+    # Debian 12 has no etcdutl. Its etcdctl still has the commands that later moved there.
+    ln -s "$(command -v etcdutl || command -v etcdctl)" $archive/programs/etcdutl
+}
+
+# publish_package NAME VERSION [PROGRAM]
+publish_package() {
+    local tree=$archive/$1_$2 deb=$1_$2.deb
+    mkdir -p "$tree"/{DEBIAN,usr/bin,"usr/share/doc/$1"}
+    [ $# = 2 ] || cp "$archive/programs/$3" "$tree/usr/bin"
+    echo 'License: Apache-2.0' >"$tree/usr/share/doc/$1/copyright"
+    printf '%s\n' "Package: $1" "Version: $2" 'Architecture: all' 'Description: for a test' \
+        "$(grep ^Maintainer: "$top/scripts/debian/control")" >"$tree/DEBIAN/control"
+    dpkg-deb -Znone --build "$tree" "$archive/$deb" >/dev/null || abort "$deb is built"
+    printf '%s\n' "$(<"$tree/DEBIAN/control")" "Filename: ./$deb" "Size: $(stat -c %s "$archive/$deb")" \
+        "SHA256: $(sha256sum <"$archive/$deb" | cut -d ' ' -f 1)" '' >>"$archive/Packages"
+}
+
+# publish_etcd_tools: packages the tools as Debian 13 does.
+publish_etcd_tools() {
+    command -v etcdutl >/dev/null || skip_part "etcdutl is missing, so a copy of etcdctl replaces it"
+    publish_package etcd-client 3.5.16 etcdctl
+    publish_package etcd-server 3.5.16 etcdutl
+}
