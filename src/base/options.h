@@ -104,6 +104,9 @@ struct options {
     struct etcd_conventions etcd;
     bool expects_data;                /* --initial-cluster was ignored: never bootstrap */
     bool is_imported;                 /* the data came from etcd's own directory */
+    const char *etcd_dir;             /* --data-dir */
+    bool has_force_flag;              /* --force-new-cluster is set */
+    bool forces_new_cluster;          /* and takes effect at this start */
     const char *initial_peers;        /* from --initial-cluster: HOST:PORT[,...] */
     const struct endpoint *endpoints; /* listened on instead of `port` */
     unsigned endpoint_count;

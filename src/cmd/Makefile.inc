@@ -10,6 +10,8 @@ raftd_SOURCES = \
 	src/cmd/as_etcd/flags.c \
 	src/cmd/as_etcd/flags.h \
 	src/cmd/as_etcd/flags_table.c \
+	src/cmd/as_etcd/member_dir.c \
+	src/cmd/as_etcd/member_dir.h \
 	src/cmd/as_etcd/translate.c \
 	src/cmd/as_etcd/urls.c \
 	src/cmd/file_watch.c \
@@ -21,6 +23,7 @@ raftd_SOURCES = \
 	src/cmd/offline/new_cluster.c \
 	src/cmd/offline/new_cluster.h \
 	src/cmd/offline/recover.c \
+	src/cmd/offline/recover.h \
 	src/cmd/offline/replay.c \
 	src/cmd/offline/restore.c \
 	src/cmd/offline/restore.h \

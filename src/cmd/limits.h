@@ -136,5 +136,7 @@ _Static_assert(SORTER_PAIR_MAX < ETCD_FILE_SORT_BYTES, "the memory for sorting h
 
 #define ETCD_ELECTION_MS    1000 /* the default of etcd's --election-timeout */
 #define ETCD_FLAG_NAME_SIZE 80   /* bytes for the name of a flag; a longer name is unknown */
+/* The interval at which a member measures the data that was set aside, with a few stat calls. */
+#define ETCD_OLD_DATA_POLL_MS 2000
 
 #endif

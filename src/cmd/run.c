@@ -18,6 +18,7 @@
 #include "base/sd_notify.h"
 #include "base/text.h"
 #include "cmd/apis.h"
+#include "cmd/as_etcd/member_dir.h"
 #include "cmd/limits.h"
 #include "cmd/security_files.h"
 #include "cmd/stop_guard.h"
@@ -42,6 +43,7 @@ struct run {
     bool had_users; /* when it did */
     bool has_reported_administrators;
     raft_index log_last_at_start;
+    uint64_t old_data_due_ms; /* when report_old_data next measures */
     struct datadir *datadir;
     struct node *node;
     struct apis *apis;
@@ -287,6 +289,8 @@ static int open_member(struct run *r, struct why *why)
         err = load_identity(r, why);
     if (err != 0)
         return err;
+    if (o->etcd_dir != NULL)
+        datadir_require_marker(r->datadir, member_dir_required_marker(o->etcd_dir, o->datadir).text);
     logger_configure(o->log_level, o->log_format, datadir_identity(r->datadir)->name);
     r->join.secret = r->files.secret;
     r->join.id = datadir_identity(r->datadir)->id;
@@ -301,6 +305,7 @@ static int open_member(struct run *r, struct why *why)
     if (err != 0)
         return err;
     r->join.node = r->node;
+    r->old_data_due_ms = 0;
     mallopt(M_MMAP_THRESHOLD, MMAP_OPEN_BYTES);
     mallopt(M_TRIM_THRESHOLD, HEAP_KEPT_FREE_BYTES);
     if (!first_start && o->profile == PROFILE_RAFTEXAMPLE) { /* its lines for an existing log */
@@ -364,6 +369,29 @@ static void report_memory(struct run *r)
         log_warn("large requests are refused for lack of memory: to-do=\"raise -max-request-memory\"");
 }
 
+static void report_old_data(struct run *r)
+{
+    if (r->options->etcd_dir == NULL || clock_now_ms() < r->old_data_due_ms)
+        return;
+    r->old_data_due_ms = clock_now_ms() + ETCD_OLD_DATA_POLL_MS;
+    const struct why message = member_dir_describe_old(r->options->etcd_dir);
+    if (node_set_condition(r->node, CONDITION_DATA_SET_ASIDE, message.text))
+        log_warn("%s", message.text);
+}
+
+static void report_force_flag(struct run *r)
+{
+    const char *message = "--force-new-cluster is still set, and is ignored until this member has started once without "
+                          "it; remove it, because etcd would split the cluster at the next restart";
+    struct service_cluster cluster;
+
+    if (!r->options->has_force_flag)
+        return;
+    service_cluster(r->node, &cluster);
+    if (node_set_condition(r->node, CONDITION_FORCE_FLAG_IGNORED, cluster.count > 1 ? message : ""))
+        log_warn("%s", message);
+}
+
 /* Waits for news of the node. NODE_NOTHING: a signal stops the member. */
 static enum node_news wait_for_end(struct run *r, struct why *why)
 {
@@ -381,6 +409,8 @@ static enum node_news wait_for_end(struct run *r, struct why *why)
         report_administrators(r);
         node_set_condition(r->node, CONDITION_USERS_INACTIVE, users_lockout(r->files.users).text);
         report_memory(r);
+        report_old_data(r);
+        report_force_flag(r);
         log_limits_report(clock_now_ms());
         if (signal == SIGTERM || signal == SIGINT)
             break;

@@ -19,6 +19,7 @@
 #include "auth/users.h"
 #include "base/logger.h"
 #include "base/text.h"
+#include "cmd/as_etcd/member_dir.h"
 #include "cmd/security_files.h"
 #include "net/socket.h"
 #include "net/tls.h"
@@ -151,14 +152,14 @@ static void check_permissions(const char *path, struct verify *v)
     }
 }
 
-static void check_member(const struct options *o, const struct datadir *d, struct verify *v)
+static void check_member(const char *path, const struct datadir *d, struct verify *v)
 {
     const struct identity *i = datadir_identity(d);
     const struct verify_store no_map = {.is_valid = false};
     struct verify_log log;
     struct why why = {""};
 
-    check_permissions(o->datadir, v);
+    check_permissions(path, v);
     if (i->joined == 0 || i->removed)
         return; /* a start creates new stores */
     if (datadir_check_log(d, &why) != 0)
@@ -305,7 +306,9 @@ static void check_port(const char *bind, uint64_t port, struct verify *v)
 
 static void print_plan(const struct options *o, const struct identity *i)
 {
-    if (i != NULL && i->joined != 0 && !i->removed)
+    if (i != NULL && o->forces_new_cluster)
+        printf("%s: a start forces a new cluster, with %s as its only member\n", o->datadir, i->name);
+    else if (i != NULL && i->joined != 0 && !i->removed)
         printf("%s: a start goes on as member %s of cluster %" PRIu64 "\n", o->datadir, i->name, i->cluster);
     else if (o->expects_data)
         printf("%s: a start tries to import etcd's data, which this check does not read\n", o->datadir);
@@ -317,10 +320,48 @@ static void print_plan(const struct options *o, const struct identity *i)
         printf("%s: a start makes a new cluster, with this server as its only member\n", o->datadir);
 }
 
+/* Sets *d if `path` is a data directory. Returns ERR_LOCKED if a server is running on it. */
+static int check_datadir(const struct options *o, const char *path, struct datadir **d, struct verify *v)
+{
+    struct why why = {""};
+    int err = datadir_open_read_only(path, d, &why);
+
+    if (err == 0 && o->forces_new_cluster)
+        err = auth_mode_check(datadir_identity(*d)->backup_auth, o, &why);
+    else if (err == 0)
+        err = start_check_identity(o, datadir_identity(*d), &why);
+    if (err == 0)
+        check_member(path, *d, v);
+    else if (err == ERR_NOT_FOUND)
+        check_new(path, v);
+    else
+        verify_error(v, "%s", why.text);
+    return err;
+}
+
+/* Like check_datadir, for the data that a start as etcd would serve. */
+static int check_etcd_dir(const struct options *o, struct datadir **d, struct verify *v)
+{
+    struct member_dir m;
+    struct why why = {""};
+    const int err = member_dir_inspect(&m, o->etcd_dir, &why);
+
+    if (err != 0) {
+        verify_error(v, "%s", why.text);
+        return err;
+    }
+    if (!m.is_stale)
+        return check_datadir(o, m.brings_back ? m.source.text : o->datadir, d, v);
+    printf("%s: a start sets this data aside, because %s/member was deleted or replaced\n", m.current.text, m.top.text);
+    const int error = try_directory(m.top.text);
+    if (error != 0)
+        verify_error(v, "cannot write to %s: %s", m.top.text, strerror(error));
+    return m.brings_back ? check_datadir(o, m.source.text, d, v) : 0;
+}
+
 int start_check(struct options *o)
 {
     struct datadir *d = NULL;
-    struct why why = {""};
     struct verify v = {.on_error = print_error};
     int err;
 
@@ -330,15 +371,7 @@ int start_check(struct options *o)
     if (o->backup_dir != NULL)
         warn_of_backup_dir(o->backup_dir);
     check_backups(o, &v);
-    err = datadir_open_read_only(o->datadir, &d, &why);
-    if (err == 0)
-        err = start_check_identity(o, datadir_identity(d), &why);
-    if (err == 0)
-        check_member(o, d, &v);
-    else if (err == ERR_NOT_FOUND)
-        check_new(o->datadir, &v);
-    else
-        verify_error(&v, "%s", why.text);
+    err = o->etcd_dir != NULL ? check_etcd_dir(o, &d, &v) : check_datadir(o, o->datadir, &d, &v);
     if (err != ERR_LOCKED) { /* else the running server uses the ports */
         for (unsigned i = 0; i < o->endpoint_count; i++)
             check_port(o->endpoints[i].address.host, o->endpoints[i].address.port, &v);

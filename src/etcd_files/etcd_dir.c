@@ -220,8 +220,9 @@ static int check_members(const struct etcd_dir *d, struct bbolt *db, struct view
     }
     if (s.count > 1)
         return why_set(why, ERR_REFUSED,
-                       "%.120s belongs to an etcd cluster of %zu members, and raftd takes over only a single-member "
-                       "cluster; " MIGRATE ". If etcd lists only one member, " REDO_REMEDY,
+                       "%.100s belongs to an etcd cluster of %zu members; " MIGRATE
+                       ", or stop all members and start only one with --force-new-cluster. If etcd lists only one "
+                       "member, " REDO_REMEDY,
                        d->member_path.text, s.count);
     if (s.count == 0 || s.ids[0] != d->wal.member || s.is_incomplete)
         return why_set(
@@ -314,7 +315,7 @@ static int check_cluster(const struct etcd_dir *d, struct bbolt *db, struct why 
 
     if (members.size == 0)
         members = field_bytes(field_bytes(snapshot, SNAPSHOT_METADATA), METADATA_MEMBERS);
-    if (err == 0)
+    if (err == 0 && !d->ignores_members)
         err = check_members(d, db, members, why);
     if (err == 0)
         err = check_v2_keys(d, field_bytes(snapshot, SNAPSHOT_V2_STORE), why);

@@ -21,6 +21,8 @@ struct etcd_dir {
     size_t segment_count;
     uint64_t checksum; /* the checksum of the database and the segments */
 
+    bool ignores_members; /* the caller may set this before etcd_dir_read */
+
     /* Set by etcd_dir_read: */
     struct wal wal;
     uint64_t applied;
@@ -29,8 +31,8 @@ struct etcd_dir {
 /* Locks and maps the files that exist. `wal_path` may be NULL. Returns ERR_LOCKED if etcd is
  * running. Call etcd_dir_close even after an error. */
 int etcd_dir_open(struct etcd_dir *d, const char *path, const char *wal_path, struct why *why);
-/* Reads the WAL. Returns ERR_REFUSED if this etcd was not its cluster's only member, or if it has
- * v2 keys. */
+/* Reads the WAL. Returns ERR_REFUSED if this etcd has v2 keys, or if it was not its cluster's only
+ * member and `ignores_members` is false. */
 int etcd_dir_read(struct etcd_dir *d, struct why *why);
 void etcd_dir_close(struct etcd_dir *d);
 

@@ -66,6 +66,19 @@ bool datadir_is_name_of_file_system(const char *name)
     return strcmp(name, ".") == 0 || strcmp(name, "..") == 0 || strcmp(name, "lost+found") == 0;
 }
 
+bool datadir_owns_name(const char *name)
+{
+    static const char *const prefixes[] = {"kv.", "log.", "scratch.", "recover-", "etcd-checksum", "etcd-forced"};
+
+    for (unsigned i = 0; i < DATADIR_PATHS; i++)
+        if (strcmp(name, file_names[i]) == 0)
+            return true;
+    for (unsigned i = 0; i < sizeof prefixes / sizeof prefixes[0]; i++)
+        if (strncmp(name, prefixes[i], strlen(prefixes[i])) == 0)
+            return true;
+    return false;
+}
+
 static int refuse_any(const char *path, const char *name, struct why *why)
 {
     if (datadir_is_name_of_file_system(name))
@@ -166,7 +179,7 @@ static int lock_file(struct datadir *d, int flags, struct why *why)
 /* Scratch files have a name only between two system calls (dump_file_create_nameless). */
 static int remove_scratch(const char *path, const char *name, struct why *why)
 {
-    if (strncmp(name, SCRATCH_FILE ".", strlen(SCRATCH_FILE ".")) != 0)
+    if (strncmp(name, SCRATCH_FILE ".", strlen(SCRATCH_FILE ".")) != 0 || strcmp(name, DATADIR_MARKER_ID) == 0)
         return 0;
     if (unlink(path_add(path_add(path, "/").text, name).text) != 0)
         return file_failed(why, "remove a temporary file in", path);
@@ -442,6 +455,12 @@ static const char *find_gone(struct datadir *d, bool store_is_replaced)
     return NULL;
 }
 
+void datadir_require_marker(struct datadir *d, const char *path)
+{
+    snprintf(d->marker, sizeof d->marker, "%s", path);
+    (void)is_gone(AT_FDCWD, d->marker, &d->marker_status);
+}
+
 int datadir_check_files(struct datadir *d, bool store_is_replaced, struct why *why)
 {
     const char *gone = find_gone(d, store_is_replaced);
@@ -452,6 +471,11 @@ int datadir_check_files(struct datadir *d, bool store_is_replaced, struct why *w
                        "%s%s%s was removed, moved or replaced while member %s was running, so it stops: restore it "
                        "unchanged, or remove the member from its cluster and join with an empty DATADIR",
                        d->path, gone[0] != '\0' ? "/" : "", gone, d->identity.name);
+    if (d->marker[0] != '\0' && is_gone(AT_FDCWD, d->marker, &d->marker_status))
+        return why_set(why, ERR_IO,
+                       "%.200s was removed or replaced while member %s was running, so it stops; unless that marker "
+                       "is put back, the next start sets the data aside",
+                       d->marker, d->identity.name);
     (void)fstat(d->lock, &lock);
     if (is_gone(d->directory, LOCK_FILE, &lock))
         return retake_lock_file(d, why);

@@ -13,6 +13,8 @@
  *       scratch.XXXXXX  a temporary file for a backup or a restore, until it is unlinked
  *       incoming        a snapshot being received; the transfer resumes after a restart
  *       etcd-checksum   checksum of the imported etcd files (cmd/as_etcd/etcd_takeover.c)
+ *       etcd-forced     the last start had --force-new-cluster (cmd/as_etcd/as_etcd.c)
+ *       scratch.etcd-marker  the ID of the marker in etcd's directory (cmd/as_etcd/member_dir.h)
  *       recover-TIME/   copy of what raftd recover changed; never removed by raftd
  *
  * Startup removes dump, dump.new, kv.next and scratch.XXXXXX. The owner holds a flock on DATADIR
@@ -28,6 +30,9 @@
 #include "wire/members.h"
 
 #define DATADIR_FORMAT 1
+/* Release 0.5.0 removes a file of this name when it starts. That is intended: it does not maintain
+ * the marker, and its manual advises deleting the directory that contains the marker. */
+#define DATADIR_MARKER_ID "scratch.etcd-marker"
 
 struct identity {
     uint64_t cluster; /* 0: not in a cluster yet */
@@ -68,6 +73,8 @@ int datadir_open_read_only(const char *path, struct datadir **out, struct why *w
 /* Returns ERR_FORMAT if the directory has no identity file, but contains files other than those
  * that raftd creates before it writes the identity. */
 int datadir_check_foreign(const char *path, struct why *why);
+/* Returns whether raftd creates a file or directory of this name in a data directory. */
+bool datadir_owns_name(const char *name);
 /* Removes everything that was created since datadir_create, as far as possible, and closes `d`. */
 void datadir_discard(struct datadir *d);
 void datadir_close(struct datadir *d); /* releases the lock; `d` may be NULL */
@@ -98,6 +105,8 @@ struct datadir_disk datadir_disk(const struct datadir *d);
  * member could vote twice in a term, and would have forgotten entries that it acknowledged [paper
  * 5.1, figure 2: persistent state]. Call it before log_store_open, which creates a missing log. */
 int datadir_check_log(const struct datadir *d, struct why *why);
+/* Makes datadir_check_files also check the marker file at `path`, unless that is "". */
+void datadir_require_marker(struct datadir *d, const char *path);
 /* Checks that the files of a running member are still in place. Call it several times a second, on
  * the thread that opened the directory, with the result of kv_store_is_replaced as
  * `store_is_replaced`. Returns ERR_IO if the directory, identity, log or store was removed, moved

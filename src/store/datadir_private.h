@@ -16,6 +16,8 @@ struct datadir {
     int directory, lock;    /* file descriptors, both locked; -1: not open */
     /* The log's files as datadir_check_files first saw them. st_ino is 0 until then. */
     struct stat log_data, log_journal;
+    char marker[PATH_MAX]; /* from datadir_require_marker; "": none */
+    struct stat marker_status;
     unsigned checks_without_lock; /* consecutive checks that found the lock file missing */
     struct identity identity;
     bool wipe;               /* log and store are to be removed */

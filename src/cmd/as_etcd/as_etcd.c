@@ -8,9 +8,11 @@
 #include "base/check.h"
 #include "base/logger.h"
 #include "cmd/as_etcd/etcd_takeover.h"
+#include "cmd/offline/recover.h"
 #include "cmd/options/env_file.h"
 #include "cmd/options/options.h"
 #include "etcd/limits.h"
+#include "store/datadir.h"
 
 static bool any_starts_with(char *const *words, const char *prefix)
 {
@@ -146,20 +148,66 @@ static void log_names(const char *event, const struct bytes *names)
         log_warn("%s: names=\"%.*s\"", event, (int)names->size - 1, (const char *)names->data + 1);
 }
 
+/* --force-new-cluster takes effect only if the previous start lacked it. A server without data
+ * records the flag too, or it would leave the cluster that it joins at its first restart. */
+static int record_force_flag(const struct options *o, struct why *why)
+{
+    const struct path path = path_add(o->datadir, AS_ETCD_FORCED_FILE);
+    struct datadir *d = NULL;
+    int err = 0;
+
+    if (o->has_force_flag == (access(path.text, F_OK) == 0))
+        return 0;
+    err = datadir_open(o->datadir, "raftd etcd", &d, why); /* for its lock */
+    if (err != 0)
+        return err;
+    err = o->has_force_flag ? file_save(path.text, "", 0) : file_remove(path.text);
+    if (err == 0)
+        err = dir_sync(o->datadir);
+    err = file_explain(why, err, "update", path.text);
+    datadir_close(d);
+    return err;
+}
+
+static int prepare_directory(const struct as_etcd *e, const struct options *o, struct why *why)
+{
+    const struct etcd_takeover takeover = {.etcd_dir = e->etcd_dir,
+                                           .wal_dir = flags_get(&e->flags, "wal-dir"),
+                                           .datadir = o->datadir,
+                                           .name = o->name,
+                                           .ignores_members = o->has_force_flag};
+    int err = e->dir_err;
+
+    if (err != 0)
+        return why_set(why, err, "%s", e->dir_why.text);
+    err = member_dir_arrange(&e->dir, why);
+    if (err == 0)
+        err = etcd_takeover(&takeover, why);
+    if (err == 0)
+        err = member_dir_mark(&e->dir, why);
+    if (err == 0 && o->forces_new_cluster)
+        err = recover_force_new_cluster(o->datadir, why);
+    return err != 0 ? err : record_force_flag(o, why);
+}
+
 int as_etcd_prepare(const struct as_etcd *e, const struct options *o, struct why *why)
 {
-    const struct etcd_takeover takeover = {
-        .etcd_dir = e->etcd_dir, .wal_dir = flags_get(&e->flags, "wal-dir"), .datadir = o->datadir, .name = o->name};
-
     log_info("raftd started as etcd: version=%s", PACKAGE_VERSION);
     log_names("etcd flags without effect", &e->ignored);
     log_names("unknown etcd settings ignored", &e->flags.unknown);
-    return o->check ? 0 : etcd_takeover(&takeover, why);
+    return o->check ? 0 : prepare_directory(e, o, why);
 }
 
 struct path as_etcd_find_datadir(const char *path)
 {
-    const struct path inner = path_add(path, "/" AS_ETCD_SUBDIRECTORY);
+    struct member_dir m;
 
-    return access(path_add(inner.text, "/raftd").text, F_OK) == 0 ? inner : path_add(path, "");
+    (void)member_dir_inspect(&m, path, NULL);
+    const struct path *found = m.brings_back ? &m.source : &m.current;
+    if (access(path_add(found->text, "/raftd").text, F_OK) != 0)
+        return m.top;
+    /* If `path` is raftd-data itself, the marker is not below it. */
+    if (m.is_stale && !m.brings_back && strcmp(found->text, path) != 0)
+        fprintf(stderr, "raftd: warning: %s/member was deleted or replaced; this is the data from before that\n", path);
+    return *found;
 }

@@ -9,12 +9,16 @@
 
 #include "base/options.h"
 #include "cmd/as_etcd/flags.h"
+#include "cmd/as_etcd/member_dir.h"
 #include "store/disk/file.h"
 
 /* The options point into this struct, so it must outlive the server. */
 struct as_etcd {
     struct flags flags;
-    char etcd_dir[PATH_MAX], datadir[PATH_MAX];
+    char etcd_dir[PATH_MAX];
+    struct member_dir dir;
+    int dir_err; /* the result of member_dir_inspect */
+    struct why dir_why;
     struct endpoint endpoints[OPTIONS_ENDPOINTS_MAX];
     struct address client, peer, peer_listen;
     char peer_url[sizeof "https://" + ADDRESS_MAX];
@@ -32,16 +36,19 @@ void as_etcd_free(struct as_etcd *e);
 int as_etcd_parse(struct as_etcd *e, char *const *words, struct options *o, struct why *why);
 void as_etcd_print_help(void);
 void as_etcd_print_version(void);
-/* Logs the settings that have no effect, and takes over etcd's data unless o->check is set. */
+/* Logs the settings that have no effect. Unless o->check is set, it then sets stale data aside,
+ * takes over etcd's data, creates the marker and carries out --force-new-cluster. */
 int as_etcd_prepare(const struct as_etcd *e, const struct options *o, struct why *why);
 
 /* The steps of as_etcd_parse, in translate.c and urls.c. */
 int as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why);
 int as_etcd_translate_urls(struct as_etcd *e, struct options *o, struct why *why);
 
-#define AS_ETCD_SUBDIRECTORY "raftd-data" /* holds raftd's files within --data-dir */
+/* This file in raftd's data directory means that the last start had --force-new-cluster. */
+#define AS_ETCD_FORCED_FILE "/etcd-forced"
+
 /* Returns raftd's data directory if `path` is a --data-dir that contains one, and otherwise `path`.
- * The offline commands use this. */
+ * Warns on stderr if a start would not serve that data. The offline commands use this. */
 struct path as_etcd_find_datadir(const char *path);
 
 #endif

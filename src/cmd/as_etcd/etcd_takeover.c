@@ -9,7 +9,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/file.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "auth/limits.h"
@@ -140,8 +139,10 @@ static int import_files(const struct etcd_takeover *t, struct etcd_dir *etcd, st
     const struct path draft = path_add(t->datadir, ".import");
     struct import_info facts = {0};
     struct datadir *datadir = NULL;
-    int err = etcd_dir_read(etcd, why);
+    int err = 0;
 
+    etcd->ignores_members = t->ignores_members;
+    err = etcd_dir_read(etcd, why);
     if (err != 0)
         return err;
     log_info("importing etcd's data: db_bytes=%zu wal_entries=%" PRIu64 " torn_tail=%s", etcd->db.size,
@@ -176,25 +177,12 @@ static int check_unchanged(const struct etcd_takeover *t, const struct etcd_dir 
     if (size >= 0 && etcd->segment_count == 0)
         return why_set(why, ERR_NOT_FOUND,
                        "etcd's WAL is missing from %.150s: set --wal-dir as at the import, or move %.150s away",
-                       etcd->wal_path.text, etcd->member_path.text);
+                       etcd->wal_path.text, etcd->db_path.text);
     return why_set(
         why, ERR_EXISTS,
         "%s; to keep raftd's data, move %s away; to import etcd's data and lose raftd's writes, move %s away",
         size < 0 ? "both etcd and raftd have data here" : "etcd's files have changed since raftd imported them",
-        etcd->member_path.text, t->datadir);
-}
-
-/* An unmounted volume must not turn into an empty cluster without authentication. */
-static int check_absent(const struct etcd_dir *etcd, struct why *why)
-{
-    struct stat status;
-
-    if (lstat(etcd->member_path.text, &status) != 0)
-        return 0;
-    return why_set(
-        why, ERR_NOT_FOUND,
-        "%.200s exists, but contains no etcd database: mount or restore it, or remove it to start with an empty store",
-        etcd->member_path.text);
+        etcd->db_path.text, t->datadir);
 }
 
 static int take_over(const struct etcd_takeover *t, struct etcd_dir *etcd, struct why *why)
@@ -206,16 +194,14 @@ static int take_over(const struct etcd_takeover *t, struct etcd_dir *etcd, struc
         return why_set(why, ERR_PERMISSION,
                        "cannot read %.200s: %s; if another user created it, change its owner with chown -R", t->datadir,
                        strerror(errno));
-    if (etcd->db_fd < 0 && has_own_data)
+    if (etcd->db_fd < 0 && (has_own_data || etcd->segment_count == 0))
         return 0;
-    if (etcd->db_fd < 0 && etcd->segment_count == 0)
-        return check_absent(etcd, why);
     err = has_own_data ? check_unchanged(t, etcd, why) : import_files(t, etcd, why);
     if (err != 0)
         return err;
-    log_warn("etcd's files are no longer updated: going back to etcd loses all writes since the import; delete the "
-             "files when you no longer need them path=\"%s\"",
-             etcd->member_path.text);
+    log_warn("etcd's files are no longer updated: going back to etcd loses all writes since the import; when you no "
+             "longer need them, delete only the database and the WAL db=\"%s\" wal=\"%s\"",
+             etcd->db_path.text, etcd->wal_path.text);
     etcd->db_fd = -1; /* stays open, for its lock */
     return 0;
 }

@@ -3,6 +3,8 @@
 #ifndef CMD_AS_ETCD_ETCD_TAKEOVER_H
 #define CMD_AS_ETCD_ETCD_TAKEOVER_H
 
+#include <stdbool.h>
+
 #include "base/err.h"
 
 /* The file in an imported data directory that holds the checksum of etcd's files. */
@@ -13,6 +15,7 @@ struct etcd_takeover {
     const char *wal_dir;  /* --wal-dir, or NULL for the default */
     const char *datadir;  /* raftd's data directory */
     const char *name;     /* the member's name */
+    bool ignores_members; /* --force-new-cluster: etcd's cluster may have other members */
 };
 
 /* Imports or verifies etcd's files, if there are any, and never changes them. Call it at every

@@ -140,7 +140,7 @@ static int translate_log_level(const struct as_etcd *e, struct options *o, struc
 
 static bool contains(const char *directory, const char *file)
 {
-    return access(path_add(directory, file).text, F_OK) == 0;
+    return directory[0] != '\0' && access(path_add(directory, file).text, F_OK) == 0;
 }
 
 /* A directory that cannot be read counts as having data, and the start reports the error. */
@@ -149,7 +149,9 @@ static bool has_data(struct as_etcd *e, const struct options *o)
     struct datadir *d = NULL;
     struct why ignored;
 
-    const int err = datadir_open_read_only(o->datadir, &d, &ignored);
+    if (e->dir.source.text[0] == '\0')
+        return false;
+    const int err = datadir_open_read_only(e->dir.source.text, &d, &ignored);
     const bool is_member = err == 0 ? datadir_identity(d)->joined != 0 : err != ERR_NOT_FOUND;
     e->is_restored = err == 0 && datadir_identity(d)->is_restored && !o->is_imported;
     datadir_close(d);
@@ -159,19 +161,24 @@ static bool has_data(struct as_etcd *e, const struct options *o)
 static int translate_directory(struct as_etcd *e, struct options *o, struct why *why)
 {
     const char *given = flags_get(&e->flags, "data-dir");
+    const char *source = e->dir.source.text;
 
     if (given != NULL)
         snprintf(e->etcd_dir, sizeof e->etcd_dir, "%s", given);
     else
         snprintf(e->etcd_dir, sizeof e->etcd_dir, "%s.etcd", o->name);
-    if (path_join(e->datadir, sizeof e->datadir, e->etcd_dir, AS_ETCD_SUBDIRECTORY) != 0)
+    if (strlen(e->etcd_dir) + sizeof MEMBER_DIR_DATA > PATH_MAX)
         return why_set(why, ERR_INVALID, "--data-dir is too long");
-    /* raftd restore may have been given --data-dir itself, and may have been interrupted. */
-    const bool is_ours = contains(e->etcd_dir, "/raftd") || contains(e->etcd_dir, "/kv");
-    o->datadir = is_ours && !contains(e->datadir, "/raftd") ? e->etcd_dir : e->datadir;
+    e->dir_err = member_dir_inspect(&e->dir, e->etcd_dir, &e->dir_why);
+    o->etcd_dir = e->etcd_dir;
+    o->datadir = e->dir.datadir.text;
     const bool has_etcd_data = contains(e->etcd_dir, "/member/snap/db");
-    o->is_imported = has_etcd_data || contains(o->datadir, ETCD_TAKEOVER_FILE);
-    o->expects_data = has_etcd_data || has_data(e, o);
+    o->is_imported = has_etcd_data || contains(source, ETCD_TAKEOVER_FILE);
+    const bool is_member = has_data(e, o);
+    o->expects_data = has_etcd_data || is_member || e->dir_err != 0;
+    o->has_force_flag = flags_get(&e->flags, "force-new-cluster") != NULL;
+    o->forces_new_cluster = o->has_force_flag && is_member && !contains(source, AS_ETCD_FORCED_FILE);
+    e->is_restored = e->is_restored && !o->forces_new_cluster;
     return 0;
 }
 

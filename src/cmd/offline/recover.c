@@ -1,6 +1,7 @@
 /* raftd recover: shows the DATADIR of a stopped server, and can make its member the only one of a
  * new cluster, after a majority was lost for good, before an entry that no member can apply, or
  * with the records that can be salvaged from a corrupt store. */
+#include "cmd/offline/recover.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -16,6 +17,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/err.h"
+#include "base/logger.h"
 #include "base/text.h"
 #include "cmd/as_etcd/as_etcd.h"
 #include "cmd/limits.h"
@@ -45,6 +47,11 @@ struct recovery {
     raft_index before;    /* the first entry that is left out; 0: none is */
     bool has_corrupt_log; /* it is open only for reading */
     bool has_corrupt_store;
+
+    /* Set by force_new_cluster: */
+    char copy[PATH_MAX]; /* the directory with the original files */
+    bool has_store_copy;
+    bool was_fenced;
 
     /* With -salvage, `kv` is the new store. */
     bool salvages;
@@ -451,14 +458,14 @@ static int read_last_index(const struct recovery *r, raft_index *out, struct why
     return 0;
 }
 
-static void print_new_cluster(const struct recovery *r, const struct identity *old, const char *copy,
-                              const char *exception)
+static void print_new_cluster(const struct recovery *r)
 {
     const struct identity *i = datadir_identity(r->datadir);
 
     printf("\n%s is the only member of the new cluster %" PRIu64 " as of entry %" PRIu64
            ". The original files are saved in %s%s.\n",
-           i->name, i->cluster, i->joined, copy, exception);
+           i->name, i->cluster, i->joined, r->copy,
+           r->has_store_copy ? "" : ", except for the store: there is not enough disk space to copy it");
     if (auth_metadata_is_used(&r->position.metadata.auth) && r->salvages_alone)
         printf("Clients with a password must log in again.\n");
     else if (auth_metadata_is_used(&r->position.metadata.auth))
@@ -466,7 +473,7 @@ static void print_new_cluster(const struct recovery *r, const struct identity *o
                "Clients with a password must log in again.\n");
     if (!r->position.metadata.auth.is_on)
         printf("Authentication is disabled in its store: keep -users and -tls-client-ca if it had them.\n");
-    if (old->is_fenced)
+    if (r->was_fenced)
         printf("This server was fenced, because an existing cluster has a member at its address. It has none of that "
                "cluster's data. Start it on other ports, unless that cluster is no longer in use.\n");
     else if (r->salvages_alone)
@@ -477,38 +484,59 @@ static void print_new_cluster(const struct recovery *r, const struct identity *o
             "-join.\n");
 }
 
+/* Completes an interrupted snapshot installation or recovery, as a start does. */
+static int restart_log(struct recovery *r, struct why *why)
+{
+    const struct raft_pos base = r->position.applied;
+    const struct log_write w = {
+        .hard = r->state.hard, .reset = true, .base = base, .first = base.index + 1, .last = base.index};
+    raft_index synced = 0;
+    int err = 0;
+
+    if (!r->position.installed || r->salvages || r->has_corrupt_log)
+        return why_set(why, ERR_INVALID,
+                       "the store is ahead of the log, at entry %" PRIu64
+                       ", because a snapshot installation or a recovery was interrupted: "
+                       "start the server once, stop it, and try again",
+                       base.index);
+    err = kv_store_sync(r->kv, &synced);
+    if (err == 0)
+        err = log_store_write(r->log, &w);
+    if (err == 0)
+        err = log_store_state(r->log, &r->state);
+    return err == 0 ? 0 : why_set(why, err, "the log cannot be reset: %s", err_text(err));
+}
+
 /* The identity is written first. A crash after it leaves a member of a new cluster with the old
  * configuration: it reaches no other member, and the command can be repeated. In the other order it
  * would leave a second leader in the old cluster. */
 static int force_new_cluster(struct recovery *r, raft_index above, struct why *why)
 {
-    const raft_term term = MAX(r->state.hard.term, log_term(&r->state, r->state.last)) + 1;
-    const struct identity old = *datadir_identity(r->datadir);
-    struct identity identity = old;
-    char copy[4096];
+    struct identity identity = *datadir_identity(r->datadir);
+    const char *copy = r->copy;
     raft_index last = 0;
-    bool has_store = true;
     int err = 0;
 
     if (r->has_corrupt_store)
         return why_set(why, ERR_CORRUPT,
                        "a new cluster would inherit the corrupt store: recover another member instead");
     if (log_is_superseded(&r->state, r->position.applied))
-        return why_set(why, ERR_INVALID,
-                       "the store is ahead of the log, at entry %" PRIu64
-                       ", because a snapshot installation or a recovery was interrupted: "
-                       "start the server once, stop it, and try again",
-                       r->position.applied.index);
+        err = restart_log(r, why);
+    if (err != 0)
+        return err;
     if (r->position.applied.index < r->state.base.index)
         return why_set(why, ERR_INVALID, "the store is missing, and the log cannot rebuild it: recover another member");
+    const raft_term term = MAX(r->state.hard.term, log_term(&r->state, r->state.last)) + 1;
     keep_only_self(r, &identity);
+    r->was_fenced = identity.is_fenced;
+    r->has_store_copy = true;
     err = check_before(r, why);
     if (err == 0)
         err = read_last_index(r, &last, why);
     if (err == 0)
-        err = datadir_keep_log(r->datadir, copy, sizeof copy, why);
+        err = datadir_keep_log(r->datadir, r->copy, sizeof r->copy, why);
     if (err == 0)
-        err = r->salvages ? salvage_store(r, copy, why) : datadir_keep_store(r->datadir, copy, &has_store, why);
+        err = r->salvages ? salvage_store(r, copy, why) : datadir_keep_store(r->datadir, copy, &r->has_store_copy, why);
     if (err == 0 && r->before != 0)
         err = skipped_entries_save(r->log, r->before, r->state.last, copy, why);
     if (err != 0)
@@ -532,10 +560,43 @@ static int force_new_cluster(struct recovery *r, raft_index above, struct why *w
     err = r->salvages ? kv_store_end_quarantine(r->kv) : 0;
     if (err != 0)
         return why_set(why, err, "the quarantine of the store cannot be lifted: %s", err_text(err));
-    print_new_cluster(r, &old, copy,
-                      has_store ? "" : ", except for the store: there is not enough disk space to copy it");
     return 0;
 }
+
+static void close_all(struct recovery *r)
+{
+    struct why why = {""};
+
+    kv_salvage_close(r->corrupt);
+    kv_store_close(r->kv);
+    log_store_close(r->log);
+    /* Even a look or a failure may have made files, such as a store in place of a missing one. */
+    if (r->datadir != NULL && datadir_give_to_owner(r->datadir, &why) != 0)
+        fprintf(stderr, "raftd: %s\n", why.text);
+    datadir_close(r->datadir);
+}
+
+int recover_force_new_cluster(const char *datadir, struct why *why)
+{
+    struct recovery *r = xcalloc(1, sizeof *r);
+    struct why cause = {""};
+    int err = open_all(datadir, r, &cause);
+
+    if (err == 0)
+        err = force_new_cluster(r, 0, &cause);
+    if (err == 0)
+        log_warn("forced a new cluster with this member alone: cluster=%" PRIu64 " index=%" PRIu64
+                 " original_files=\"%s\" with_store=%s",
+                 datadir_identity(r->datadir)->cluster, datadir_identity(r->datadir)->joined, r->copy,
+                 r->has_store_copy ? "yes" : "no");
+    else
+        why_set(why, err, "--force-new-cluster failed: %s", cause.text);
+    close_all(r);
+    free(r);
+    return err;
+}
+
+/* ---- the command ---- */
 
 /* `text` may be NULL. False: a line on stderr has the error. */
 static bool parse_before(const char *text, raft_index *out)
@@ -600,6 +661,8 @@ int recover_main(int argc, char **argv)
     else if (err == 0 && salvages)
         err = why_set(&why, ERR_INVALID,
                       "this cluster has other members: if none of them has an intact store, add -force-new-cluster");
+    if (err == 0 && (forced || r->salvages_alone))
+        print_new_cluster(r);
     if (err != 0)
         fprintf(stderr, "raftd: %s\n", why.text);
     if (err == ERR_NO_SPACE && salvages)
@@ -607,13 +670,7 @@ int recover_main(int argc, char **argv)
     if (r->has_corrupt_store || (err == 0 && !forced && !salvages))
         print_next_step(r, datadir.text);
     salvage_report_clear(&r->report);
-    kv_salvage_close(r->corrupt);
-    kv_store_close(r->kv);
-    log_store_close(r->log);
-    /* Even a look or a failure may have made files, such as a store in place of a missing one. */
-    if (r->datadir != NULL && datadir_give_to_owner(r->datadir, &why) != 0)
-        fprintf(stderr, "raftd: %s\n", why.text);
-    datadir_close(r->datadir);
+    close_all(r);
     free(r);
     return err == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -33,6 +33,8 @@ const struct condition_kind condition_kinds[CONDITIONS] = {
 
     [CONDITION_STORE_NEARLY_FULL] = {.code = "store_nearly_full"},
     [CONDITION_DISK_NEARLY_FULL] = {.code = "disk_nearly_full"},
+    [CONDITION_DATA_SET_ASIDE] = {.code = "data_set_aside"},
+    [CONDITION_FORCE_FLAG_IGNORED] = {.code = "force_new_cluster_ignored"},
     [CONDITION_OPEN_PEER_PORT] = {.code = "open_peer_port"},
     [CONDITION_RESTORED_WITHOUT_AUTH] = {.code = "restored_without_auth"},
     [CONDITION_BACKUP_FAILS] = {.code = "backup_fails",

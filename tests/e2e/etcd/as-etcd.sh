@@ -42,7 +42,7 @@ matches "--version names both programs" $'^etcd Version: 3\\.5\\.[0-9]+\n.*raftd
 matches "raftd etcd -h lists the flags" '--cert-file +-tls-cert.*--snapshot-count' "$("$raftd" etcd -h)"
 refuses 'auto-tls is not supported.*--cert-file' --auto-tls
 refuses 'client-crl-file is not supported' --client-crl-file=revoked
-ETCD_FORCE_NEW_CLUSTER=true refuses 'raftd recover'
+ETCD_PROXY=on refuses 'load balancer'
 refuses 'did you mean --data-dir' --datadir x
 refuses 'requires a value' --name
 refuses 'unexpected argument "false"' --client-cert-auth false

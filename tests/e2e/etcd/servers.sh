@@ -59,6 +59,40 @@ wipe() { # N...
     done
 }
 
+value_at() { at "$1" get "$2" --print-value-only; } # N KEY
+
+# prepare N FLAG...: a start that ends, for lack of its users file, after it has prepared the data
+# directory. Fails if it ends earlier.
+prepare() {
+    set_flags "$1"
+    (RAFTD_USERS=no-users "$raftd" etcd "${flags[@]}" "${@:2}" || true) >prepare.log 2>&1
+    grep -q no-users prepare.log
+}
+
+# survives_faults TEMPLATE CHECK FLAG...: prepares copies of a data directory as m1, with a kill or
+# a full disk at each change in turn. CHECK runs after each fault, and must complete the start. A
+# short run skips most of the later changes.
+survives_faults() {
+    local action n
+    if [ -n "$sanitized" ]; then
+        skip_part "faults need a build without sanitizers"
+        return 0
+    fi
+    for action in kill ENOSPC; do
+        for ((n = 1; n < 1000; n += ${#short} ? 1 + n / 8 : 1)); do
+            rm -rf m1 && cp -a "$1" m1
+            head -c 8 /dev/zero >calls
+            echo "any:#$n:$action" >rules
+            LD_PRELOAD=${raftd%/*}/tests/e2e/tools/iofault.so IOF_PATH=m1 IOF_RULES=rules IOF_COUNT=calls prepare 1 "${@:3}"
+            [ "$(od -An -tu8 calls)" -ge $n ] || break
+            "$2" && continue
+            echo "after $action at call $n:" && cat prepare.log && find m1
+            return 1
+        done
+        [ $n -gt 10 ] || return 1
+    done
+}
+
 # use_peer_tls: for all servers that start afterwards with etcd's flags.
 use_peer_tls() {
     local new=(openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes)

@@ -19,6 +19,7 @@ URL, PEER_URL, UNUSED_URL = ("http://127.0.0.1:" + os.environ[name] for name in 
 HOME = pathlib.Path(os.environ["DIR"], "case")
 DATA = HOME / "data"
 DB, WAL, OWN, DRAFT = (DATA / name for name in ("member/snap/db", "member/wal", "raftd-data", "raftd-data.import"))
+MARKER = DATA / "member/snap/.touch"
 RAFTD_LOG, ETCD_LOG = HOME.parent / "node.1.log", HOME.parent / "etcd.out"
 RAFTD = [os.environ["PROGRAM"], "etcd"]
 ETCD = [os.environ.get("TAKEOVER_ETCD", "etcd"), "--backend-batch-interval=1h", "--bcrypt-cost=4",
@@ -107,7 +108,14 @@ def contents():
 
 
 def checksums():
-    return {path: zlib.crc32(path.read_bytes()) for path in (DATA / "member").rglob("*") if path.is_file()}
+    files = (path for path in (DATA / "member").rglob("*") if path.is_file() and path.parent != MARKER)
+    return {path: zlib.crc32(path.read_bytes()) for path in files}
+
+
+def remove_marker():
+    """Leaves the directory as release 0.5.0 creates it."""
+    shutil.rmtree(MARKER)
+    (OWN / "scratch.etcd-marker").unlink()
 
 
 def compare():
@@ -306,9 +314,10 @@ def locks_and_later_starts():
     subprocess.run(["cp", "-r", DATA, HOME / "moved"], check=True)
     with raftd(data=HOME / "moved") as client:
         assert client.get(b"from raftd")
+    remove_marker()
     with etcd() as client:
         client.set(b"from etcd")
-    refused("have changed.*/member away.*/raftd-data away")
+    refused("have changed.*/member/snap/db away.*/raftd-data away")
     (DATA / "member").rename(HOME / "member")
     with raftd(f"--initial-cluster=one={PEER_URL},gone={UNUSED_URL}") as client:
         assert client.get(b"from raftd") and not client.get(b"from etcd")
@@ -325,6 +334,7 @@ def a_separate_wal_directory():
     with raftd(flag):
         pass
     refused("set --wal-dir as at the import")
+    remove_marker()
     for _ in range(2):
         with raftd(flag) as client:
             same(client.range(**EVERYTHING).count, len(KEYS))

@@ -1,0 +1,362 @@
+/* The marker is written before the data's ID, and the ID is removed after the data has been set
+ * aside. A crash therefore never makes current data stale, nor stale data current. */
+#include "cmd/as_etcd/member_dir.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/logger.h"
+#include "base/text.h"
+#include "cmd/limits.h"
+#include "store/datadir.h"
+#include "store/limits.h"
+#include "store/log/log_store.h"
+
+#define MARKER_FILE MEMBER_DIR_MARKER "/README"
+#define ID_FILE     "/" DATADIR_MARKER_ID
+#define OLD_PREFIX  MEMBER_DIR_DATA ".old-"
+#define ID_DIGITS   16
+#define MANUAL      "see raftd-etcd(7), The member directory"
+#define EXPLANATION                                                                                                    \
+    "This marker keeps etcd from starting, because raftd has this member's data, outside\n"                            \
+    "the directory \"member\". Deleting the marker or that directory resets the member;\n" MANUAL ".\n"
+
+static bool contains(const char *directory, const char *name)
+{
+    struct stat status;
+
+    return lstat(path_add(directory, name).text, &status) == 0;
+}
+
+static struct path old_path(const struct member_dir *m, uint64_t id)
+{
+    char name[sizeof OLD_PREFIX + ID_DIGITS];
+
+    snprintf(name, sizeof name, OLD_PREFIX "%016" PRIx64, id);
+    return path_add(m->top.text, name);
+}
+
+static bool has_old(const struct member_dir *m, uint64_t id)
+{
+    return id != 0 && contains(old_path(m, id).text, "");
+}
+
+static bool is_in_top(const struct member_dir *m)
+{
+    return strcmp(m->current.text, m->top.text) == 0;
+}
+
+/* ---- IDs ---- */
+
+/* Leaves *id unchanged if the file is missing. An unreadable marker must not count as deleted. */
+static int read_id(const char *directory, const char *name, uint64_t *id, struct why *why)
+{
+    const struct path path = path_add(directory, name);
+    char line[ID_DIGITS + 1] = "";
+    const int size = file_load(path.text, line, ID_DIGITS);
+
+    if (size < 0 && (errno == ENOENT || errno == ENOTDIR))
+        return 0;
+    if (size < 0)
+        return why_set(why, size, "cannot read %.200s: %s; if another user created it, change its owner with chown -R",
+                       path.text, strerror(errno));
+    if (strspn(line, "0123456789abcdef") != ID_DIGITS)
+        return why_set(why, ERR_CORRUPT, "%.200s is corrupt: it must begin with the marker's ID; " MANUAL, path.text);
+    *id = strtoull(line, NULL, 16);
+    return 0;
+}
+
+static int write_id(const char *directory, const char *name, uint64_t id, struct why *why)
+{
+    const struct path path = path_add(directory, name), draft = path_add(path.text, ".new");
+    char text[ID_DIGITS + sizeof "\n" EXPLANATION];
+    int err = dir_make_with_parents(path_parent(path.text).text, why);
+
+    if (err != 0)
+        return err;
+    snprintf(text, sizeof text, "%016" PRIx64 "\n" EXPLANATION, id);
+    err = file_save(draft.text, text, strlen(text));
+    if (err == 0)
+        err = file_result(rename(draft.text, path.text));
+    if (err == 0)
+        err = dir_sync_parent(path.text);
+    return file_explain(why, err, "write", path.text);
+}
+
+/* ---- inspecting ---- */
+
+/* A restore into the directory may have been interrupted before it wrote the identity. */
+static bool has_files(const char *directory)
+{
+    return contains(directory, "/raftd") || contains(directory, "/kv") || contains(directory, ID_FILE);
+}
+
+/* A start after a reset may have been interrupted before it created the new marker. */
+static bool is_blank(const struct member_dir *m)
+{
+    return m->data_id == 0 && !is_in_top(m) && !contains(m->current.text, "/kv") && !contains(m->current.text, "/log");
+}
+
+/* An unmounted volume, or a copy of `member` alone, must not turn into an empty cluster without
+ * authentication. */
+static int check_without_data(const struct member_dir *m, struct why *why)
+{
+    const char *top = m->top.text;
+
+    if (m->marker_id != 0)
+        return why_set(why, ERR_NOT_FOUND,
+                       "%.100s/member is raftd's marker, but its data in raftd-data is missing: mount or restore that "
+                       "directory, or delete %.100s%s",
+                       top, top,
+                       contains(top, "/member/snap/db") ? MEMBER_DIR_MARKER " to import etcd's files again"
+                                                        : "/member to start with an empty store");
+    if (!contains(top, "/member") || access(path_add(top, "/member/snap/db").text, F_OK) == 0)
+        return 0;
+    if (errno != ENOENT)
+        return file_failed(why, "access", path_add(top, "/member/snap/db").text);
+    return why_set(why, ERR_NOT_FOUND,
+                   "%.200s/member exists, but contains no etcd database: mount or restore it, or remove it to start "
+                   "with an empty store",
+                   top);
+}
+
+int member_dir_inspect(struct member_dir *m, const char *top, struct why *why)
+{
+    const struct path inner = path_add(top, MEMBER_DIR_DATA);
+    int err = 0;
+
+    memset(m, 0, sizeof *m);
+    m->top = path_add(top, "");
+    m->current = has_files(top) && !contains(inner.text, "/raftd") ? m->top : inner;
+    m->datadir = m->current;
+    m->source = m->current;
+    err = read_id(m->current.text, ID_FILE, &m->data_id, why);
+    if (err == 0)
+        err = read_id(top, MARKER_FILE, &m->marker_id, why);
+    if (err != 0)
+        return err;
+    const bool is_partly_moved = is_in_top(m) && has_old(m, m->data_id);
+    m->is_stale = m->data_id != 0 && (m->data_id != m->marker_id || is_partly_moved);
+    m->brings_back = has_old(m, m->marker_id) && (m->is_stale || is_blank(m));
+    if (!m->is_stale && !m->brings_back && has_files(m->current.text))
+        return 0;
+    m->datadir = inner;
+    m->source = m->brings_back ? old_path(m, m->marker_id) : path_add("", "");
+    return m->brings_back ? 0 : check_without_data(m, why);
+}
+
+/* ---- setting data aside ---- */
+
+static int move(const char *from, const char *to, struct why *why)
+{
+    if (rename(from, to) != 0)
+        return why_set(why, err_from_errno(errno), "cannot move %.150s to %.150s: %s", from, to, strerror(errno));
+    return file_explain(why, dir_sync_parent(to), "sync the directory of", to);
+}
+
+static int is_movable(const struct dirent *e)
+{
+    return datadir_owns_name(e->d_name) && strcmp(e->d_name, DATADIR_MARKER_ID) != 0;
+}
+
+/* --data-dir may be a mount point, and may contain the operator's files. */
+static int move_each_file(const char *from, const char *to, struct why *why)
+{
+    const struct path source = path_add(from, "/"), target = path_add(to, "/");
+    struct dirent **names = NULL;
+    const int count = scandir(from, &names, is_movable, alphasort);
+    int err = count < 0 ? file_failed(why, "list", from) : dir_make_with_parents(to, why);
+
+    for (int i = 0; i < count; i++) {
+        const char *name = names[i]->d_name;
+
+        if (err == 0)
+            err = move(path_add(source.text, name).text, path_add(target.text, name).text, why);
+        free(names[i]);
+    }
+    free(names);
+    return err;
+}
+
+static int remove_durably(const char *directory, const char *name, struct why *why)
+{
+    const struct path path = path_add(directory, name);
+    const int err = file_remove(path.text);
+
+    return file_explain(why, err != 0 ? err : dir_sync(directory), "remove", path.text);
+}
+
+/* Without its ID, the data is served again if the operator renames it to raftd-data. */
+static int set_aside(const struct member_dir *m, struct why *why)
+{
+    const struct path old = old_path(m, m->data_id);
+    const char *current = m->current.text;
+    int err = remove_durably(current, "/ballast", why); /* the next member needs that space */
+
+    if (err == 0)
+        err = is_in_top(m) ? move_each_file(current, old.text, why) : move(current, old.text, why);
+    if (err == 0)
+        err = remove_durably(is_in_top(m) ? current : old.text, ID_FILE, why);
+    if (err == 0)
+        log_warn("the directory member was deleted or replaced, so the previous data is set aside: path=\"%s\"",
+                 old.text);
+    return err;
+}
+
+/* Takes the lock of datadir_open without reading the identity, which may be corrupt. */
+static int set_aside_unless_running(const struct member_dir *m, struct why *why)
+{
+    const int lock = open(m->current.text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    int err = 0;
+
+    if (lock < 0)
+        return file_failed(why, "open", m->current.text);
+    if (flock(lock, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+        err = why_set(why, ERR_LOCKED, "%.200s is in use by another process", m->current.text);
+    else
+        err = set_aside(m, why);
+    close(lock);
+    return err;
+}
+
+static int bring_back(const struct member_dir *m, struct why *why)
+{
+    static const char *const blank_files[] = {"/lock", "/raftd", "/raftd.new", (ID_FILE ".new")};
+    int err = 0;
+
+    if (contains(m->datadir.text, "/kv")) /* another raftd has started meanwhile */
+        return why_set(why, ERR_LOCKED, "%.200s is in use by another process", m->datadir.text);
+    for (size_t i = 0; i < sizeof blank_files / sizeof blank_files[0]; i++)
+        (void)file_remove(path_add(m->datadir.text, blank_files[i]).text);
+    err = move(m->source.text, m->datadir.text, why);
+    if (err == 0)
+        log_warn("an earlier directory member is back, so its data is served again: from=\"%s\"", m->source.text);
+    return err;
+}
+
+int member_dir_arrange(const struct member_dir *m, struct why *why)
+{
+    const int err = m->is_stale ? set_aside_unless_running(m, why) : 0;
+
+    return err == 0 && m->brings_back ? bring_back(m, why) : err;
+}
+
+/* ---- marking ---- */
+
+/* The first start after a restore or an import appends an entry to the log. */
+static bool is_unused(const struct datadir *d)
+{
+    const struct identity *identity = datadir_identity(d);
+    struct log_store *log = NULL;
+    struct log_state state = {.last = 0};
+    struct why ignored;
+
+    if (identity->joined == 0)
+        return true;
+    if (!identity->is_restored)
+        return false;
+    if (log_store_open_read_only(datadir_path(d, DATADIR_LOG), OFFLINE_MAX_SIZE, &log, &ignored) != 0)
+        return false;
+    const bool is_empty = log_store_state(log, &state) == 0 && state.last == identity->joined;
+    log_store_close(log);
+    return is_empty;
+}
+
+static int write_ids(const struct member_dir *m, struct why *why)
+{
+    const bool needs_new_id = m->marker_id == 0 || has_old(m, m->marker_id);
+    const uint64_t id = needs_new_id ? clock_random_id() : m->marker_id;
+    const int err = needs_new_id ? write_id(m->top.text, MARKER_FILE, id, why) : 0;
+
+    return err != 0 ? err : write_id(m->datadir.text, ID_FILE, id, why);
+}
+
+int member_dir_mark(const struct member_dir *m, struct why *why)
+{
+    struct datadir *d = NULL;
+    struct why cause = {""};
+    int err = 0;
+
+    if (contains(m->datadir.text, ID_FILE))
+        return 0;
+    err = datadir_open(m->datadir.text, "raftd etcd", &d, why);
+    if (err != 0)
+        return err;
+    const bool is_new = is_unused(d);
+    if (is_new || m->marker_id != 0)
+        err = write_ids(m, &cause);
+    datadir_close(d);
+    /* etcd's files may be read-only, and an existing member must start even on a full disk. */
+    if (err == ERR_PERMISSION || (err == ERR_NO_SPACE && !is_new)) {
+        log_warn("deleting the directory member will not reset this member: error=\"%s\"", cause.text);
+        return 0;
+    }
+    return err != 0 ? why_set(why, err, "%s", cause.text) : 0;
+}
+
+struct path member_dir_required_marker(const char *top, const char *datadir)
+{
+    return contains(datadir, ID_FILE) ? path_add(top, MARKER_FILE) : path_add("", "");
+}
+
+/* ---- reporting ---- */
+
+static int is_old(const struct dirent *e)
+{
+    return view_starts_with(view_of_text(e->d_name), view_of_text(&OLD_PREFIX[1]));
+}
+
+static uint64_t allocated_bytes(int parent, const char *name, unsigned depth)
+{
+    struct stat status;
+
+    if (fstatat(parent, name, &status, AT_SYMLINK_NOFOLLOW) != 0)
+        return 0;
+    uint64_t bytes = (uint64_t)status.st_blocks * FILE_STAT_BLOCK;
+    if (!S_ISDIR(status.st_mode) || depth == 0)
+        return bytes;
+    const int fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (fd < 0)
+        return bytes;
+    struct dirent **names = NULL;
+    const int count = scandirat(fd, ".", &names, NULL, NULL);
+    for (int i = 0; i < count; i++) {
+        if (names[i]->d_name[0] != '.')
+            bytes += allocated_bytes(fd, names[i]->d_name, depth - 1);
+        free(names[i]);
+    }
+    free(names);
+    close(fd);
+    return bytes;
+}
+
+struct why member_dir_describe_old(const char *top)
+{
+    const struct path prefix = path_add(top, "/");
+    struct dirent **names = NULL;
+    const int count = scandir(top, &names, is_old, NULL);
+    struct why message = {""};
+    uint64_t bytes = 0;
+
+    for (int i = 0; i < count; i++) {
+        bytes += allocated_bytes(AT_FDCWD, path_add(prefix.text, names[i]->d_name).text, DATADIR_DEPTH_MAX);
+        free(names[i]);
+    }
+    free(names);
+    if (count > 0)
+        why_set(&message, 0,
+                "the data from before %d reset%s of this member uses %" PRIu64
+                " MiB; delete raftd-data.old-* in --data-dir when you no longer need it; " MANUAL,
+                count, text_plural((uint64_t)count), howmany(bytes, 1u << 20));
+    return message;
+}

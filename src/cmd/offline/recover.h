@@ -1,0 +1,11 @@
+/* recover.h -- the part of raftd recover that also carries out etcd's --force-new-cluster. */
+#ifndef CMD_OFFLINE_RECOVER_H
+#define CMD_OFFLINE_RECOVER_H
+
+#include "base/err.h"
+
+/* Does the same as "raftd recover -force-new-cluster DATADIR", but logs the result instead of
+ * printing it. It can be repeated after a crash. */
+int recover_force_new_cluster(const char *datadir, struct why *why);
+
+#endif

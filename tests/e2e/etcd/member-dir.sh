@@ -1,0 +1,210 @@
+#!/usr/bin/env bash
+# DATA-DIR/member is a marker on which etcd does not start. Deleting or replacing it resets the
+# member, and keeps the old data.
+. "$(dirname "$0")/servers.sh"
+need_programs etcd etcdctl
+begin 21
+use_memory
+cd "$dir" || exit 1
+export ETCD_ELECTION_TIMEOUT=300 ETCD_HEARTBEAT_INTERVAL=30
+marker=member/snap/.touch
+
+serve() { as_etcd 1 "$@" && await 1; }
+files() { find m1 -type f -exec cksum {} + | sort; }
+old_count() { compgen -G 'm1/raftd-data.old-*' | wc -l; }
+lacks_condition() { look "$1" /status && [[ $body != *"$2"* ]]; }
+has_one_key() { "$raftd" verify "$1" 2>&1 | grep -qw '1 key'; }
+
+dry_run() {
+    set_flags 1
+    RAFTD_CHECK=1 "$raftd" etcd "${flags[@]}" 2>&1
+    echo "status $?"
+}
+
+etcd_refuses() { # WHAT FLAG...
+    local before
+    before=$(files)
+    real_etcd 1 "${@:2}"
+    eventually "etcd exits on $1" 20 ended 1
+    [ -z "${pids[1]:-}" ] || kill9 1
+    check "because of the marker" logs 1 "$marker"
+    equals "and changes no file" "$before" "$(files)"
+}
+
+refuses() { # WHAT PATTERN
+    local before
+    before=$(files)
+    matches "the check reports $1" "$2.*status 1" "$(dry_run)"
+    prepare 1
+    matches "a start refuses it" "$2" "$(<prepare.log)"
+    equals "and changes no file" "$before" "$(files)"
+}
+
+# ---- a new directory ----
+
+serve
+at 1 put a first >/dev/null
+curl -sf -m "$patience" -o backup "$(url 1)/backup"
+kill9 1
+etcd_refuses "a new directory"
+etcd_refuses "it with a separate WAL" --wal-dir=wal
+check "verify accepts --data-dir" has_one_key m1
+matches "and so does recover" 'store +1 key' "$("$raftd" recover m1)"
+equals "raftd-data itself causes no warning" "" "$("$raftd" verify m1/raftd-data 2>&1 >/dev/null)"
+cp -a m1 deleted && rm -r deleted/member
+
+mv m1/raftd-data away
+refuses "a marker without its data" 'data in raftd-data is missing'
+mv away m1/raftd-data
+mv m1/member first-member && mkdir m1/member
+refuses "an empty mount point" 'contains no etcd database'
+mkdir -p m1/$marker && echo nonsense >m1/$marker/README
+refuses "a corrupt marker" 'README is corrupt'
+rm -r m1/member
+
+# ---- deleting it ----
+
+matches "the check announces a reset" 'sets this data aside.*makes a new cluster.*status 0' "$(dry_run)"
+matches "verify warns" 'member was deleted or replaced' "$("$raftd" verify m1 2>&1)"
+flock m1/raftd-data "$raftd" etcd "${flags[@]}" 2>locked.out
+check "data that is in use is not moved" grep -q 'in use by another process' locked.out
+serve
+equals "the member is empty" "" "$(value_at 1 a)"
+check "the old data is intact" has_one_key m1/raftd-data.old-*
+at 1 put a second >/dev/null
+rm -r m1/member
+eventually "a running member stops if its marker is deleted" 20 ended 1
+check "and names the marker" logs 1 "$marker/README was removed"
+serve
+eventually "the member reports the old data" 20 reports_condition 1 data_set_aside
+matches "with its size" 'before 2 resets of this member uses [1-9][0-9]* MiB' "$(ctl 1 status)"
+stop 1
+
+rm -r m1/member && cp -r first-member m1/member
+matches "the check finds the data of an earlier marker" 'goes on as member m1.*status 0' "$(dry_run)"
+serve
+equals "which is served again" first "$(value_at 1 a)"
+stop 1
+mv m1/raftd-data first-data
+for old in m1/raftd-data.old-*; do ! has_one_key "$old" || mv "$old" m1/raftd-data; done
+serve
+equals "old data is also served if it is renamed" second "$(value_at 1 a)"
+eventually "one old directory remains" 20 reports_condition 1 data_set_aside
+rm -r m1/raftd-data.old-*
+eventually "the condition ends when it is deleted" 20 lacks_condition 1 data_set_aside
+stop 1
+
+# ---- etcd's directory, and replacing it by a restored one ----
+
+mv m1 used
+real_etcd 1
+eventually "etcd accepts a write" 20 at 1 put a saved
+at 1 snapshot save etcd.db >/dev/null
+at 1 put a etcd >/dev/null
+stop 1
+serve
+equals "raftd takes over" etcd "$(value_at 1 a)"
+at 1 put a raftd >/dev/null
+stop 1
+etcd_refuses "a directory that raftd took over"
+mv m1/raftd-data away
+refuses "a takeover that has lost its data" "delete m1/$marker to import"
+mv away m1/raftd-data
+cp -a m1 taken
+
+rm -r m1/$marker
+real_etcd 1
+eventually "etcd starts without the marker" 20 at 1 put a reverted
+stop 1
+serve
+equals "raftd then imports etcd's data again" reverted "$(value_at 1 a)"
+at 1 put a kept >/dev/null
+stop 1
+rm -r m1/member/snap/db m1/member/wal
+serve
+equals "deleting only etcd's files is no reset" kept "$(value_at 1 a)"
+stop 1
+
+etcdctl snapshot restore etcd.db --data-dir restored --name m1 "$(listing_of 1)" \
+    --initial-advertise-peer-urls "$(peer 1)" &>/dev/null
+truncate -s 64K restored/member/wal/*.wal # it is preallocated, and is copied often below
+for template in used taken; do
+    rm -r m1 $template/member && cp -a restored/member $template && cp -a $template m1
+    serve
+    equals "$template: a restored member directory is imported" saved "$(value_at 1 a)"
+    check "and the previous data is intact" has_one_key m1/raftd-data.old-*
+    stop 1
+done
+
+# ---- raftd restore into --data-dir itself ----
+
+restore 1
+serve
+equals "a restored directory is served" first "$(value_at 1 a)"
+stop 1
+etcd_refuses "a restored directory"
+mv m1/member flat-member
+echo notes >m1/notes
+cp -a m1 flat
+serve
+equals "it is reset in the same way" "" "$(value_at 1 a)"
+matches "only raftd's files are moved" '^member notes raftd-data raftd-data.old-[0-9a-f]+$' "$(cd m1 && echo *)"
+stop 1
+
+# ---- a kill or a full disk at each step ----
+
+is_marked() { prepare 1 && cmp -s "m1/$marker/README" m1/raftd-data/scratch.etcd-marker; }
+is_reset() { is_marked && [ "$(old_count)" = 1 ] && has_one_key m1/raftd-data.old-*; }
+is_empty() { is_reset && [ ! -e m1/raftd-data/kv ] && [ ! -e m1/kv ]; }
+is_imported() { is_reset && has_one_key m1/raftd-data; }
+is_undone() { rm -rf m1/member && cp -r flat-member m1/member && prepare 1 && has_one_key m1; }
+
+mkdir empty
+check "the first start survives faults" survives_faults empty is_marked
+check "so does a reset" survives_faults deleted is_empty
+check "a reset of a restored directory" survives_faults flat is_empty
+check "which can be undone at each step" survives_faults flat is_undone
+check "and an import in place of older data" survives_faults used is_imported
+
+if may_mount; then
+    wipe 1
+    small_disk m1 64
+    cp -a deleted/. m1
+    head -c 64M /dev/zero >m1/filler 2>/dev/null
+    prepare 1
+    check "a reset on a full disk keeps the old data" has_one_key m1/raftd-data.old-*
+    rm m1/filler
+    serve
+    equals "and is completed when there is space" "" "$(value_at 1 a)"
+    stop 1
+    rm m1/raftd-data/scratch.etcd-marker # as release 0.5.0 does
+    head -c 64M /dev/zero >m1/filler 2>/dev/null
+    check "a full disk does not keep an upgraded member from starting" prepare 1
+    umount m1
+else
+    skip_part "a full disk needs root and namespaces"
+fi
+
+# ---- a cluster ----
+
+export ETCD_ELECTION_TIMEOUT=1000
+wipe 1
+serve
+for n in 2 3; do
+    at 1 member add m$n --peer-urls "$(peer $n)" >/dev/null
+    as_etcd $n "$(listing_of 1 $n)" --initial-cluster-state=existing
+    await $n
+done
+eventually "the cluster has three voters" 20 has_voters "$(port 1)" 3
+at 1 put a cluster >/dev/null
+kill9 1
+rm -r m1/member
+as_etcd 1
+eventually "a reset first member is fenced" 20 reports_condition 1 fenced
+kill9 1
+rm -r m1/member
+eventually "it is removed" 20 at 2 member remove "$(wait_for "$patience" write_until b 1 2 3 && id_of 2 1)"
+eventually "and added" 20 at 2 member add m1 --peer-urls "$(peer 1)"
+serve "$(listing_of 1 2 3)" --initial-cluster-state=existing
+equals "and then joins as a new member" cluster "$(value_at 1 a)"
+finish
