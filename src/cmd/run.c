@@ -220,6 +220,16 @@ static void follow_backup_auth(struct run *r)
         log_warn("%s", message);
 }
 
+static void report_old_data(struct run *r)
+{
+    if (r->options->etcd_dir == NULL || clock_now_ms() < r->old_data_due_ms)
+        return;
+    r->old_data_due_ms = clock_now_ms() + ETCD_OLD_DATA_POLL_MS;
+    const struct why message = member_dir_describe_old(r->options->etcd_dir);
+    if (node_set_condition(r->node, CONDITION_DATA_SET_ASIDE, message.text))
+        log_warn("%s", message.text);
+}
+
 static bool is_local_only(const struct options *o)
 {
     if (o->endpoint_count > 0)
@@ -305,7 +315,6 @@ static int open_member(struct run *r, struct why *why)
     if (err != 0)
         return err;
     r->join.node = r->node;
-    r->old_data_due_ms = 0;
     mallopt(M_MMAP_THRESHOLD, MMAP_OPEN_BYTES);
     mallopt(M_TRIM_THRESHOLD, HEAP_KEPT_FREE_BYTES);
     if (!first_start && o->profile == PROFILE_RAFTEXAMPLE) { /* its lines for an existing log */
@@ -318,6 +327,8 @@ static int open_member(struct run *r, struct why *why)
     /* A client may write as soon as the port is open. */
     node_await_own_leadership(r->node, START_LEAD_MS);
     follow_backup_auth(r);
+    r->old_data_due_ms = 0;
+    report_old_data(r);
     err = serve_clients(r, why);
     if (err != 0)
         return err;
@@ -367,16 +378,6 @@ static void report_memory(struct run *r)
         message = "";
     if (node_set_condition(r->node, CONDITION_REQUEST_MEMORY_EXHAUSTED, message))
         log_warn("large requests are refused for lack of memory: to-do=\"raise -max-request-memory\"");
-}
-
-static void report_old_data(struct run *r)
-{
-    if (r->options->etcd_dir == NULL || clock_now_ms() < r->old_data_due_ms)
-        return;
-    r->old_data_due_ms = clock_now_ms() + ETCD_OLD_DATA_POLL_MS;
-    const struct why message = member_dir_describe_old(r->options->etcd_dir);
-    if (node_set_condition(r->node, CONDITION_DATA_SET_ASIDE, message.text))
-        log_warn("%s", message.text);
 }
 
 static void report_force_flag(struct run *r)

@@ -76,7 +76,7 @@ rm -r m1/member
 eventually "a running member stops if its marker is deleted" 20 ended 1
 check "and names the marker" logs 1 "$marker/README was removed"
 serve
-eventually "the member reports the old data" 20 reports_condition 1 data_set_aside
+check "the member reports the old data" reports_condition 1 data_set_aside
 matches "with its size" 'before 2 resets of this member uses [1-9][0-9]* MiB' "$(ctl 1 status)"
 stop 1
 
