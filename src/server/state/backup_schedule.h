@@ -15,8 +15,8 @@
 
 struct shared;
 
-/* A time, expressed as an age at `as_of`, because it may precede the start of the monotonic
- * clock. */
+/* The time of a past event, expressed as its age `ms` at the time `as_of`. A raft_time cannot hold
+ * it, because the event may precede the start of the monotonic clock. */
 struct backup_age {
     uint64_t ms;
     raft_time as_of;
@@ -29,18 +29,19 @@ struct backup_attempts {
     uint64_t failures;  /* since the member started */
 };
 
-/* The struct is zeroed without -backup-dir. The backup task writes it. */
+/* The schedule, which the backup task updates. All fields are 0 if -backup-dir is not set. */
 struct backup_schedule {
     raft_time every_ms;
-    raft_time owed_from; /* when the next backup is or was due, regardless of failures since then */
+    /* When the next backup is or was due. Failed attempts do not move this time. */
+    raft_time owed_from;
     struct backup_attempts writing, sending;
 
     uint64_t count; /* the number of this member's backup files */
     uint64_t newest_time_ms, newest_revision;
     uint64_t oldest_time_ms, oldest_revision;
     struct backup_age made; /* the age of the newest file */
-    /* The time since the newest file was made or was found to be current. If there is no file, the
-     * time since the member started. */
+    /* The time since the newest file was written, or since a check last found that it still matches
+     * the store. If there is no file, this is the time since the member started. */
     struct backup_age checked;
 };
 

@@ -1,8 +1,9 @@
 /* change_lists.h -- keeps the changes of the latest entries in memory, for the watches that are up
  * to date. The values are in the log, and all older changes are in the store's history.
  *
- * Within a size limit, the lists reach back to the latest of these events: the member's start, its
- * last snapshot, and the last entry whose changes were not all listed. */
+ * The lists are limited in size. They also never reach back beyond any of these events: the
+ * member's start, the last snapshot that it installed, or an entry whose list of changes was
+ * incomplete. */
 #ifndef SERVER_STATE_CHANGE_LISTS_H
 #define SERVER_STATE_CHANGE_LISTS_H
 
@@ -12,12 +13,15 @@
 struct shared;
 
 struct change_lists {
-    raft_index base, last;  /* the lists cover the entries after `base`, up to `last` */
-    struct changes **lists; /* the items begin..end cover consecutive entries */
+    raft_index base, last; /* the lists cover the entries after `base`, up to `last` */
+    /* Items `begin` to `end` - 1 are in use, and cover consecutive entries. */
+    struct changes **lists;
     size_t begin, end, capacity;
-    uint64_t bytes;         /* the total size of the lists */
-    raft_index next_unread; /* the value of `last` + 1 when a list was last requested */
-    bool awaited;           /* the event loop is to be notified of the next list */
+    uint64_t bytes; /* the total size of the lists */
+    /* The first entry that had no list yet when change_lists_after was last called. It shows
+     * whether any watches are reading the lists. */
+    raft_index next_unread;
+    bool awaited; /* true if the event loop is to be woken when the next list is added */
 };
 
 /* Frees all lists. The next list must start after the entry `index`. */

@@ -1,9 +1,10 @@
-/* clocks.h -- determines the cluster's time. It is the leader's wall clock, unless a majority of
- * the voters agree that this clock is ahead, or that it is behind. In that case the nearest of
- * their clocks is used.
+/* clocks.h -- determines the cluster's time. That is normally the leader's wall clock. If a
+ * majority of the voters agree that the leader's clock is ahead, or that it is behind, the
+ * cluster's time is instead the clock of that majority that is nearest to the leader's.
  *
- * Members send their wall clocks with their space reports (retention.h). Each clock is stored as an
- * offset from this member's monotonic clock, so it remains usable while its member is silent. */
+ * Members send their wall clock times with their periodic reports of free space (retention.h). Each
+ * clock is stored as an offset from this member's monotonic clock, so it remains usable while its
+ * member is silent. */
 #ifndef SERVER_STATE_CLOCKS_H
 #define SERVER_STATE_CLOCKS_H
 
@@ -21,15 +22,16 @@ struct peer_clock {
 };
 
 struct clocks {
-    /* The clocks of a majority of the voters are known, not counting this member. A majority then
-     * have an offset of at most `latest_offset_ms`, and a majority have an offset of at least
-     * `earliest_offset_ms`. */
+    /* True if enough clocks of other voters are known to form a majority without this member. Only
+     * then are the two offsets below valid. A majority have an offset of at most
+     * `latest_offset_ms`, and a majority have an offset of at least `earliest_offset_ms`. */
     bool has_majority;
     int64_t latest_offset_ms, earliest_offset_ms;
 
-    /* The offset of the cluster's time at the last call of clocks_steady_ms. */
+    /* The cluster's time minus the monotonic clock, at the last call of clocks_steady_ms. */
     int64_t watched_offset_ms;
-    /* The time of the last clock step or of the first check; 0 before that check. */
+    /* When clocks_steady_ms last saw the cluster's time jump, or else when it was first called. It
+     * is 0 before the first call. */
     raft_time steady_since;
 };
 
@@ -38,8 +40,8 @@ void clocks_reported(struct shared *s, raft_time now, struct peer *p, uint64_t w
 /* Returns the cluster's time in ms since 1970, given that this member's wall clock shows
  * `own_ms`. */
 uint64_t clocks_time(const struct clocks *c, raft_time now, uint64_t own_ms);
-/* Returns for how long the cluster's time, which is now `time_ms`, has been observed to run without
- * a step. */
+/* Returns for how long the cluster's time has been observed to run without jumping by more than
+ * CLOCKS_STEP_MS. `time_ms` is the cluster's current time. */
 raft_time clocks_steady_ms(struct clocks *c, raft_time now, uint64_t time_ms);
 /* Returns how far the clock of member `id` is ahead of the cluster's time, or 0 if that is
  * unknown. */

@@ -5,8 +5,8 @@
  * that detects it raises and clears it in s->conditions, through node_set_condition if that code
  * does not hold the mutex. None of these functions logs.
  *
- * Operators read the messages of all members together. A message therefore states a consequence for
- * the cluster, or advises deleting keys, only if the cause is not confined to one follower. */
+ * Operators read the messages of all members together. If a problem affects only one follower, its
+ * message must therefore not claim a consequence for the whole cluster, or advise deleting keys. */
 #ifndef SERVER_STATE_CONDITIONS_H
 #define SERVER_STATE_CONDITIONS_H
 
@@ -16,9 +16,9 @@
 
 struct shared;
 
-/* Raises a condition, and replaces any earlier message. The message has the form "CAUSE; NEXT
- * STEP", refers to "this member", and has no full stop. Returns whether the condition is new, so
- * that the caller can log it once. */
+/* Raises a condition, and replaces any earlier message. The message must have the form "CAUSE;
+ * REMEDY", call the member "this member", and end without a full stop. Returns whether the
+ * condition is new, so that the caller can log it once. */
 bool conditions_raise(struct conditions *all, enum condition c, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* Clears a condition, and returns whether it was raised. */

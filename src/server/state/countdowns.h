@@ -2,7 +2,8 @@
  * has countdowns, in memory and for one term, so members need not agree on the time. In this file,
  * "key" includes leases.
  *
- * A new leader searches its store for the keys that have a TTL, and gives each a countdown:
+ * A new leader scans its store for the keys that have a TTL, and gives each a countdown. This scan
+ * is called "the search". The countdown depends on the length of the TTL:
  * - A short TTL (up to COUNTDOWNS_SHORT_MS) restarts in full, so its renewal needs no log entry.
  * - A long TTL continues from the start time in the key's record. That time is a value of the
  *   elapsed-time counter (elapsed.h). The renewal of a long TTL is a log entry that moves the start
@@ -12,32 +13,33 @@
  * No key expires early, that is, less than one TTL after a client sent its last successful write or
  * renewal. This follows from these invariants:
  * T1  A countdown starts when the leader applies the key's write, or when a new leader's search
- *     finds the key. Both happen after the client sent the write, or sent any earlier renewal that
- *     a majority confirmed.
+ *     finds the key. Both events happen after the client sent the write. They also happen after the
+ *     client sent any earlier renewal that a majority confirmed.
  * T2  When the search finds a long TTL, it deducts only the amount by which the elapsed-time
  *     counter has advanced since the record's start time. The entry that set the start time was
  *     proposed after the client sent the write or renewal.
  * T3  The search misses no successful renewal. It sees all entries of earlier terms. A renewal in
  *     the current term requires the key's countdown and restarts it, and the renewal's entry is
  *     never proposed in another term.
- * T4  The elapsed-time counter starts at 0 after the format upgrade that introduces it, and
- *     therefore after all the renewals of long TTLs that had no log entry. Records from before that
- *     upgrade have the start time 0.
+ * T4  Before the format upgrade that introduces the elapsed-time counter, long TTLs were renewed
+ *     without a log entry. The counter starts at 0 after that upgrade, so it counts no time from
+ *     before those renewals. Records from before the upgrade have the start time 0.
  * T5  Time before a restore never counts against a TTL (metadata.times_from_ms), because a backup,
  *     or the member on which raftd recover runs, may lack renewals.
  * T6  A key cannot be renewed once its expiry has been proposed. The leader ends the countdown
  *     before it proposes the deletion, and a key without a countdown cannot be renewed. A search
  *     waits until the store has published the deletion, so it does not recreate the countdown.
- * T7  The deletion of an expired key takes effect only if the key still has the revision that its
- *     countdown was for.
- * T8  A key does not expire while a renewal of it is waiting, provided that the renewal's condition
- *     holds. A renewal reads its key and therefore waits for the applier, which may be busy for
- *     longer than the remaining TTL.
+ * T7  The deletion of an expired key is conditional. It takes effect only if the key's revision is
+ *     still the one that the countdown was started for.
+ * T8  A key does not expire while a renewal of it is waiting, provided that the key meets any
+ *     revision condition in the renewal. Renewals can wait for longer than the remaining TTL,
+ *     because they read the key and therefore wait for a busy applier.
  *
  * A countdown also ends when its key is deleted or loses its TTL. After a large change,
  * countdowns_record_changes and countdowns_expire end such countdowns in batches, so that the mutex
- * is held only briefly. If the changed keys are unknown, as after a restore, the store is searched
- * again, and these functions end the countdowns whose keys the search has not found. */
+ * is held only briefly. After some entries, such as a restore, the changed keys are unknown. The
+ * search then runs again, and the same two functions end each countdown whose key it did not
+ * find. */
 #ifndef SERVER_STATE_COUNTDOWNS_H
 #define SERVER_STATE_COUNTDOWNS_H
 
@@ -59,13 +61,14 @@ struct shared;
 struct renewal {
     struct record_name name;
     struct command command; /* holds the client's condition on the key's revision */
-    bool waits;             /* the renewal is in the list countdowns.renewals */
+    bool waits;             /* true while the renewal is in the list countdowns.renewals */
     LIST_ENTRY(renewal) link;
 };
 
 struct countdowns {
-    /* The term that the countdowns belong to, or 0 if this member keeps none. The expirer discards
-     * all countdowns when this differs from the result of countdowns_term. */
+    /* The term that the countdowns belong to, or 0 if this member keeps none. The expirer, which is
+     * the task that deletes expired keys, discards all countdowns when this term differs from the
+     * result of countdowns_term. */
     raft_term term;
     uint64_t count;
     uint64_t long_count; /* the number of countdowns with a long TTL */
@@ -84,10 +87,11 @@ struct countdowns {
     raft_index search_at;
     /* The last entry, such as a restore, whose changed keys were not listed (wire/changes.h). */
     raft_index unlisted;
-    /* Entries up to this index may have changed keys without ending their countdowns. */
+    /* The last entry that may have changed keys without updating their countdowns. A countdown may
+     * be obsolete because of this entry or an earlier one. */
     raft_index missed;
-    /* A queue of all countdowns. It begins with those whose keys neither a write nor the search has
-     * confirmed since the entry `unlisted`. */
+    /* A queue of all countdowns. The unconfirmed countdowns come first. A countdown is unconfirmed
+     * from the entry `unlisted` until its key is written again or the search finds it. */
     TAILQ_HEAD(countdown_queue, countdown) all;
     /* The keys that were deleted or lost their TTL, and whose countdowns have yet to be ended. */
     struct bytes deferred;
@@ -97,7 +101,8 @@ struct countdowns {
 
     raft_index proposed; /* the expirer's last entry that deletes expired keys */
     raft_time retry_at;  /* when the expirer resumes unfinished work; 0 if it has none */
-    bool lacks_space;    /* the expirer has postponed a deletion that does not fit on the disk */
+    /* True if the expirer has postponed a deletion that does not fit on the disk. */
+    bool lacks_space;
 };
 
 /* Returns the term in which this member must keep countdowns, or 0 if it must keep none. A member
@@ -125,17 +130,18 @@ void countdowns_renewal_ends(struct shared *s, struct renewal *r);
  * request arrived in time and the client may retry, so the key's TTL restarts in full if the
  * renewal's condition holds. */
 void countdowns_renewal_fails(struct shared *s, raft_time now, struct renewal *r);
-/* Sets *out to the key's revision and TTL as of the applied index, without reading the store, for a
- * read that must reflect the entry `index`. Returns false if the caller must read the store: that
- * entry is not applied yet, the key has no countdown, or its countdown may be obsolete. */
+/* Sets *out to the key's revision and TTL from its countdown, which saves reading the store. The
+ * result is as of the applied index. `index` is the entry that the caller's read must reflect.
+ * Returns false if the caller must read the store after all: `index` is not applied yet, the key
+ * has no countdown, or the countdown may be obsolete. */
 bool countdowns_recall(struct shared *s, raft_index index, struct view key, struct record *out);
 /* Restarts the TTL of the record `r` in full. The caller has read the record as of the entry
  * `as_of`, after a majority confirmed this member's leadership in `term`. Returns false if this
  * member no longer leads in that term, or if the record's revision has no countdown (not yet, or no
  * longer). The caller should then read the key again shortly. */
 bool countdowns_renew(struct shared *s, raft_time now, raft_term term, const struct record *r, raft_index as_of);
-/* Returns whether the record has a long TTL, so that its renewal succeeds only if a log entry
- * follows countdowns_renew. */
+/* Returns whether the record has a long TTL. To renew such a TTL, the caller must call
+ * countdowns_renew and then also propose a log entry. */
 bool countdowns_renewal_needs_entry(const struct shared *s, const struct record *r);
 /* Returns the command that logs the renewal of the record. The command is conditional on the
  * record's revision, so it fails if the key has changed in the meantime. */
@@ -148,7 +154,8 @@ uint64_t countdowns_left_ms(struct shared *s, raft_time now, const struct record
 
 /* countdowns_visit_slot calls `visit` for each countdown in the timer wheel's slot for `tick`. The
  * visitor receives a record that has only a name and a TTL, and the expiry time `end`. That time is
- * within the tick before tick * COUNTDOWNS_SLOT_MS, or whole turns of the wheel later. */
+ * at most COUNTDOWNS_SLOT_MS before tick * COUNTDOWNS_SLOT_MS. The wheel wraps around, so `end` may
+ * also be later than that by a multiple of COUNTDOWNS_SLOTS ticks. */
 typedef void countdown_visitor(void *context, const struct record *r, raft_time end);
 void countdowns_visit_slot(const struct shared *s, uint64_t tick, countdown_visitor *visit, void *context);
 

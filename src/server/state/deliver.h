@@ -1,7 +1,8 @@
-/* deliver.h -- handles hellos and messages from other members, under the mutex.
+/* deliver.h -- handles hellos and messages from other members, under the mutex. A hello is the
+ * first frame on a peer connection, and identifies the sender.
  *
- * In a server receiver.c reads and decodes the messages, and in a simulation the simulator's
- * network does. From this module onwards, both run the same code. */
+ * In a server, receiver.c reads and decodes the messages. In a simulation, the simulator's network
+ * does so. Both pass the messages to this module, so that all further handling is the same code. */
 #ifndef SERVER_STATE_DELIVER_H
 #define SERVER_STATE_DELIVER_H
 
@@ -13,28 +14,31 @@
  * ERR_REFUSED and sets *refusal. */
 int deliver_hello(struct shared *s, const struct hello *h, struct welcome *welcome, struct refusal *refusal);
 
-/* Handles one decoded message on the connection that began with the hello `h`. Removes the entries
- * that the core has accepted from *in. Returns ERR_REFUSED if the sender has been removed from the
- * cluster, and ERR_MALFORMED if the message names another sender. The caller then closes the
- * connection, after sending *refusal in the first case. */
+/* Handles one decoded message on the connection that began with the hello `h`. Entries that the
+ * core accepts are moved out of *in. Returns ERR_REFUSED if the sender has been removed from the
+ * cluster; the caller then sends *refusal and closes the connection. Returns ERR_MALFORMED if the
+ * message names another sender than `h` does; the caller then closes the connection. */
 int deliver_message(struct shared *s, raft_time now, const struct hello *h, struct incoming *in,
                     struct refusal *refusal);
 
-/* Records that part of a frame, or a bulk frame, has arrived from the server `from`
- * (raft_contact). */
+/* Records that the server `from` is alive, although its Raft messages may be delayed
+ * (raft_contact). Call it when part of a frame has arrived, or a frame for which deliver_is_bulk is
+ * true. */
 void deliver_contact(struct shared *s, raft_time now, raft_id from);
-/* Returns whether a frame is a bulk frame, that is, whether a series of such frames can delay
- * messages for a long time. Periodic frames do not count as contact, because those from a leader
- * that has stepped down would prevent an election. */
+/* Returns whether a frame carries bulk data, such as a snapshot chunk. A series of such frames can
+ * delay Raft messages for a long time, so they count as contact with the sender. Periodic frames do
+ * not count: a leader that has stepped down may still send them, and would thereby prevent an
+ * election. */
 bool deliver_is_bulk(enum frame_type type, size_t size);
 
-/* Returns whether this member has caught up: all reads reflect the entries that the leader had
- * committed when this member first heard from it, and the member now lags by at most READY_LAG_MAX
- * committed entries. A member whose store has no entry of the current term does not know yet what
- * it lacks. */
+/* Returns whether this member has caught up, which requires both of the following:
+ * - Reads reflect all entries that the leader had committed when this member first heard from it.
+ * - The member now lags by at most READY_LAG_MAX committed entries.
+ * The result is false while the store has no entry of the current term, because the member does not
+ * know yet which entries it lacks. */
 bool deliver_caught_up(const struct shared *s);
-/* Returns whether the store's open transaction has entries that deliver_caught_up is waiting
- * for. */
+/* Returns whether the entries that deliver_caught_up requires include some that are applied but not
+ * yet published. An LMDB commit then brings the member closer to being caught up. */
 bool deliver_awaits_commit(const struct shared *s);
 
 /* Returns whether this member has been removed from the cluster. It then no longer stands for
@@ -43,9 +47,9 @@ bool deliver_is_removed(const struct shared *s);
 
 /* Sets *out to the hello that this member sends to `to`. */
 void deliver_our_hello(const struct shared *s, raft_id to, struct hello *out);
-/* Handles the rejection of this member by the member `from`. Logs it unless the reason equals
- * `before`, which is the previous reason or 0. `lasts` is how long that member has been giving the
- * same reason. */
+/* Handles the refusal `r`, with which the member `from` has rejected this member's connection.
+ * `before` is that member's previous reason, or 0; the refusal is logged only if its reason
+ * differs. `lasts` is how long that member has been giving the same reason. */
 void deliver_refusal(struct shared *s, raft_id from, const struct refusal *r, enum refusal_reason before,
                      raft_time lasts);
 

@@ -1,17 +1,18 @@
 /* elapsed.h -- the elapsed-time counter, by which a long TTL continues under the next leader
  * (countdowns.h).
  *
- * A leader advances the counter from its store by its own monotonic clock, and writes the value
- * into the envelope of each command that it proposes. The store keeps the greatest value, and
- * records it in each record whose TTL is set or renewed. The counter runs only while the leader has
- * a countdown with a long TTL, so clusters without long TTLs log nothing for it.
+ * The counter measures milliseconds. A leader starts from the value in its store, and advances it
+ * by its own monotonic clock. It writes the current value into the envelope (the metadata) of each
+ * command that it proposes. The store keeps the greatest value, and copies it into each record
+ * whose TTL is set or renewed. The counter runs only while the leader tracks a long TTL, so
+ * clusters without long TTLs log nothing for it.
  *
- * Between two log entries, the counter grows by no more than the time between their proposals,
- * because a leader starts counting only when all earlier entries exist. The value is therefore
- * written when the entry is proposed. A value that was read when the entry was built might be from
- * another term.
+ * The counter must never run fast: between two log entries, it grows by no more than the time
+ * between their proposals. Two rules ensure that. A leader starts counting only when all entries of
+ * earlier terms exist. It also reads the counter when it proposes an entry, and not when it builds
+ * the entry, because the term may change in between.
  *
- * A leader change loses only the time after the last committed command. */
+ * When the leader changes, only the time since the last committed command goes uncounted. */
 #ifndef SERVER_STATE_ELAPSED_H
 #define SERVER_STATE_ELAPSED_H
 
@@ -27,7 +28,9 @@ struct shared;
 struct elapsed {
     bool runs;
     uint64_t logged_ms; /* the last value that this leader has proposed, or 0 */
-    raft_time since;    /* the time since which the counter has been running from its last value */
+    /* The counter's current value is its last value plus the time that has passed since this
+     * time. */
+    raft_time since;
     raft_time retry_at; /* when to retry a COMMAND_ELAPSED that could not be proposed */
 };
 
@@ -37,7 +40,8 @@ uint64_t elapsed_now_ms(const struct shared *s, raft_time now);
 /* Returns the counter's value for the envelope of an entry that is being proposed, or 0 if the
  * entry gets no value. */
 uint64_t elapsed_log(struct shared *s, raft_time now, const struct entry *e);
-/* Returns the time at which the expirer should propose a COMMAND_ELAPSED. */
+/* Returns when the task that expires keys should propose a COMMAND_ELAPSED, which is an entry that
+ * only logs the counter. */
 raft_time elapsed_due(const struct shared *s);
 
 #endif

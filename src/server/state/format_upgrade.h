@@ -8,10 +8,11 @@
  * leader proposes the format upgrade when all members, including learners, have supported the new
  * format for a minute and are responding.
  *
- * On a format older than the window, a member does not connect to members of an earlier release. It
- * therefore has a leader only when a majority runs this release, and that leader proposes the
- * format upgrade before any other command. Until then the member neither votes nor appends, so it
- * can still be downgraded to its earlier release. */
+ * If the format is older than the window, a member does not connect to members of an earlier
+ * release. A leader can therefore be elected only when a majority runs this release. That leader
+ * proposes the format upgrade before any other command. Until a majority runs this release, the
+ * member neither votes nor appends entries, so it can still be downgraded to its earlier
+ * release. */
 #ifndef SERVER_STATE_FORMAT_UPGRADE_H
 #define SERVER_STATE_FORMAT_UPGRADE_H
 
@@ -25,7 +26,8 @@ struct format_upgrade {
     /* The cluster's format, as far as this member has applied the log. Unlike the store's metadata,
      * it does not revert when a commit fails for lack of space. */
     unsigned format;
-    /* A random key, which becomes the cluster's if this member proposes FORMAT_USERS. */
+    /* A random key for hashes. If this member proposes the upgrade to FORMAT_USERS, the key is part
+     * of that entry and becomes the cluster's key. */
     struct hash_key hash_key;
     raft_time wait_ms; /* FORMAT_UPGRADE_WAIT_MS, or less in tests */
     raft_time poll_at; /* when the timer next checks the members' formats */
@@ -45,8 +47,9 @@ struct format_upgrade {
 bool format_upgrade_is_within_window(const struct shared *s);
 /* Returns whether the store is not empty and has a format older than the window. */
 bool format_upgrade_has_old_store(const struct shared *s);
-/* Returns whether the sender of the hello runs an earlier release on a format older than the
- * window, as far as this member can tell. If so, it raises a condition with the remedy. */
+/* Returns whether the peer that sent the hello (handshake) `h` must be rejected as too old. That is
+ * the case if, as far as this member can tell, the peer runs an earlier release and its format is
+ * older than the window. The function then also raises a condition with the remedy. */
 bool format_upgrade_refuses_as_too_old(struct shared *s, const struct hello *h);
 
 /* format_upgrade_due returns the time at which the timer calls format_upgrade_poll, which returns

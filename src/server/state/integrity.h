@@ -4,21 +4,22 @@
  * The applier records the store's hash after each entry (kv_store.h). Members report their hashes
  * to the leader, which compares each with its own hash at the same log index. A store is treated as
  * wrong only if a majority of all voters agree on a different hash. Silent members and members with
- * a quarantined store count for neither side.
+ * a quarantined store (see below) are not counted for either hash.
  * - If a majority agrees with the leader, a member that differs is notified of the mismatch.
  * - If the leader differs from a majority, it quarantines its own store and transfers leadership.
- * - Without a majority, which is always the case with two voters, nobody can tell which store is
- *   correct. All members continue with their stores, the operator is notified, and the leader sends
- *   no snapshots, because a copy of a wrong store would count as a second opinion. For the same
- *   reason, a new snapshot file is not sent until all members have reported.
+ * - If no majority agrees on a hash, nobody can tell which store is correct. With two voters, every
+ *   mismatch is of this kind. All members continue with their stores, and the operator is notified.
+ *   The leader sends no snapshots, because a copy of a wrong store would add a vote for the wrong
+ *   hash. For the same reason, a new snapshot file is not sent until all members have reported.
  *
  * A store with corrupt records or pages is quarantined without any comparison.
  *
- * A member logs a quarantine, records it on disk, and reports it to the leader. It applies nothing,
- * serves no reads, and transfers leadership. The leader sends it a snapshot (snapshot_transfer.h),
- * which ends the quarantine. The member's log is not affected, so it continues to acknowledge
- * entries and to vote. A sole voter cannot receive a snapshot, and stays quarantined until raftd
- * recover -salvage is run. */
+ * A quarantined store is one that is known to be wrong, and is no longer used. Its member logs the
+ * quarantine, records it on disk, and reports it to the leader. The member applies nothing, serves
+ * no reads, and transfers leadership. The leader sends it a snapshot (snapshot_transfer.h), which
+ * ends the quarantine. The member's log is not affected, so it continues to acknowledge entries and
+ * to vote. A sole voter cannot receive a snapshot, and stays quarantined until
+ * `raftd recover -salvage` is run. */
 #ifndef SERVER_STATE_INTEGRITY_H
 #define SERVER_STATE_INTEGRITY_H
 
@@ -37,32 +38,38 @@ struct peer;
 struct reported_hash {
     raft_term term; /* the term of the report; reports from older terms are ignored */
     bool compared;
-    /* The last index at which both the peer's hash and this member's were known. */
+    /* The log index at which the peer's hash (`theirs`) and this member's hash (`ours`) were
+     * compared. If the same difference already existed at an older checkpoint (an index whose hash
+     * is kept for long), these fields describe that checkpoint. */
     raft_index index;
     uint64_t theirs, ours;
-    /* The last index at which the difference between the hashes was still the same. `index` may be
-     * older, because it may be a checkpoint. */
+    /* The newest index at which the hashes were compared. Their difference, `theirs` - `ours`, was
+     * the same there as at `index`. */
     raft_index last;
-    raft_index from; /* the index since which the hashes have differed by the same amount */
-    /* For each peer slot, the first index since `from` at which that peer agreed with this member,
-     * or 0 if it has not agreed yet. */
+    /* The oldest index at which the hashes are known to have had this same difference. */
+    raft_index from;
+    /* For each other peer, by its slot in shared.peers: the first index since `from` at which that
+     * peer's hash was found to equal this member's. It is 0 if there has been no such index. */
     raft_index agreed[RAFT_MEMBERS_MAX];
     unsigned apart;     /* the number of consecutive reports that differed */
-    bool quarantined;   /* the peer has quarantined its store */
+    bool quarantined;   /* true if the peer has quarantined its store */
     raft_index applied; /* if `quarantined`, the minimum index of a snapshot for the peer */
-    bool owed;          /* the peer is to be notified of a mismatch; the sender clears this flag */
-    bool logged;        /* the difference has been logged */
+    /* True if the peer has yet to be notified of a mismatch. The peer's sender task clears the
+     * flag. */
+    bool owed;
+    bool logged; /* true if the difference has been logged */
     /* If the peer is the leader, when to send it this member's next report. Written by the
      * sender. */
     raft_time report_at;
 };
 
 struct integrity {
-    bool quarantined; /* this member's store differs or is corrupt */
-    /* The quarantine is recorded on disk, or recording it failed; written by the scrubber. */
+    bool quarantined; /* true if this member's store differs or is corrupt */
+    /* True once the quarantine has been recorded on disk, or recording it has failed. The scrubber
+     * (the task that verifies all records) writes this field. */
     bool is_recorded;
-    /* The member has no store: the store was set aside, and the log no longer reaches back to its
-     * beginning. */
+    /* True if the member has no usable store. The old store was set aside, and cannot be rebuilt
+     * because the log no longer begins at the first entry. */
     bool empty;
     char reason[KV_REASON_MAX]; /* the reason for the quarantine, for the log and the status */
     /* The hash after the last applied entry; its index is 0 if it is not known yet. */
@@ -86,8 +93,8 @@ void integrity_installed(struct shared *s, const struct kv_position *p);
 /* Quarantines this member's store, and logs `reason`, which is one line. Waiting reads and writes
  * end without a result. */
 void integrity_quarantine(struct shared *s, const char *reason);
-/* Returns the reason for the quarantine as clients may see it. It omits the fields after the colon,
- * which contain hashes or a key and are only for the log. */
+/* Returns the reason for the quarantine as clients may see it. The text is cut at its first colon,
+ * because the details after it contain hashes or a key and are only for the log. */
 struct why integrity_public_reason(const struct shared *s);
 /* Quarantines the store because the record of `key` is corrupt, and copies the reason to `text`. */
 void integrity_found_corruption(struct shared *s, struct view key, char *text, size_t size);

@@ -1,8 +1,9 @@
 /* join_policy.h -- decides which servers may join a leader that was started as etcd.
  *
- * In etcd a server cannot add itself. Such a leader therefore admits a peer address only if an
- * administrator has added or invited it, or if the leader's own --initial-cluster lists it and it
- * has not been removed since. */
+ * In etcd, a server cannot add itself to a cluster. A leader that was started as etcd therefore
+ * admits a peer address in only two cases:
+ * - An administrator has added or invited the address.
+ * - The leader's own --initial-cluster lists the address, and it has not been removed since. */
 #ifndef SERVER_STATE_JOIN_POLICY_H
 #define SERVER_STATE_JOIN_POLICY_H
 
@@ -20,17 +21,18 @@ struct invitee {
 
 struct join_policy {
     const char *initial_peers;     /* as in struct options */
-    bool options_need_credentials; /* -users or -tls-client-ca is set */
+    bool options_need_credentials; /* true if -users or -tls-client-ca is set */
     LIST_HEAD(invitees, invitee) invitees;
 };
 
-/* Returns whether the policy restricts this join request to the address of a member or of an
- * expected server. */
+/* Returns whether the policy applies to this join request. If so, the server may join only from the
+ * address of an existing member, or from one for which join_policy_expects is true. */
 bool join_policy_applies(const struct shared *s, const struct service_reconfig *join);
 /* Returns whether the server at `peer` may join although no member has its address. */
 bool join_policy_expects(const struct shared *s, const char *peer);
-/* Returns whether an unexpected server that was started as etcd must wait to be added. Otherwise it
- * may add itself, as with -join. */
+/* Decides on a server at `peer` that was started as etcd, and that join_policy_expects does not
+ * admit. Returns true if it must wait until an administrator adds it. Returns false if it may add
+ * itself, as with -join. */
 bool join_policy_requires_add(const struct shared *s, const char *peer);
 
 #endif

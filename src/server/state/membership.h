@@ -1,5 +1,6 @@
-/* membership.h -- the IDs, names and addresses of all members. It holds the two configurations that
- * the core keeps, with all their attributes [thesis 4.1].
+/* membership.h -- the IDs, names and addresses of all members. The Raft core keeps two
+ * configurations, but only with IDs and roles. This module keeps the same two configurations with
+ * all their attributes [thesis 4.1].
  *
  * `latest` is in effect. `previous` is the configuration before it, which is needed if the entry of
  * `latest` is truncated. The slots in shared.peers follow `latest`. */

@@ -1,5 +1,9 @@
 /* peers.h -- the other servers with which this server communicates. Each has a slot with its
- * address and the state of what is being sent to it. */
+ * address and the state of what is being sent to it.
+ *
+ * Each slot has a "sender", the task that sends to that server over a connection called its link. A
+ * "hello" is the first frame on a link; it carries the identity and addresses of the server that
+ * opened the link. */
 #ifndef SERVER_STATE_PEERS_H
 #define SERVER_STATE_PEERS_H
 
@@ -26,47 +30,55 @@ struct peer {
     raft_id id; /* 0 if the slot is free */
     bool non_member;
     char address[ADDRESS_MAX];
-    /* The address has changed or the member was removed, so the sender must close its link in its
-     * next iteration. peers_assign sets this flag, and the sender clears it. */
+    /* True if the sender must close its link in its next iteration, because the address has changed
+     * or the member was removed. peers_assign sets this flag, and the sender clears it. */
     bool stale_link;
-    /* The sender's job holds entries that were read from disk; written by the sender. */
+    /* True if the sender has read entries from disk and has yet to send them. Written by the
+     * sender. */
     bool loaded;
-    /* The sender's job holds the unsent part of an outbox; written by the sender. */
+    /* True if the sender has taken messages from shared.outboxes, such as forwarded client
+     * requests, and has sent only a part of them. Written by the sender. */
     bool forwarding;
-    bool connected; /* the link is open; for logs and the status; written by the sender */
+    /* True if the link is open. Written by the sender, for log lines and the status. */
+    bool connected;
     /* The reason why the peer last rejected this member, or 0. Each reason is logged once. Written
      * by the sender. */
     enum refusal_reason refused;
-    /* Since when the peer has been giving that reason; written by the sender. */
+    /* When the peer first rejected this member for the reason in `refused`. Written by the
+     * sender. */
     raft_time refused_since;
     /* When the sender next polls for messages even if it is not woken, or 0 for never. Written by
      * the sender. */
     raft_time poll_at;
-    /* The time of the peer's last message or contact, or 0; written by receivers. */
+    /* When a message or other data last arrived from the peer, or 0. Written by the receiver
+     * threads. */
     raft_time heard_at;
     /* When this member last began to transfer leadership to the peer, or 0 (successor.h). */
     raft_time transfer_began_at;
-    /* `address` was found through a seed (join.c). The flag is cleared when the peer does not
-     * respond there. */
+    /* True if `address` was found by querying the servers in -join or -cluster (join.c). The flag
+     * is cleared when the peer does not respond at that address. */
     bool found;
     /* When to send the peer a hello with this member's new address. Written by the sender. */
     raft_time greet_at;
-    /* The sender has not tried to reach the peer since this member started. The sender clears this
-     * flag. */
+    /* True if the sender has not tried to reach the peer since this member started. The sender
+     * clears this flag. */
     bool announcement_owed;
-    /* The peer's last hello; for a non-member, only its field `peer` is set. If its addresses
-     * differ from the configuration, `moved` is set, the addresses are used immediately, and the
-     * leader's timer proposes them. */
+    /* The peer's last hello. For a non-member, only last_hello.peer is set. If the addresses in the
+     * hello differ from the configuration, `moved` is true. The new addresses are then used
+     * immediately, and the leader proposes a configuration that contains them. */
     struct hello last_hello;
     bool moved;
-    /* The peer is a non-member and the leader, so it must learn this member's address. */
+    /* True if the peer is the leader but is not in this member's configuration. It must also be
+     * told this member's address. */
     bool leads;
     struct about about; /* the peer's latest description of itself; written by receivers */
     /* The snapshot transfer to the peer; written by the sender and the snapshotter. */
     struct snapshot_out out;
-    /* The response to the peer's snapshot chunks; a newer response replaces it. */
+    /* This member's response to the snapshot chunks that the peer has sent. Only the newest
+     * response is kept. */
     struct chunk_taken response;
-    bool response_owed; /* the response has yet to be sent; the sender clears this flag */
+    /* True if `response` has yet to be sent. The sender clears this flag. */
+    bool response_owed;
     /* The hash of the peer's store, and the time at which this member reports its own hash. */
     struct reported_hash reported;
     struct peer_space space;
@@ -80,7 +92,7 @@ struct peer *peer_slot(struct shared *s, raft_id id);
 /* Returns whether this member is the leader and has found that the member `id` has lost
  * acknowledged entries. */
 bool peer_is_old_copy(const struct shared *s, raft_id id);
-/* Records the description that the server `id` has sent of itself. */
+/* Records the description that the server `id` has sent of itself, such as its version. */
 void peer_record_about(struct shared *s, raft_id id, const struct about *about);
 /* Counts the payload bytes of a frame from the server `id`. */
 void peer_record_received(struct shared *s, raft_id id, size_t bytes);
@@ -89,20 +101,22 @@ void peer_record_received(struct shared *s, raft_id id, size_t bytes);
  * changed. */
 void peers_assign(struct shared *s);
 
-/* Makes each sender open its link, which tells the peer this member's current version and whether
- * it uses TLS. Two followers might otherwise never connect. There is no second attempt, because a
- * member that is not running has forgotten the earlier information anyway. */
+/* Makes each sender open its link once after startup. That tells the peer this member's current
+ * version and whether it uses TLS. Two followers might otherwise never connect. A failed attempt is
+ * not repeated: the peer is then not running, and will restart without outdated information about
+ * this member. */
 void peers_announce_start(struct shared *s);
-/* Returns whether the senders must send hellos to all members. That is the case while some member
- * may not know this server's address, until a committed configuration has the address. It is also
- * the case for a learner that knows no leader. */
+/* Returns whether the senders must keep sending hellos to all members. They must do so after this
+ * server's address has changed, until a committed configuration has the new address. They must also
+ * do so while this server is a learner that knows no leader. */
 bool peers_must_greet(const struct shared *s);
-/* Records the current addresses in a hello. They are used immediately, because in a cluster of two
- * members, one of which has moved, no leader could otherwise be elected to commit the move. */
+/* Records the peer's current addresses from its hello. The addresses are used immediately, without
+ * waiting for a configuration entry. Otherwise, if one of two members has moved, they could not
+ * elect the leader that has to commit that entry. */
 void peers_record_hello(struct shared *s, const struct hello *h);
-/* Records the server that another member has named in response to this server's new address: the
- * leader or, if there is none, a voter. If that server is unknown here, or known at another
- * address, it is also sent a hello. */
+/* Records the server that a peer has named in its response to this member's hello. The peer names
+ * its leader or, if it knows none, a voter. If that server is unknown here, or known at another
+ * address, it is also sent a hello. The call has no effect unless peers_must_greet is true. */
 void peers_record_leader(struct shared *s, raft_id leader, const char *address);
 /* Records that the member `id` has responded at an address that is not in the configuration. Unless
  * the member is connected, it is contacted at that address. If it does not respond there

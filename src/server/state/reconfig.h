@@ -1,4 +1,5 @@
-/* reconfig.h -- plans a reconfiguration and checks its consequences, but does not propose it.
+/* reconfig.h -- plans a reconfiguration (a membership change) and checks its consequences, but does
+ * not propose it.
  *
  * service_members.c proposes the reconfigurations that clients request, and housekeeping.c proposes
  * the automatic ones. */
@@ -21,10 +22,11 @@ struct reconfig {
 /* Formats a rejection message into r->text, and returns `code`. */
 enum service_code reconfig_refuse(struct service_result *r, enum service_code code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
-/* Plans the requested reconfiguration. Sets c->next, which is the current configuration if nothing
- * needs to change. Describes the resulting cluster in r->preview and, as a sentence, in r->text,
- * and sets r->created if the member is new. For an addition with ID 0, it only checks whether the
- * addition is possible. For a rejection, r->text has the message. The errors include:
+/* Plans the reconfiguration in c->request. Sets c->next, which is the current configuration if
+ * nothing needs to change. The rest of the result is in c->r: `preview` describes the resulting
+ * cluster, `text` describes it as a sentence or gives the reason for a rejection, and `created` is
+ * true if the member is new. For an addition with ID 0, the function only checks whether the
+ * addition is possible. The errors include:
  * - CONFLICT if the reachable voters would no longer form a quorum and `force` is not set, or if a
  *   running member would get another address.
  * - BUSY if this leader is too new to know which members are reachable. */
@@ -37,8 +39,9 @@ bool reconfig_is_none(const struct shared *s, const struct members *next);
 bool reconfig_deposes_us(const struct shared *s, const struct members *next);
 /* Returns whether the responding voters, including this member, would form a quorum of `next`. */
 bool reconfig_keeps_quorum(const struct shared *s, raft_time now, const struct members *next);
-/* Returns the member that `m` replaces, if that member can now be removed: `m` has become a voter,
- * or has caught up and replaces a learner. Otherwise it returns NULL. */
+/* Returns the old member that `m` was added to replace, if the old member can now be removed. It
+ * can be removed once `m` is a voter or, if the old member is a learner, once `m` has caught up.
+ * Otherwise the result is NULL. */
 const struct member *reconfig_replaced(const struct shared *s, const struct member *m);
 
 #endif

@@ -6,8 +6,8 @@
  * removal [thesis 4.1]. The safety of writes does not depend on the rules here, which only protect
  * running members from being replaced.
  *
- * The name is in every intermediate configuration. A crash therefore cannot leave it removed, and a
- * name that appears only among the removed members was removed on purpose. */
+ * Because a single entry replaces the ID, the member's name is in every configuration, even after a
+ * crash. A name that appears only among the removed members was therefore removed on purpose. */
 #ifndef SERVER_STATE_REJOIN_H
 #define SERVER_STATE_REJOIN_H
 

@@ -1,11 +1,14 @@
 /* request.h -- a client's request that is waiting for the result of its entry, or until a
  * linearizable read may be served.
  *
- * A request lives on the stack of its thread. These functions run under the mutex, but the waiting
- * itself does not (node_await), so a hundred results can wake a hundred threads without any of them
- * needing the mutex. The requests of one batch wait on the same eventcount, because they usually
- * end together. The simulator's clients use the same calls: they begin a request, poll its `state`,
- * and may abandon it. */
+ * A request lives on the stack of its thread. These functions run under the mutex, but the thread
+ * waits without the mutex (node_await). A hundred results can therefore wake a hundred threads
+ * without any of them needing the mutex. A thread sleeps on an eventcount, which is like a
+ * condition variable without a mutex. The requests of one batch share an eventcount, because they
+ * usually end together.
+ *
+ * The simulator's clients use the same calls: they begin a request, poll its `state`, and may
+ * abandon it. */
 #ifndef SERVER_STATE_REQUEST_H
 #define SERVER_STATE_REQUEST_H
 
@@ -30,43 +33,48 @@ enum request_state {
     REQUEST_UNKNOWN /* this member failed or stopped before it knew the result */
 };
 
-/* The eventcount number that stands for the notifier in struct node. */
+/* A special value of request.eventcount: the request wakes the event loop, through node.notifier,
+ * instead of a thread that sleeps on an eventcount. */
 #define REQUEST_NOTIFIER REQUEST_EVENTCOUNTS
 
 struct request {
     /* Once the state is no longer WAITING, the request belongs to its thread. */
     _Atomic enum request_state state;
-    /* When the request ends, it wakes the notifier and is returned by requests_take. Set this flag
-     * before the request begins. */
+    /* True if the event loop owns the request. When such a request ends, it wakes the event loop
+     * and is returned by requests_take. Set this flag before the request begins. */
     bool notifies;
-    unsigned eventcount; /* the number of its eventcount in struct node */
+    unsigned eventcount; /* the index in node.eventcounts on which the request's thread waits */
     /* A write's entry, or the entry that the store must reflect before a read is served. */
     raft_index index;
-    raft_term term; /* the term of a write's entry, or the term in which a renewal began */
+    raft_term term; /* the term of a write's entry, or the term in which a TTL renewal began */
     /* When a write's entry will have reached a follower even over the slowest link. */
     raft_time arrives_by;
-    uint64_t ticket; /* the ticket by which the core identifies a read */
-    /* The read is for one key, so it waits for store.readable and not for store.published. */
+    uint64_t ticket; /* the number by which the Raft core identifies a read (raft_read) */
+    /* True if the read is for one key, so it waits for store.readable and not for
+     * store.published. */
     bool of_key;
-    bool is_local; /* the read does not contact the leader, and therefore has no ticket */
-    /* The read is for a renewal, so it may wait longer for its batch to fill. */
+    bool is_local; /* true if the read does not contact the leader, and therefore has no ticket */
+    /* True if the read is for a TTL renewal, so it may wait longer for its batch to fill. */
     bool renews;
     struct request_batch *batch; /* the batch that the request is in or was sent with, or NULL */
     struct entry *entry;         /* a write's entry, until it is proposed */
-    /* The time, in microseconds, at which the request's thread must lock and unlock the mutex so
-     * that the batch is sent. It is 0 if another thread does that. */
+    /* A batch is sent only when the mutex is released. This is the time, in microseconds, at which
+     * the request's thread must lock and unlock the mutex for that purpose. It is 0 if another
+     * thread is responsible. */
     _Atomic uint64_t poll_at;
     struct request_times times;
     struct command_result result;
-    /* A transaction's output, if the buffer's limit allows; the owner frees it. */
+    /* The output of a transaction, unless it exceeds the buffer's size limit. The request's owner
+     * frees it. */
     struct bytes output;
     struct request *next, *previous;
     bool queued;
     /* The fields of this group are for a read that waits for a change to its key. */
     uint64_t key_hash; /* 0 if the request is not waiting for a change */
     LIST_ENTRY(request) waits;
-    bool sleeps;  /* the read has ended, and the next change begins another read */
-    bool changed; /* the key has changed while the request was not sleeping */
+    /* True if the read has ended, and the next change to the key is to begin another read. */
+    bool sleeps;
+    bool changed; /* true if the key has changed while `sleeps` was false */
 };
 
 /* A list of requests, in the order in which they were appended. */
@@ -78,17 +86,19 @@ struct request_list {
  *
  * A batch of writes costs each member a flush and some wake-ups, and a round of reads costs
  * messages, regardless of the number of requests. Clients that got their responses together usually
- * send their next requests together. A batch therefore waits until the expected clients have
- * arrived, but no longer than the batch window. A single client does not wait. */
+ * send their next requests together. A batch therefore waits until the expected number of clients
+ * have arrived, but only for a limited time (see BATCH_SPREAD_US). A single client does not
+ * wait. */
 struct request_batch {
     struct request_list list;
     unsigned count;
     struct cost cost; /* the total cost of the writes in the batch */
-    /* When the first request was seen, in microseconds; 0 if none has been seen yet. */
+    /* When requests_advance first saw a request in the batch, in microseconds; 0 if it has not
+     * yet. */
     uint64_t since;
     unsigned under_way; /* the number of requests that have been sent and have not ended */
-    /* The number of expected clients, in sixteenths: a moving average of how many wait at a
-     * time. */
+    /* The number of clients that the batch waits for, times 16 (BATCH_EXPECTED_UNIT). It is a
+     * moving average of the number of clients that wait at the same time. */
     unsigned expected;
     unsigned eventcount;
 };
@@ -97,16 +107,19 @@ struct requests {
     struct request_list writes[REQUEST_BUCKETS]; /* hashed by index */
     struct request_batch new_writes, new_reads, new_renewals;
     struct request_list reads; /* in the order of their tickets */
-    /* The first read that no quorum has confirmed yet. The reads before it know their index. */
+    /* The first read in `reads` that no quorum has confirmed yet. The reads before it have their
+     * `index` set. */
     struct request *unconfirmed;
     /* The last entry that this member has acknowledged to a client. Local reads must reflect it. */
     raft_index responded;
     struct request_list local_reads; /* in the order of their indexes */
     /* The index that the store must reach for the confirmed reads, or 0 if no read is waiting. */
     raft_index read_needs;
-    bool read_is_scan; /* `read_needs` must be published, not just readable */
-    /* One bit for each eventcount on which an ended request was waiting, and one for the notifier.
-     * The next unlock signals them (task.c). */
+    /* True if `read_needs` must be published for a scan, and not only visible to single-key
+     * reads. */
+    bool read_is_scan;
+    /* The eventcounts that must be signalled because a request has ended, as one bit each. Bit
+     * REQUEST_NOTIFIER stands for the event loop. The next node_unlock signals them (task.c). */
     uint32_t finished;
     /* A stack of the ended requests that have `notifies` set. Other threads push them under the
      * mutex, and the event loop collects them without the mutex. */
@@ -136,8 +149,9 @@ void requests_record_response(struct shared *s, raft_index index);
 /* Returns whether the request is a write that is certain to get its result: its entry is committed,
  * and the applier is delayed only by other work. */
 bool request_awaits_applier(const struct shared *s, const struct request *r);
-/* Returns whether the request is a write that a slow link may still be carrying to a majority that
- * is responding. */
+/* Returns whether the request is a write whose entry may still be on its way to the followers over
+ * a slow link. The result is false unless this member is still the leader and is working
+ * normally. */
 bool request_is_in_transit(const struct shared *s, const struct request *r, raft_time now);
 /* Ends a request that has timed out, with LOST or UNKNOWN. It has no effect on a request that has
  * already ended. */
@@ -149,28 +163,31 @@ void request_end(struct shared *s, struct request *r, enum request_state state);
 void request_wait(struct shared *s, struct request *r, struct view key);
 /* Returns true between request_wait and request_end_wait. Only the request's owner may call it. */
 bool request_waits_for_change(const struct request *r);
-/* Restarts the read at the next change, or immediately if there has already been one. */
+/* Makes the read begin again at the next change to its key, or immediately if the key has changed
+ * during the read. */
 void request_sleep(struct shared *s, struct request *r);
-/* Has the same effect as a change to the key. */
+/* Wakes a request that is waiting for a change, as if its key had changed. */
 void request_wake(struct shared *s, struct request *r);
 void request_end_wait(struct shared *s, struct request *r);
-/* Stops waiting for the request and removes it from the ended requests, so that it can be freed.
- * Its write continues. Only the thread that calls requests_take may call it. */
+/* Stops waiting for the request and removes it from the ended requests, so that it can be freed. If
+ * the request is a write, the write may still be applied. Only the thread that calls requests_take
+ * may call this function. */
 void request_forget(struct shared *s, struct request *r, raft_time now);
 /* Returns the next ended request that has `notifies` set, or NULL if there is none. Each request is
  * returned once, in the order in which they ended, so that the first client gets the first
  * response. A single thread calls it, without the mutex. */
 struct request *requests_take(struct requests *q);
 
-/* Makes the next unlock wake the event loop, even if none of its requests has ended. */
+/* Makes the next node_unlock wake the event loop, even if none of the loop's requests has ended. */
 void requests_wake_loop(struct shared *s);
 
-/* Returns whether a request is waiting for the result of the entry `index`. No request can begin to
- * wait for that entry later. */
+/* Returns whether a request is waiting for the result of the entry `index`. A false result is
+ * final, because no request begins to wait for an entry that is already in the log. */
 bool requests_await(const struct shared *s, raft_index index);
 /* Ends the requests for the entry `index` of `term`, which has been applied with `result`. `result`
- * is NULL if the entry is not a command. `outputs` holds the outputs of the entry's batch
- * (wire/changes.h), in which the entry's own output is discarded. */
+ * is NULL if the entry is not a command. `outputs` holds the transaction outputs of all entries
+ * that were applied together (wire/changes.h). This entry's output is moved from there to the
+ * request, and must not be read from `outputs` again. */
 void requests_applied(struct shared *s, raft_index index, raft_term term, const struct command_result *result,
                       struct bytes *outputs);
 /* Wakes the requests that are waiting for keys that the applied entries have changed. */

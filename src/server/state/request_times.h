@@ -1,10 +1,13 @@
-/* request_times.h -- records when a waiting request passes each of its stages, so that its duration
- * can be divided among the batch, the disk, the majority and the store (base/stopwatch.h).
+/* request_times.h -- records when a waiting request passes each of its stages. A stopwatch
+ * (base/stopwatch.h) can then show how long the request waited for its batch to be sent, for the
+ * disk, for a majority of the members, and for the store.
  *
- * The timestamps are those of the unlocks, which read the clock anyway. A write waits for this
- * member's disk and for the majority at the same time; that time is attributed to the disk until
- * the entry is durable. A read waits first for the majority, and then for the entries that it must
- * reflect. */
+ * This module reads no clock. It uses the time that node_unlock reads whenever the mutex is
+ * released.
+ *
+ * A write waits for this member's disk and for the majority at the same time. The wait counts as
+ * disk time until the entry is durable, and as majority time after that. A read waits first for the
+ * majority, and then for the entries that it must reflect. */
 #ifndef SERVER_STATE_REQUEST_TIMES_H
 #define SERVER_STATE_REQUEST_TIMES_H
 
@@ -26,26 +29,31 @@ struct request_times {
     uint64_t done_us;
 };
 
-/* The time and the log's progress at the last unlock. */
+/* The time, the durable index and the commit index when the mutex was last released. */
 struct request_clock {
-    uint64_t now_us; /* the time of that unlock, or of the end of a task's work since then */
+    /* The time by clock_now_us. request_times_record_now may advance it before the next release. */
+    uint64_t now_us;
     raft_index durable, commit;
 };
 
-/* Records the time, and records the log's progress in all requests that are waiting for it. */
+/* Sets the current time. If the durable index or the commit index has advanced, it also sets the
+ * timestamps of the requests that were waiting for that. */
 void request_times_advance(struct shared *s, uint64_t now_us);
-/* Updates the time. A task calls it before it ends requests, because it may have worked for a long
- * time since the last unlock. */
+/* Sets the current time. A task calls this function before it ends requests, because the time from
+ * the last release of the mutex may be long out of date. */
 void request_times_record_now(struct shared *s, uint64_t now_us);
-/* Call these functions after setting the `index` of a write, a linearizable read and a local read,
- * respectively. */
+/* Each of these functions records a request's timestamps. Call it after setting r->index:
+ * - request_times_record_proposed for a write whose entry has been proposed,
+ * - request_times_record_confirmed for a linearizable read that a majority has confirmed,
+ * - request_times_record_local for a read that does not contact the leader. */
 void request_times_record_proposed(const struct shared *s, struct request *r);
 void request_times_record_confirmed(const struct shared *s, struct request *r);
 void request_times_record_local(const struct shared *s, struct request *r);
 
-/* Applies the stages in `times` to the stopwatch. The stopwatch is left running for whatever the
- * request waited for last, which for an ended request is its own thread. Once the request has
- * ended, the mutex is not needed. */
+/* Adds the duration of each stage in `times` to the stopwatch `w`. The stopwatch is left running
+ * for the last stage that the request has reached. If the request has ended, the stopwatch is left
+ * counting the wait for the request's own thread (TIME_QUEUE), and the caller need not hold the
+ * mutex. */
 void request_times_replay(const struct request_times *times, struct stopwatch *w);
 
 #endif

@@ -3,24 +3,28 @@
  * -history-time and -history-size.
  *
  * Keys and values take priority over the history, which is trimmed when space is low. Each member
- * computes two figures from its free space (wire/space_report.h):
- * - Its capacity is the amount of history that it can keep.
- * - Its growth is the amount by which the history may grow at once.
- * Both figures reach 0 before the member is full. A member is short of space if its growth is 0, or
+ * computes two sizes from its free space (wire/space_report.h):
+ * - Its "capacity" is the total size of history that it can keep.
+ * - Its "growth" is the additional history that fits on its disk immediately.
+ * Both sizes reach 0 before the member is full. A member is "short of space" if its growth is 0, or
  * if its capacity is less than the current size of the history.
  *
- * Followers report their figures to the leader. The leader also reports its figures to the
- * followers, because a leader that is full transfers its leadership. The leader uses the figures
- * that a majority of the voters reach: it raises the compact revision until the history fits the
- * capacity, and writes a limit derived from the growth into each entry. It ignores a member that
- * has stopped reporting.
+ * Followers send both sizes to the leader, in space reports. The leader ignores a member that has
+ * stopped reporting. The leader also reports to the followers, because a full leader transfers
+ * leadership, and the next leader needs the old leader's sizes.
  *
- * A member outside that majority that is short of space applies the log as far as it can, and then
- * waits for free space. The history is trimmed for such a member in only two cases:
+ * The leader uses the largest capacity, and the largest growth, that a majority of the voters have.
+ * For example, if three voters have capacities of 9, 5 and 1 GB, it uses 5 GB. It raises the
+ * compact revision until the history fits that capacity. From the growth it derives a limit on the
+ * history's size, which it writes into each entry.
+ *
+ * A member in the minority may therefore be short of space. It applies the log as far as it can,
+ * and then waits for free space. The history is trimmed for such a member in only two cases:
  * - The member has been short of space for RETENTION_WAIT_MS.
- * - The history outgrows the member's ceiling, which is derived from its capacity before it became
- *   short of space (struct standing). This case cannot wait: the member applies the log in order,
- *   so a later compaction would follow entries that never fit on its disk. */
+ * - The history exceeds the member's "ceiling". The ceiling is the largest history that the member
+ *   recently had space for, before it became short (struct standing). In this case the history is
+ *   trimmed immediately. The member applies the log in order, so it could never reach a later
+ *   compaction entry if the entries before it did not fit on its disk. */
 #ifndef SERVER_STATE_RETENTION_H
 #define SERVER_STATE_RETENTION_H
 
@@ -39,17 +43,20 @@ struct shared;
  * is reset in each term. */
 struct standing {
     raft_time short_since; /* when the member became short of space; 0 if it is not short */
-    /* The highest recent sum of the history's size and the member's capacity, in bytes, taken while
-     * the member was not short of space. It is 0 if the member has been short throughout. */
+    /* The member's ceiling, in bytes: the highest recent value of the history's size plus the
+     * member's capacity. It is updated only while the member is not short of space, and is 0 if the
+     * member has been short since the term began. */
     uint64_t ceiling;
     uint64_t ceiling_data; /* the bytes of keys and values when `ceiling` was recorded */
     raft_time ceiling_at;
-    /* Until this time, the history is kept within `allowance`. The period begins when the member
-     * has been short of space for RETENTION_WAIT_MS, and is extended while the member stays near
-     * its limit. */
+    /* Until this time, the history is kept within `allowance`. This period begins when the member
+     * has been short of space for RETENTION_WAIT_MS. It is extended while the member is short, or
+     * while the history takes more than half of the member's capacity. */
     raft_time heeded_until;
-    uint64_t allowance; /* in bytes; it falls in steps towards the member's capacity */
-    raft_time step_at;  /* the earliest time at which `allowance` falls again */
+    /* The history size, in bytes, that the leader permits for this member's sake. It falls in steps
+     * towards the member's capacity. */
+    uint64_t allowance;
+    raft_time step_at; /* the earliest time at which `allowance` falls again */
 };
 
 /* A limit on the size of the history, and the member that causes the limit. */
@@ -73,8 +80,8 @@ struct peer_space {
 struct retention {
     uint64_t time_ms, size; /* -history-time and -history-size; 0 means no limit */
 
-    /* This member's capacity and growth, from its space budget at the last call of
-     * space_record_measurement. */
+    /* This member's own capacity and growth, as of the last call of space_record_measurement
+     * (space.h). */
     struct space_report own;
     /* When the applier last began to lack the free space for an entry. */
     raft_time stuck_since;
@@ -83,25 +90,30 @@ struct retention {
     raft_term led_in; /* the term in which this member leads, or 0 if it is not the leader */
     raft_time led_since;
     struct standing standing; /* the leader's record of its own free space */
-    /* The figures reached by enough other voters to form a majority together with the leader. */
+    /* The capacity and growth that enough other voters have to form a majority together with the
+     * leader. With five voters, these are the second highest values among the four followers. */
     struct space_report with_self;
-    /* The figures reached by enough other voters to form a majority without the leader. */
+    /* The capacity and growth that enough other voters have to form a majority without the leader.
+     * With five voters, these are the third highest values among the four followers. */
     struct space_report without_self;
-    raft_id poorest;                /* the member that reported with_self.capacity */
-    struct history_bound allowance; /* the lowest allowance that is in force for any member */
-    /* The lowest ceiling of any member, adjusted by the amount by which keys and values have grown
-     * or shrunk since that ceiling was recorded. */
+    raft_id poorest; /* the member that reported with_self.capacity */
+    /* The lowest standing.allowance that is in force for any member. */
+    struct history_bound allowance;
+    /* The lowest ceiling of any member. Keys and values share the disk with the history, so each
+     * ceiling is first lowered by the bytes that they have gained since it was recorded, or raised
+     * by the bytes that they have lost. */
     struct history_bound ceiling;
-    /* A revision of more bytes than this exceeds a member's ceiling by itself. Trimming it would
-     * come too late to help that member, so the retainer keeps it for a while. */
+    /* The size in bytes above which a single revision is oversized, because it alone exceeds a
+     * member's ceiling. That member has to apply the revision before any compaction that removes
+     * it, so trimming would not help. The retainer therefore keeps such a revision for a while. */
     uint64_t revision_max;
 
-    /* The term in which a write needs the space that the history occupies (retention_displace). The
-     * retainer resets it to 0. */
+    /* The term in which retention_displace last asked the retainer to discard the whole history.
+     * The retainer resets it to 0 when it takes up the request. */
     raft_term displaced_in;
     /* Until this time, members may still be releasing the disk pages of trimmed history. */
     raft_time freeing_until;
-    /* Until this time, no further warning is logged about an entry that kept no history. */
+    /* Until this time, retention_record_loss logs no further warning. */
     raft_time loss_logged_until;
 
     /* The reason why a leader last raised the compact revision on its own initiative, and the
@@ -143,16 +155,18 @@ void retention_reported(struct shared *s, raft_time now, raft_id from, const str
 void retention_review_reports(struct shared *s, raft_time now);
 /* Calls retention_review_reports, unless this leader has already done so in its current term. */
 void retention_begin_term(struct shared *s, raft_time now);
-/* Returns whether this member is a follower that lacks free space while its leader has some, so
- * that the cluster continues without it. */
+/* Returns whether this member is a follower that lacks free space while its leader has some. The
+ * cluster then continues without this member. */
 bool retention_waits_for_space(const struct shared *s, raft_time now);
 /* Records that the applier lacks the space to apply an entry. `left` is the remaining free space.
- * No compaction gets the applier past a deletion whose old values do not fit on the disk. After
- * RETENTION_WAIT_MS, this function therefore quarantines the store in order to receive a snapshot,
- * as soon as there is enough free space for one. */
+ * The applier can stay stuck for good, for example at a deletion whose old values do not fit on the
+ * disk. A later compaction entry does not help, because entries are applied in order. After
+ * RETENTION_WAIT_MS, this function therefore quarantines the store (marks it as unusable), so that
+ * the leader replaces it with a snapshot. It does so only when there is enough free space for that
+ * snapshot. */
 void retention_record_stuck(struct shared *s, raft_time now, const struct kv_space *left);
-/* Records that one step of the applier has deleted `bytes` of keys and values, which are now part
- * of the history. Call it after space_record_measurement. */
+/* Records that the applier has just deleted `bytes` of keys and values, which are now part of the
+ * history. Call it after space_record_measurement. */
 void retention_record_deletion(struct shared *s, raft_time now, uint64_t bytes);
 /* Returns when the next space report to the peer is due, or RAFT_NEVER if the peer gets none. */
 raft_time retention_report_due(const struct shared *s, const struct peer *p);
@@ -161,19 +175,21 @@ void retention_next_report(struct shared *s, raft_time now, uint64_t wall_ms, st
 
 /* ---- the leader's limits on the history ---- */
 
-/* Returns the capacity that a majority of the voters reach, or the lowest allowance of a member
- * that has waited for space, whichever is lower. The limit is 0 while retention_is_displaced. */
+/* Returns the lower of two limits: the capacity that a majority of the voters have, and the lowest
+ * standing.allowance that is in force. The result is 0 bytes while retention_is_displaced is
+ * true. */
 struct history_bound retention_capacity(const struct shared *s);
 /* Returns -history-size or the lowest ceiling of any member, whichever is lower. For -history-size,
  * the result's `member` is 0. */
 struct history_bound retention_size(const struct shared *s);
 /* Returns whether this leader is short of space, while a majority that excludes it is not. */
 bool retention_is_short_alone(const struct shared *s);
-/* Returns how much longer the member `id` must remain short of space before the history is trimmed
- * for it, or 0 if the member is not waiting for that. */
+/* Returns how much of RETENTION_WAIT_MS remains until the history is trimmed for the member `id`.
+ * Returns 0 if the member is not short of space, is silent, or has already waited that long. */
 raft_time retention_wait_left(const struct shared *s, raft_time now, raft_id id);
 /* Returns envelope.history_limit for the next entry: the largest size that the history may have
- * after that entry. `cost` is the entry's cost_per_file. */
+ * after that entry. `cost` is the disk space that the entry itself needs, from cost_per_file
+ * (wire/cost.h). */
 uint64_t retention_history_capacity(const struct shared *s, uint64_t cost);
 /* Records that the history is about to be trimmed for lack of space. retention_frees_space then
  * returns true for RETENTION_FREEING_MS. */
@@ -190,15 +206,15 @@ bool retention_displace(struct shared *s, uint64_t lacking);
 /* Returns whether retention_displace has made a request in this term that the retainer has not yet
  * taken up. */
 bool retention_is_displaced(const struct shared *s);
-/* Records that the store has applied the entry `index` without keeping its history, because its
- * changes exceeded its history_limit. Logs a rate-limited warning. */
+/* Records that the store has applied the entry `index` without keeping its history, because the
+ * history would have exceeded the entry's envelope.history_limit. Logs a rate-limited warning. */
 void retention_record_loss(struct shared *s, raft_time now, raft_index index);
 /* Records why the compact revision rose, after the store has applied a COMMAND_AUTO_COMPACT.
  * `before` is the store's metadata before the batch that contained the command. */
 void retention_record_compact_revision(struct shared *s, const struct metadata *before);
-/* Returns the reason why the history covers far less time than -history-time, or SHORTENED_NOT if
- * it does not, or if neither size nor space is known to be the cause. `time_ms` is the cluster's
- * current time. */
+/* Returns why the history covers far less time than -history-time: because of -history-size, or for
+ * lack of space. Returns SHORTENED_NOT if the history is long enough, or if the cause is unknown.
+ * `time_ms` is the cluster's current time. */
 enum shortening retention_why_far_shorter(const struct shared *s, uint64_t time_ms);
 
 #endif

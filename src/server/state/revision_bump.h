@@ -2,10 +2,10 @@
  * restored. Revisions are log indexes, so all later revisions exceed those of the other cluster.
  *
  * The leader proposes a COMMAND_BUMP. Instead of applying that entry, each member moves its store
- * to the entry's target index, and restarts its log there, as after a snapshot (raft_bumped). This
- * discards all entries after the COMMAND_BUMP, so while the bump is pending, a leader appends no
- * entry except the no-op of its term. A member that has not received the COMMAND_BUMP by the time
- * the leader performs the bump receives a snapshot instead. */
+ * to the entry's target index, and restarts its log there, as after a snapshot (raft_bumped).
+ * Restarting the log discards all entries after the COMMAND_BUMP. While the bump is pending, a
+ * leader therefore appends no entry except the no-op of its term. A member receives a snapshot
+ * instead if it still lacks the COMMAND_BUMP when the leader performs the bump. */
 #ifndef SERVER_STATE_REVISION_BUMP_H
 #define SERVER_STATE_REVISION_BUMP_H
 
@@ -31,8 +31,8 @@ bool revision_bump_is_pending(const struct shared *s);
 bool revision_bump_is_next(const struct shared *s);
 /* Returns the message that the Raft core should receive instead of `m`. The two differ only if the
  * sender has performed a revision bump that is still pending on this member:
- * - An append from the leader becomes a heartbeat that commits the COMMAND_BUMP, which is no longer
- *   in that leader's log.
+ * - An AppendEntries request from the leader becomes a heartbeat that commits the COMMAND_BUMP. The
+ *   leader cannot send such a heartbeat itself, because its log no longer has that entry.
  * - A follower's successful append response becomes an acknowledgement of this member's whole log.
  * All other messages are returned unchanged. */
 struct raft_message revision_bump_translate(const struct shared *s, const struct raft_message *m);

@@ -1,12 +1,15 @@
-/* seeds.h -- tracks the seeds, the servers that -cluster or -join lists, and which of them belong
- * to other clusters. The seeker (server/join/join.h) queries them.
+/* seeds.h -- tracks the seeds, which are the servers listed in -cluster or -join, and records which
+ * of them belong to other clusters. The seeker task (server/join/join.h) queries them.
  *
- * Each raftd restore creates a new cluster. If a backup is restored on every member, as is usual
- * for etcd, the result is several one-member clusters that list each other, and clients that treat
- * them as one cluster. Such a member rejects key requests until another member joins it, or the
- * other servers have left their clusters. A cluster that was created empty, or has ever had a
- * second member, only reports the foreign seed. So does a cluster from raftd recover, whose list
- * names members that may return with their old data. */
+ * Each `raftd restore` creates a new cluster. With etcd it is usual to restore a backup on every
+ * member. With raftd, the result would be several one-member clusters that list each other as
+ * seeds, while clients treat them as one cluster. A restored member that finds a seed in another
+ * cluster therefore rejects key requests. It does so until another member joins it, or until the
+ * seeds have left their clusters.
+ *
+ * Other clusters only report such a foreign seed, and continue to serve. That applies to a cluster
+ * that was created empty or has ever had a second member. It also applies after `raftd recover`,
+ * because the seeds are then former members that may return with their old data. */
 #ifndef SERVER_STATE_SEEDS_H
 #define SERVER_STATE_SEEDS_H
 
@@ -21,7 +24,7 @@ struct foreign_seed {
     /* The seed's cluster; 0 unless it is known to belong to another raftd cluster. */
     uint64_t cluster;
     bool is_etcd;
-    bool is_serving; /* the seed had a leader at the last query */
+    bool is_serving; /* true if the seed had a leader at the last query */
     char address[ADDRESS_MAX];
 };
 
@@ -30,7 +33,7 @@ struct seeds {
     const char *list;    /* HOST:PORT[,...], or NULL if there are no seeds */
     bool are_peer_ports; /* the result of options_list_peer_ports */
     raft_time seek_at;   /* the earliest time for the next query */
-    bool are_queried;    /* each seed has been queried at least once since startup */
+    bool are_queried;    /* true if each seed has been queried at least once since startup */
     /* Indexed by the position in `list`. If a -join list is longer, its further seeds are never
      * recorded as foreign. */
     struct foreign_seed foreign[RAFT_MEMBERS_MAX];
@@ -44,8 +47,9 @@ void seeds_record_silence(struct shared *s, unsigned position);
 const struct foreign_seed *seeds_find_foreign(const struct shared *s);
 /* Returns whether raftd restore created this cluster, and it has had no other member since. */
 bool seeds_is_restored_alone(const struct shared *s);
-/* Returns whether key requests must wait until each seed has been queried. Of two restored members
- * that can reach each other, at most one therefore ever accepts a write. */
+/* Returns whether key requests must wait because this member was restored alone and has not queried
+ * each seed yet. The wait ensures that, of two restored members that can reach each other, at most
+ * one ever accepts a write. */
 bool seeds_delay_keys(const struct shared *s);
 bool seeds_refuse_keys(const struct shared *s);
 bool seeds_other_cluster_serves(const struct shared *s);

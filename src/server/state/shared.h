@@ -3,8 +3,8 @@
  *
  * In a server, only node_lock (node.h) returns that pointer. In the simulator each member has its
  * own struct, and there are no threads. No function in server/state waits, sends a message or reads
- * a file. None wakes a thread either: the unlock determines which tasks have become due
- * (task.c). */
+ * a file. None wakes a thread either. Instead, node_unlock determines which tasks have work, and
+ * wakes them (task.c). */
 #ifndef SERVER_STATE_SHARED_H
 #define SERVER_STATE_SHARED_H
 
@@ -48,7 +48,9 @@ enum phase {
     /* Not in a cluster yet; rejects peers with NOT_READY and clients with status 503. */
     PHASE_JOINING,
     PHASE_SERVING,
-    PHASE_INVITED, /* empty, and about to be wiped to join another cluster; rejects new requests */
+    /* The member is empty, and is about to be wiped in order to join another cluster. It rejects
+     * new requests. */
+    PHASE_INVITED,
     /* Stopping: rejects new requests, transfers leadership, and finishes the requests in flight. */
     PHASE_DRAINING
 };
@@ -57,7 +59,7 @@ enum phase {
  * names the threads that write it. */
 struct shared {
     struct raft *raft;
-    /* NULL if the core's inputs are not recorded; written by the recorder. */
+    /* Records the Raft core's inputs (-record), or is NULL. Written by the recorder task. */
     struct recorder *recorder;
 
     /* This member, as of startup. */
@@ -65,8 +67,9 @@ struct shared {
         raft_id id;
         char name[MEMBER_NAME_MAX];
         char client[ADDRESS_MAX], peer[ADDRESS_MAX]; /* the addresses that others connect to */
-        enum profile profile;                        /* the profile of `client` */
-        /* The description of itself that it sends to other members. */
+        /* The API that the client port emulates (base/profile.h). */
+        enum profile profile;
+        /* The description, such as its version, that this member sends to the others. */
         struct about about;
         /* The cluster secret for new connections; written by the main thread. */
         struct secret secret;
@@ -77,22 +80,26 @@ struct shared {
         bool is_restored;           /* as in struct identity */
         enum auth_mode backup_auth; /* as in struct identity */
         unsigned bootstrap_size;    /* as in struct identity; the main thread clears it */
-        bool is_imported;           /* the data came from etcd's own directory */
+        bool is_imported;           /* true if the data came from etcd's own directory */
         struct etcd_conventions etcd;
     } self;
 
     struct {
         enum phase phase;
-        bool stopping; /* tasks exit when they are idle */
-        /* New writes wait for the next leader, whereas writes that have begun continue. */
+        bool stopping; /* true if tasks are to exit as soon as they are idle */
+        /* True while this member transfers leadership. New writes then wait for the next leader,
+         * whereas writes that have begun continue. */
         bool is_transferring;
         unsigned bulks; /* the number of bulk writes in progress */
-        bool removed;   /* the member was removed; the main thread exits with status 0 */
-        /* If not 0, the log or store has failed; the main thread exits with status 1. */
+        /* True if the member was removed from the cluster. The main thread then exits with status
+         * 0. */
+        bool removed;
+        /* The error with which the log or the store has failed, or 0. After a failure, the main
+         * thread exits with status 1. */
         int failure;
         struct why failure_why;
-        /* The cause of the failure is that a peer has shown the data to be an old copy. Written by
-         * senders and receivers. */
+        /* True if the member has failed because its data is an old copy: a peer has shown that it
+         * lacks entries which it once acknowledged. Written by senders and receivers. */
         bool is_old_copy;
         /* The member is ready for clients once this index is published (deliver.c). Written by
          * receivers. */
@@ -106,14 +113,17 @@ struct shared {
         uint64_t max_entries, max_bytes;
         uint64_t bytes, entries; /* the size of the log on disk; written by the writer */
         raft_time compact_at;    /* compaction pauses until then; written by the snapshotter */
-        /* Bytes written since that pause began; written by the writer and the snapshotter. */
+        /* The bytes written to the log since the pause in `compact_at` began. Written by the writer
+         * and the snapshotter. */
         uint64_t written;
-        /* The store's synced index at the last compaction, for a log line. */
+        /* The index up to which the store was synced to disk at the last log compaction. It is used
+         * only in a log line. */
         raft_index last_snapshot;
         /* The earliest time for a write that only deletes entries; written by the writer. */
         raft_time delete_at;
-        /* The journal is half full, or the disk is nearly full. Written by the writer, the
-         * snapshotter and the checkpointer. */
+        /* True if the log's journal should be moved into LMDB (a checkpoint), because the journal
+         * is half full or the disk is nearly full. Written by the writer, the snapshotter and the
+         * checkpointer. */
         bool checkpoint_wanted;
         /* When to retry a checkpoint that found no space; 0 means now. */
         raft_time retry_checkpoint_at;
@@ -123,8 +133,8 @@ struct shared {
     struct {
         raft_index applied;       /* the last entry that is in the open transaction or published */
         struct metadata metadata; /* as of `applied` */
-        /* When the applier next commits only because of kv_store_needs_trim, or RAFT_NEVER if there
-         * is nothing to trim. */
+        /* When the applier next makes an LMDB commit whose only purpose is to trim the store
+         * (kv_store_needs_trim). It is RAFT_NEVER if there is nothing to trim. */
         raft_time trim_at;
         /* The last entry that is visible to single-key reads (kv_store_readable). */
         raft_index readable;
@@ -136,15 +146,17 @@ struct shared {
         /* The size of the keys, values and history as of `published`. */
         uint64_t published_bytes;
         raft_index wanted; /* a reader is waiting for this entry to be published */
-        /* The applier is committing or catching up, so the decider may compute results. */
+        /* True while the applier is committing or catching up. The decider task may then compute
+         * the results of simple writes from memory, ahead of the applier. */
         bool may_decide;
-        bool deciding; /* the decider is computing results, so the applier must wait */
-        /* The applier's last batch could not hold all the entries that were due. */
+        bool deciding; /* true if the decider is computing results, so the applier must wait */
+        /* True if the applier's last batch could not hold all the entries that were due. */
         bool has_backlog;
         /* The size of the entries whose results the decider has computed, and that the applier has
          * not applied yet. */
         uint64_t decided_bytes;
-        raft_time scanning_until; /* further scans are expected until then */
+        /* Until this time, further scans (reads of several keys) are expected. */
+        raft_time scanning_until;
         /* When the first and the last entry were applied in the open transaction. */
         raft_time unpublished_since, unpublished_last;
         uint64_t unpublished_bytes;   /* the size of the open transaction */
@@ -152,10 +164,11 @@ struct shared {
         uint64_t bytes;               /* the size of the store, including the open transaction */
         /* The entry that began a restore (PUT /backup) whose end is not applied yet, or 0. */
         raft_index restoring;
-        /* A client is sending a restore to this member. Written by the thread that serves that
-         * client. */
+        /* True if a client is sending a restore to this member. Written by the thread that serves
+         * that client. */
         bool client_restores;
-        /* When next to propose abandoning a restore that has no client. Written by the timer. */
+        /* When the leader next proposes to abandon a restore whose client is gone. Written by the
+         * timer task. */
         raft_time abandon_at;
     } store;
 
@@ -166,18 +179,19 @@ struct shared {
         raft_time heard_at;
         /* The value of `heard_at` when the timer last logged that no other member responds. */
         raft_time silence_logged;
-        /* After a failed proposal, this leader's housekeeping waits until then. 0 means no wait. */
+        /* After a failed proposal, the leader proposes no entries of its own (tasks/housekeeping.h)
+         * until this time. 0 means no wait. */
         raft_time housekeeping_at;
         /* The term in which this member last began a leadership transfer (successor.h). */
         raft_term transfer_term;
-        /* The number of requests to remove or demote this member that are waiting for a response
-         * from its successor. */
+        /* The number of requests to remove or demote this member that it has forwarded to the next
+         * leader, and that are waiting for a response. */
         unsigned forwarded_changes;
-        /* A round-robin counter that selects the voter to name in response to a hello
-         * (deliver.c). */
+        /* A member that knows no leader refers a connecting peer to some voter instead. This
+         * counter selects that voter, in rotation (deliver.c). */
         unsigned named;
-        /* The term of the last applied entry, and the auth_version when that term began. Written by
-         * the applier. */
+        /* The term of the last applied entry, and the version of the users (auth_version) when that
+         * term began. Written by the applier. */
         raft_term applied_term;
         uint64_t inherited_users;
         /* The earliest time for the next log line about a peer whose term is too far ahead. Written
@@ -187,8 +201,8 @@ struct shared {
 
     /* Whether this member's address has changed. */
     struct {
-        /* The latest configuration (`moved`), or the previous one (`moved_lately`), has an old
-         * address of this member. */
+        /* `moved` is true if the latest configuration has an old address of this member.
+         * `moved_lately` is true if the previous configuration has one. */
         bool moved, moved_lately;
     } address;
     struct seeds seeds;
@@ -207,8 +221,8 @@ struct shared {
         struct snapshot_rejected rejected;
     } snapshot;
 
-    /* The intervals at which the store's hash is reported, and at which the scrubber checks some
-     * records. */
+    /* `report_ms` is the interval between reports of the store's hash and of the free space.
+     * `scrub_ms` is the interval at which the scrubber task verifies a few more records. */
     raft_time report_ms, scrub_ms;
     /* COUNTDOWNS_SHORT_MS and ELAPSED_PERIOD_MS. Simulations use lower values, which must be the
      * same on all members. */
@@ -230,11 +244,12 @@ struct shared {
     struct tail tail;
     struct requests requests;
     LIST_HEAD(long_reads, long_read) long_reads; /* the open long reads (service/long_read.h) */
-    /* The messages for service_receive; written by receivers. */
+    /* Messages that other members' event loops have sent, for service_receive. Written by
+     * receivers. */
     struct bytes inbox;
     struct membership membership;
     struct peer peers[RAFT_MEMBERS_MAX];
-    /* The messages from service_send, indexed like `peers`. */
+    /* Messages from service_send that are waiting to be sent, for each slot of `peers`. */
     struct bytes outboxes[RAFT_MEMBERS_MAX];
     struct surveys surveys;
     struct counters counters;
@@ -249,20 +264,21 @@ void shared_published(struct shared *s);
  * disk. *p is the snapshot's position. */
 void shared_installed(struct shared *s, raft_time now, const struct kv_position *p);
 
-/* Appends a complete entry to the leader's log: stamps the entry, consumes the reference to it, and
- * updates the tail, membership and peers. `members` is the content of a RAFT_CONFIG entry, and NULL
- * for other entries. Returns the entry's index. Returns 0, and leaves the reference with the
- * caller, if this member is not the leader or too many entries are pending. */
+/* Appends a complete entry to the leader's log. It sets the entry's term and the leader's fields in
+ * its metadata, consumes the reference to it, and updates the tail, membership and peers. `members`
+ * is the content of a RAFT_CONFIG entry, and NULL for other entries. Returns the entry's index.
+ * Returns 0, and leaves the reference with the caller, if this member is not the leader or too many
+ * entries are pending. */
 raft_index shared_propose(struct shared *s, raft_time now, struct entry *e, const struct members *members);
 
 /* Returns whether this server is stopping or has failed, in which case tasks begin no new work. */
 bool shared_is_ending(const struct shared *s);
 bool shared_has_other_voter(const struct shared *s); /* in the latest configuration */
 bool shared_is_only_voter(const struct shared *s);   /* in the latest configuration */
-/* Returns whether a reader is waiting for the store to commit, and not for an entry to be
- * applied. */
+/* Returns whether a reader is waiting for entries to be published, which needs an LMDB commit. */
 bool shared_scan_waits(const struct shared *s);
-/* Returns whether a scan is expected during the open transaction. */
+/* Returns whether the store's open transaction began while further scans were expected
+ * (store.scanning_until). */
 bool shared_expects_scan(const struct shared *s);
 /* Marks the member as failed, and ends the waiting requests with UNKNOWN. Only the first failure is
  * recorded. */

@@ -8,7 +8,7 @@
  * Another leader's snapshot has a different position, so a new leader begins a new transfer. A slow
  * receiver delays only chunks, and no other messages.
  *
- * A lack of space must not prevent the repair permanently:
+ * A lack of disk space must not block a transfer permanently:
  * - A leader that has no space for the file reports a condition, and transfers leadership to a
  *   voter that has enough space (successor.h).
  * - A receiver that has no space for the file or the new store deletes the file, and reports that
@@ -28,7 +28,7 @@ struct peer;
 
 /* This member's snapshot file. The snapshotter writes it. */
 struct dump {
-    bool ready;        /* the file is complete, at DATADIR/dump */
+    bool ready;        /* true if the file is complete, at DATADIR/dump */
     struct dump_id id; /* identifies the snapshot */
     /* The file is not sent before this time, by which all members have reported their hashes
      * (integrity.h). */
@@ -43,20 +43,23 @@ struct dump {
 
 /* The leader's side of a transfer. There is one for each peer. */
 struct snapshot_out {
-    /* The peer needs a snapshot and is responding, and the leader's store is not disputed
-     * (snapshot_poll). */
+    /* True if the peer needs a snapshot and is responding, and no hash mismatch casts doubt on the
+     * leader's store (integrity_is_disputed). snapshot_poll sets it. */
     bool wanted;
-    /* The core reports that the peer lacks entries, so it also needs those after the snapshot. */
+    /* True if the peer needs the snapshot because it lacks compacted entries. It then also needs
+     * the entries after the snapshot. */
     bool lacks_log;
-    bool is_full; /* the peer reports that it lacks space */
-    /* If the peer needs a snapshot but does not respond, the file is kept until this time.
-     * Otherwise it is 0. */
+    bool is_full; /* true if the peer reports that it lacks space */
+    /* If the peer needs a snapshot but does not respond, the leader keeps the file until this time.
+     * Otherwise the field is 0. */
     raft_time awaits_it;
-    bool begun; /* a transfer of `id` has begun; the fields below describe it */
-    bool known; /* the peer has reported how many bytes it has */
+    /* True if a transfer of `id` has begun. The fields below describe that transfer. */
+    bool begun;
+    bool known; /* true if the peer has reported how many bytes it has */
     struct dump_id id;
     uint64_t acked, sent; /* in bytes */
-    /* Acknowledgements below this offset may be duplicates, because chunks were sent twice. */
+    /* A repeated acknowledgement normally shows that a chunk was lost. Below this offset it does
+     * not, because those chunks were sent twice. */
     uint64_t again;
     /* The limit on bytes that are sent but not acknowledged. It adapts to the speed of the link. */
     uint64_t window;
@@ -72,8 +75,8 @@ struct snapshot_out {
 /* The receiving side. There is one transfer at a time, into DATADIR/incoming. */
 enum snapshot_in_state {
     SNAPSHOT_IDLE,
-    /* The file predates this start. Only the position in `id` is known until a leader offers that
-     * snapshot. */
+    /* The file is left over from before this member started. Only the log position in `id` is known
+     * until a leader offers the same snapshot again. */
     SNAPSHOT_LEFT,
     SNAPSHOT_RECEIVING,
     SNAPSHOT_COMPLETE, /* the file is complete on disk, and is waiting for the applier */
@@ -82,7 +85,8 @@ enum snapshot_in_state {
 };
 struct snapshot_in {
     enum snapshot_in_state state;
-    bool writing; /* a thread is using the file; chunks that arrive meanwhile are dropped */
+    /* True while a thread is using the file. Chunks that arrive meanwhile are dropped. */
+    bool writing;
     /* In the state SNAPSHOT_LEFT, the leader that has offered the same snapshot, or 0. The
      * snapshotter checks how much of the file is valid before that leader gets its response. */
     raft_id offered_by;
@@ -99,9 +103,9 @@ struct snapshot_rejected {
 
 /* ---- the leader's side ---- */
 
-/* Returns the minimum index of a snapshot that serves all members that need one. For a member that
- * lacks entries, the leader's log must continue from that index. For a member with a quarantined
- * store, the snapshot must be at least as new as that store. */
+/* Returns the lowest index that a snapshot must have to be of use to all members that need one. For
+ * a member that lacks entries, the leader's log must continue from that index. For a member whose
+ * store is quarantined (integrity.h), the snapshot must be at least as new as that store. */
 raft_index snapshot_min_index(const struct shared *s);
 
 /* Returns whether this member is the leader, and only a snapshot can bring the member `id` up to
@@ -110,8 +114,8 @@ bool snapshot_is_needed(const struct shared *s, raft_time now, raft_id id);
 /* Returns a member that is waiting for a snapshot which this leader has failed to write, or
  * NULL. */
 const struct member *snapshot_blocked_member(const struct shared *s);
-/* Returns whether the snapshot file should be replaced, because it did not fit on its receivers and
- * a smaller one may. */
+/* Returns whether the snapshot file should be written again. That is the case if it was too large
+ * for its receivers, and the store has shrunk since. */
 bool snapshot_is_oversized(const struct shared *s);
 /* Returns the pause after a failed attempt to write or receive a snapshot, which lasted `took`
  * ms. */
@@ -133,8 +137,8 @@ int snapshot_handle_response(struct shared *s, raft_time now, const struct hello
 
 /* ---- the receiving side ---- */
 
-/* Records the snapshotter's check of a file from before the start. If `err` is 0, the first `good`
- * bytes are valid. */
+/* Records the result of verifying a file in the state SNAPSHOT_LEFT. If `err` is 0, the first
+ * `good` bytes are valid. */
 void snapshot_resumed(struct shared *s, uint64_t good, int err);
 /* Returns whether the incoming snapshot should replace the store: it is newer, or it is equally new
  * and the store is quarantined. */

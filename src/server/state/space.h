@@ -8,38 +8,42 @@
  *
  * Terms:
  * cost      The estimated bytes that an entry needs in the log and in the store (wire/cost.h).
- * put       A write that adds records (cost.written > 0). Field names call it a set.
- * delete    Any other write. Changes that restrict users count as deletes, and so do all user
- *           changes while the user records total less than SERVICE_AUTH_FREE_BYTES.
+ * put       A write that adds records (cost.written > 0). Field names call it a "set".
+ * delete    Any other write. A change that restricts users also counts as a delete. So does every
+ *           user change while the user records total less than SERVICE_AUTH_FREE_BYTES.
  * reserve   KV_DISK_RESERVE bytes of free disk space that are not offered to puts.
  * ballast   A preallocated file whose blocks are released when the disk is full (disk/ballast.h).
  * quota     The -max-db-size limit on keys and values.
  *
  * Why a committed entry fits on the leader and on enough followers to form a majority:
- * S1  An entry's cost is known before admission. cost_count_records counts its new records in
- *     half-empty pages, and kv_cost_complete adds the existing pages that LMDB will copy. An undo
- *     takes both from its plan. The copies for a change of a few keys are left to the reserve.
+ * S1  An entry's cost is known before admission. cost_count_records counts its new records, on the
+ *     assumption that they leave their pages half empty. kv_cost_complete adds the existing pages
+ *     that LMDB will copy. For an undo, both numbers come from its plan. If only a few keys change,
+ *     the copied pages are not counted, because the reserve covers them.
  * S2  The measurement understates the free space. kv_store_space subtracts the store's open
  *     transaction and the reserve, and offers puts half of the rest, because a value is written to
  *     both the log and the store. If the file system cannot punch holes, it may offer free pages of
  *     the store's file instead.
- * S3  An admitted write is counted until a measurement includes it. space_in_flight adds up the
- *     batch that awaits proposal, the unapplied entries (space_promise), and the growth of the
- *     store since the measurement. Only the largest number of copied pages counts (cost_sum),
- *     because a store that is short of space commits early, which frees the original pages.
- * S4  space_has admits a write only if its cost and the writes in flight fit on the leader, and on
- *     the responsive followers with the most space that complete a majority (majority_room). A
- *     put must also fit within the leader's quota. The caller queues or proposes the entry without
- *     releasing the mutex, so two writes are never admitted against the same space.
+ * S3  An admitted write is "in flight", and is counted, until a measurement includes it.
+ *     space_in_flight adds up the batch that awaits proposal, the unapplied entries
+ *     (space_promise), and the bytes that the store has gained since the measurement. For copied
+ *     pages it counts only the entry that copies the most (cost_sum). That suffices because a store
+ *     that is short of space commits early, and each commit frees the pages that were copied.
+ * S4  space_has admits a write only if it fits in addition to the writes in flight. It must fit on
+ *     the leader, and on enough responsive followers to form a majority; those with the most space
+ *     are considered (majority_room). A put must also fit within the leader's quota. The caller
+ *     queues or proposes the entry without releasing the mutex, so two writes are never admitted
+ *     against the same space.
  * S5  Puts leave space for deletes. Only a delete is offered the reserve and the ballast, and it
  *     may take at most half of what remains, so that a smaller delete still fits (disk_lacks).
  *     Once the ballast is spent and the reserve is in use, no write is admitted (budget_writes).
  * S6  The history has a separate bound, which is not part of the cost. shared_propose records that
  *     bound in the entry (retention_history_capacity). If a change would exceed the bound, every
  *     member drops its history instead of failing (store/kv/kv_applying.c).
- * S7  The log is limited to a share of the disk (space_record_check, budget_log). If that share is
- *     less than -log-max-size and the log exceeds the budget by half, no put is admitted until the
- *     log has been compacted (budget_writes). A member with a quarantined store is exempt.
+ * S7  The log is limited to a share of the disk (space_record_check, budget_log). On a small disk,
+ *     that share is less than -log-max-size. If the log then grows to 1.5 times its limit, no put
+ *     is admitted until the log has been compacted (budget_writes). This rule does not apply to a
+ *     member whose store is quarantined (integrity.h).
  * S8  The quota applies only at admission (exceeds_limit). The store applies a committed entry even
  *     if the entry takes it beyond the quota, so members may have different quotas.
  *
@@ -49,15 +53,16 @@
  * - A minority of members is short of space. The leader continues to admit writes, and these
  *   members log and apply entries for as long as they can. retention.h describes when the history
  *   is trimmed for them.
- * - A follower's leaf pages are much emptier than the leader's. kv_cost_complete counts the leaves
- *   of the leader's store, so the same keys can make that follower copy more pages than estimated.
- *   Only the estimate for a single run of adjacent replaced records holds for any page layout.
+ * - A follower's LMDB leaf pages are much emptier than the leader's, so the same keys are spread
+ *   over more pages. kv_cost_complete counts the leader's pages, and the follower may copy more
+ *   than that. The estimate holds for any page layout only if the entry replaces one run of
+ *   adjacent records.
  * - The leader's information is incomplete. It derives a follower's space from the last report,
  *   assumes a reserve and a ballast for it, and treats a follower that has never reported as having
  *   space. Entries that were received from another leader are counted without their copied pages,
  *   and entries that were logged before a restart are not counted.
- * - Configuration changes, history compactions and the leader's housekeeping entries are proposed
- *   without admission.
+ * - Configuration changes, history compactions and the leader's own entries (tasks/housekeeping.h)
+ *   are proposed without admission.
  *
  * If a write to the log or the store fails for lack of space, the member keeps running and skips no
  * entry. The writer or the applier retries, the applier at first with one entry per transaction.
@@ -96,21 +101,23 @@ struct space {
     struct kv_space measured;       /* the latest measurement, which any thread may have made */
     struct space_promises promises; /* updated by the thread that adds an entry to the log */
     raft_index first_promised;      /* the first entry added since startup; 0: none */
-    /* If the worst-case size of an entry's copied pages is at most this many bytes,
-     * kv_cost_complete does not read keys to refine the estimate. Read without the mutex. */
+    /* kv_cost_complete starts with a worst-case estimate of the pages that an entry copies. If that
+     * estimate is at most this many bytes, it reads no keys to refine it. This field is read
+     * without the mutex. */
     _Atomic uint64_t negligible;
 
     /* The snapshotter checks the disk every second, and passes the result to space_record_check. */
     raft_time check_at;         /* the time of the next disk check; 0: immediately */
-    bool was_full;              /* the last disk check found the member full */
+    bool was_full;              /* true if the last disk check found the member full */
     uint64_t log_share;         /* bytes of the disk that the log may use, as of the last check */
     uint64_t unmeasured;        /* the cost of the entries received since the last disk check */
     raft_time compacting_until; /* until then, rejected writes wait for log compaction */
 
     /* When the writer retries a log write that found no space; 0: no write is failing. */
     raft_time retry_write_at;
-    /* When the writer retries saving only the term and vote. That needs almost no space, so it is
-     * delayed only after a write without entries has failed. */
+    /* When the writer retries a write of only the term and vote. Such a write needs almost no
+     * space, so it does not wait for `retry_write_at`. It is delayed only after a write without
+     * entries has itself failed. */
     raft_time retry_save_at;
 
     /* When the applier retries after the store, or a snapshot, found no space; 0: not failing. */
@@ -118,34 +125,43 @@ struct space {
     /* The maximum number of entries in a store transaction; 0: no limit. It is 1 after the store
      * has run out of space, and doubles with each successful commit. */
     unsigned apply_max;
-    /* The applier's open transaction takes much of the remaining space (struct kv_space). */
+    /* True if the applier's open transaction takes much of the remaining space (struct
+     * kv_space). */
     bool txn_is_large;
 };
 
 /* The division of the member's remaining space. Sizes are in bytes. */
 struct space_budget {
     /* The state of the member. */
-    bool is_full;        /* the last disk check found little space; small writes may still fit */
-    bool is_exhausted;   /* a log or store write has failed for lack of space, and is retried */
-    bool lacks_space;    /* is_full or is_exhausted; the Raft core treats the member as full */
-    bool lacks_ballast;  /* less than the reserve is free, and the ballast is spent */
-    bool is_at_limit;    /* the quota leaves less space than the disk does */
+    /* True if the last disk check found little space. Small writes may still fit. */
+    bool is_full;
+    /* True if a log or store write has failed for lack of space, and is being retried. */
+    bool is_exhausted;
+    /* True if `is_full` or `is_exhausted` is set. The Raft core then treats the member as full. */
+    bool lacks_space;
+    bool lacks_ballast;  /* true if less than the reserve is free, and the ballast is spent */
+    bool is_at_limit;    /* true if the quota leaves less space than the disk does */
     uint64_t full_below; /* the next disk check sets is_full if less than this is left for puts */
 
     /* Writes. */
-    bool takes_deletes; /* deletes are admitted if they fit */
-    bool takes_sets;    /* puts are admitted if they fit */
+    bool takes_deletes; /* true if deletes that fit are admitted */
+    bool takes_sets;    /* true if puts that fit are admitted */
     uint64_t for_set;   /* the space for puts, both on the disk and within the quota */
     uint64_t on_disk;   /* the space for puts on the disk, regardless of the quota */
-    bool commits_early; /* the applier must commit its open transaction instead of extending it */
+    /* True if the applier must commit its open transaction instead of extending it. */
+    bool commits_early;
 
     /* The log. */
-    uint64_t for_log;         /* the log's size limit: -log-max-size, or less on a small disk */
-    bool log_is_short;        /* for_log is less than -log-max-size */
-    uint64_t log_burst;       /* the log growth that ends the pause between two compactions */
-    uint64_t entry_bytes;     /* the average size of an entry on disk; 0: unknown */
-    bool log_deletes_at_once; /* delete compacted entries at once, not a few with each write */
-    bool log_returns_pages;   /* return free log pages to the file system, even while idle */
+    uint64_t for_log;  /* the log's size limit: -log-max-size, or less on a small disk */
+    bool log_is_short; /* true if for_log is less than -log-max-size */
+    /* Once the log has grown by this much, the pause between two compactions ends early. */
+    uint64_t log_burst;
+    uint64_t entry_bytes; /* the average size of an entry on disk; 0: unknown */
+    /* True if compacted entries are to be deleted all at once, and not a few with each log
+     * write. */
+    bool log_deletes_at_once;
+    /* True if the log is to return its free pages to the file system, even while it is idle. */
+    bool log_returns_pages;
 };
 
 /* Computes the budget from the measurement that was last passed to space_record_measurement. It
@@ -169,8 +185,9 @@ void space_record_freed(struct shared *s);
 /* Tells the Raft core whether this member lacks space. Call this after changing retry_write_at or
  * retry_apply_at. */
 void space_changed(struct shared *s);
-/* Counts entry `index`, which is being added to the log, as in flight until it is applied (S3). On
- * a follower, it also requests a disk check if much has arrived since the last check. */
+/* Counts the entry `index`, which is being added to the log, as in flight until it is applied (S3).
+ * On a follower, it also requests a disk check if the entries since the last check have a large
+ * total cost. */
 void space_promise(struct shared *s, raft_index index, struct cost cost);
 
 /* ---- admitting one write on the leader; call space_record_measurement first ---- */
@@ -185,9 +202,9 @@ bool space_allows(struct shared *s, struct cost cost);
  * it would fit without the writes in flight, if the log or the history is being compacted to free
  * space, or if this leader is about to transfer leadership to a member with space. */
 bool space_is_coming(const struct shared *s, raft_time now, struct cost cost);
-/* The last resort for a rejected write: has the retainer drop the whole history, if the history is
- * at least as large as the disk space that the write lacks on this member. Returns whether it did
- * so. It never does if the write exceeds the quota. */
+/* Asks for the whole history to be dropped, as the last resort for a rejected write. It does so
+ * only if the history is at least as large as the disk space that the write lacks on this member,
+ * and never if the write exceeds the quota. Returns whether it has asked. */
 bool space_take_from_history(struct shared *s, struct cost cost);
 
 #endif

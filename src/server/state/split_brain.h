@@ -6,22 +6,26 @@
  * which may be raftd or etcd. The old cluster keeps connecting to the server's peer port. Such a
  * connection is a "call".
  *
- * Only a provisional cluster yields to a call. A cluster is provisional if it has never had a
- * second member, and was either restored, or bootstrapped or imported within PROVISIONAL_MS. It
- * listens for calls at each start, before it serves clients. Any other cluster is established: it
- * continues to serve, and reports calls as a warning.
+ * To "yield" is to stop serving keys because of a call. Only a provisional cluster yields. A
+ * cluster is provisional if it has never had a second member, and either was restored, or was
+ * bootstrapped or imported less than PROVISIONAL_MS ago. A provisional cluster listens for calls at
+ * each start, before it serves clients. Any other cluster is established: it continues to serve,
+ * and reports calls as a warning.
  *
- * A call may result from a mistyped address. Once a cluster has served clients, it therefore yields
- * only if the member that the caller expects at this address was running before this cluster was
- * created.
+ * A call may also result from a mistyped address. A cluster that has already served clients
+ * therefore needs more evidence. It yields only if the caller expects a member at this address that
+ * was running before this cluster was created.
  *
- *   bootstrapped   Yields to leaders and candidates, since even a minority has better data. The
- *                  member is fenced until an operator empties or recovers its data directory.
- *   restored       Yields only to a leader, since a restore is the remedy for a lost quorum. The
- *                  member rejects key requests until it restarts or another member joins it. It
- *                  also polls its seeds (seeds.h).
+ * The details depend on how the provisional cluster was created:
+ * - A bootstrapped cluster yields to calls from leaders and candidates, because even a minority of
+ *   the old cluster has better data than an empty server. The member is then "fenced": it serves no
+ *   keys until an operator empties or recovers its data directory.
+ * - A restored cluster yields only to calls from a leader, because an old cluster without a leader
+ *   may be the very reason for the restore. The member rejects key requests until it restarts or
+ *   another member joins it. It also polls the servers in -cluster or -join (seeds.h).
  *
- * Nothing changes when the calls stop, because the cause may be a network partition. */
+ * A cluster that has yielded does not resume when the calls stop, because they may have stopped
+ * only because of a network partition. */
 #ifndef SERVER_STATE_SPLIT_BRAIN_H
 #define SERVER_STATE_SPLIT_BRAIN_H
 
@@ -44,10 +48,11 @@ struct foreign_call {
 
 struct split_brain {
     enum listening listening;
-    bool is_fenced;           /* node_news saves this flag in the identity */
-    bool restore_has_yielded; /* this restored member has yielded since startup */
-    /* The call that fenced this member or made it yield. Its `from` is "" if it preceded this
-     * start. */
+    /* True if this member is fenced. node_news saves the flag in the data directory. */
+    bool is_fenced;
+    bool restore_has_yielded; /* true if this restored member has yielded since startup */
+    /* The call that fenced this member or made it yield. cause.from is "" if that call came before
+     * the member last started. */
     struct foreign_call cause;
     struct foreign_call last;
     raft_time recent_ms;       /* how long a call counts as recent */
@@ -57,7 +62,8 @@ struct split_brain {
     raft_time verify_at;
 };
 
-/* Describes the member `id` in *out, in case another cluster's server responds at its address. */
+/* Sets *out to this cluster's description of the member `id`. If a server of another cluster now
+ * runs at that member's address, it uses the description to decide whether to yield. */
 void split_brain_expect(const struct shared *s, raft_id id, struct expectation *out);
 
 bool split_brain_is_provisional(const struct shared *s);
@@ -66,9 +72,9 @@ void split_brain_record_call(struct shared *s, raft_time now, const struct forei
 /* Returns SERVICE_OK if keys may be served, and otherwise SERVICE_FENCED or
  * SERVICE_RESTORED_APART. */
 enum service_code split_brain_check_keys(const struct shared *s);
-/* Returns whether this member rejects key requests and must not gain a member either, because that
- * would establish its cluster. This is the case if it is fenced, or if the other cluster is still
- * serving. */
+/* Returns whether this member must reject both key requests and new members. A second member would
+ * make its cluster established, so that it would no longer yield. The result is true if this member
+ * is fenced, or if it has yielded to a cluster that is still serving. */
 bool split_brain_is_contested(const struct shared *s, raft_time now);
 /* Returns the cause and the remedy. Call it only if split_brain_check_keys has failed. */
 struct why split_brain_explain(const struct shared *s);

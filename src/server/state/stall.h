@@ -5,8 +5,9 @@
  * the stall, reports that it is not ready, transfers leadership, and accepts no leadership
  * transfer.
  *
- * The timer counts its checks of each thread, and not the elapsed time. A pause of the whole
- * process, which also stops the timer, is therefore not a stall. */
+ * The timer task checks each thread periodically. It counts the checks that find no progress,
+ * instead of measuring the elapsed time. A pause of the whole process also stops the checks, and is
+ * therefore not a stall. */
 #ifndef SERVER_STATE_STALL_H
 #define SERVER_STATE_STALL_H
 
@@ -18,19 +19,20 @@
 
 struct shared;
 
-/* The monitored threads. The checkpointer and the snapshotter can delay a write only by delaying
- * one of these threads. */
+/* The monitored threads. The checkpointer and the snapshotter tasks need no monitoring, because
+ * they can delay a write only by delaying one of these threads. */
 enum stall_thread { STALL_WRITER, STALL_APPLIER, STALL_DECIDER, STALL_EVENT_LOOP, STALL_THREADS };
 
 struct stall {
     struct stall_watch {
-        bool works;     /* the thread has a job */
-        bool has_moved; /* the thread has made progress since the last check */
+        bool works;     /* true if the thread has a job */
+        bool has_moved; /* true if the thread has made progress since the last check */
         unsigned polls; /* the number of consecutive checks that found it busy without progress */
     } threads[STALL_THREADS];
     raft_time poll_at;
     uint64_t store_steps; /* the value of kv_store_steps at the last check */
-    /* The event loop has made a turn since the last check. It sets this flag without the mutex. */
+    /* True if the event loop has run an iteration since the last check. The event loop sets this
+     * flag without the mutex. */
     atomic_bool loop_has_turned;
     const char *reason; /* a sentence that names the stalled thread, or NULL if there is no stall */
 };

@@ -21,8 +21,8 @@ raft_id successor_for_snapshot(const struct shared *s);
 
 /* Begins a leadership transfer to `voter`. If `voter` is 0, the core chooses one. */
 void successor_transfer(struct shared *s, raft_time now, raft_id voter, enum timeline_cause cause);
-/* Begins a leadership transfer to the voter that the core chooses, which can take over soonest.
- * After a failed transfer in the same term, it uses successor_best instead. */
+/* Begins a leadership transfer to the voter that can take over soonest, as chosen by the Raft core.
+ * If a transfer has already failed in this term, successor_best chooses the voter instead. */
 void successor_transfer_any(struct shared *s, raft_time now, enum timeline_cause cause);
 
 #endif

@@ -1,12 +1,14 @@
-/* surveys.h -- the requests and responses by which one member collects the activity of all members.
+/* surveys.h -- the state of surveys. In a survey, one member asks all members for their recent
+ * client activity, for GET /activity.
  *
- *   worker               sender, receiver            event loop of each member, including this one
- *   surveys_begin  --->  FRAME_SURVEY        ---->   surveys_take_questions
- *   surveys_heard  <---  FRAME_SURVEY_RESPONSE  <----   surveys_respond
+ *   worker thread        peer connection              event loop of each member, including this one
+ *   surveys_begin  --->  FRAME_SURVEY           --->  surveys_take_questions
+ *   surveys_heard  <---  FRAME_SURVEY_RESPONSE  <---  surveys_respond
  *
- * A response is built after its request has arrived, so it also satisfies all earlier surveys by
- * the same member. Only one request and one response are therefore kept for each member, however
- * many clients are waiting. Surveys need no leader, and do not enter the log. */
+ * A member builds its response after the request has arrived. The response is therefore also recent
+ * enough for all earlier surveys by the same surveying member. For that reason, only one request
+ * and one response are kept for each peer, however many clients are waiting. Surveys need no
+ * leader, and do not enter the log. */
 #ifndef SERVER_STATE_SURVEYS_H
 #define SERVER_STATE_SURVEYS_H
 
@@ -18,7 +20,8 @@
 #include "wire/frame.h"
 #include "wire/survey.h"
 
-#define SURVEYS_OWN_SLOT RAFT_MEMBERS_MAX /* the other slots correspond to shared.peers */
+/* The slot in which a member surveys itself. The lower slots correspond to shared.peers. */
+#define SURVEYS_OWN_SLOT RAFT_MEMBERS_MAX
 
 struct shared;
 
@@ -46,8 +49,9 @@ struct surveys {
 
 /* ---- the surveying member ---- */
 
-/* Begins a survey and returns its number. Numbers are derived from the clock, so that a late
- * response to an earlier process of this member completes no survey. */
+/* Begins a survey and returns its number. Numbers are derived from the clock, so they do not repeat
+ * after a restart. A late response to a survey from before the restart therefore matches no new
+ * survey. */
 uint64_t surveys_begin(struct shared *s, uint64_t now_us);
 /* Returns the slot of `member` if it has an outcome for the survey `number`, and otherwise NULL. */
 const struct survey_slot *surveys_heard(const struct shared *s, raft_id member, uint64_t number);

@@ -28,7 +28,8 @@ uint64_t tail_bytes_from(const struct tail *t, raft_index from);
 void tail_put(struct tail *t, raft_index index, struct entry *e);
 /* Empties the tail, which then continues after the entry `last`. */
 void tail_reset(struct tail *t, raft_index last);
-/* Drops the oldest durable entries until the rest fit into the window. */
+/* Drops the oldest durable entries until the remaining durable entries fit into the window
+ * (TAIL_WINDOW_BYTES). */
 void tail_trim(struct tail *t, raft_index durable);
 /* Sets `out` to new references to consecutive entries, starting with `first`. It takes as many as
  * are held, up to `max_count` and `max_bytes`, but at least one. Returns their number, which is 0

@@ -39,15 +39,18 @@ struct timeline {
     uint64_t total; /* the number of events since startup */
     raft_time started_at;
 
-    /* The fields of this group reflect the core's last event, which may be behind the core's
-     * state. */
+    /* The fields of this group reflect the last Raft event (raft_next_event) that was recorded. The
+     * core's current state may be newer. */
     raft_id leader; /* 0 if no leader is known */
     raft_term leader_term;
     enum timeline_cause vacancy; /* why no leader is known */
-    raft_time closed_at;         /* when that leader closed its connection, or 0 if it has not */
+    /* When the last leader closed its connection, or 0 if it has not. */
+    raft_time closed_at;
 
     struct members applied; /* the store's configuration */
-    raft_index old_index;   /* applying a configuration up to this entry produces no event */
+    /* Configuration entries up to this index produce no event when they are applied, because they
+     * predate this start or have already produced one. */
+    raft_index old_index;
     bool holds[CONDITIONS];
 };
 
