@@ -11,8 +11,8 @@
 
 #define EVENT_LINE_MAX 640 /* bytes: three addresses and some text */
 
-/* The names for the IDs in an event. An ID is shown as a number if `members` is NULL or lacks
- * it. */
+/* The data with which a log line shows member names instead of IDs. An ID is shown as a number if
+ * `members` is NULL or does not contain it. */
 struct event_names {
     const struct members *members;
     const char *self; /* this member's peer address */

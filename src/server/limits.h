@@ -17,11 +17,11 @@
 /* Maximum tasks, which is the number of bits in a task set (task.c). node.c asserts that it
  * suffices. */
 #define NODE_TASKS_MAX 32
-/* Receivers that may serve non-members at a time. */
+/* Receivers (threads that read a peer connection) that may serve non-members at a time. */
 #define NODE_NON_MEMBERS 4
-/* Receiver threads: one per other member, NODE_NON_MEMBERS for non-members, and two more. The extra
- * two serve a member that reconnects before its old connection has closed, and accept
- * connections. */
+/* Receiver threads: one per other member, NODE_NON_MEMBERS for non-members, and two more. One of
+ * those two serves a member that reconnects before its old connection has closed. The other accepts
+ * new connections. */
 #define NODE_RECEIVERS (RAFT_MEMBERS_MAX - 1 + NODE_NON_MEMBERS + 2)
 /* Stack size of each task and receiver. */
 #define NODE_STACK_BYTES (192u << 10)
@@ -40,8 +40,8 @@ _Static_assert(RAFT_MEMBERS_MAX - 1 + NODE_NON_MEMBERS <= RAFT_PEERS_MAX,
 /* Minimum interval between log lines about rejected connections, because a server without the
  * secret keeps retrying. */
 #define RECEIVER_REFUSAL_LOG_MS 10000
-/* How often per election timeout a receiver reports contact with its peer, while a frame is
- * arriving or a long entry is being decoded. */
+/* While a long frame is arriving or being decoded, a receiver tells the Raft core that its peer is
+ * alive. It does so this many times per election timeout. */
 #define RECEIVER_CONTACTS_A_TIMEOUT 6u
 /* Unused nonces that are remembered for membership requests (service_secret.c). */
 #define NODE_NONCES 64
@@ -53,13 +53,13 @@ _Static_assert(RAFT_MEMBERS_MAX - 1 + NODE_NON_MEMBERS <= RAFT_PEERS_MAX,
  * more. */
 #define LOG_MAX_SIZE ((uint64_t)256 << 30)
 #endif
-/* Store readers in addition to the workers. */
+/* LMDB reader slots for the store, in addition to one per worker thread and NODE_PAUSED_RANGES. */
 #define NODE_EXTRA_READERS 80
-/* Ranges that keep a read transaction between two steps (service_range.h). */
+/* Range reads that may keep a read transaction while they are paused (service_range.h). */
 #define NODE_PAUSED_RANGES 256
-/* Interval between a member's reports to its leader. */
+/* Interval between a member's reports of its store's hash and its free space. */
 #define NODE_REPORT_MS 2000
-/* Interval between scrubber steps. */
+/* Interval at which the scrubber task verifies a few more records of the store. */
 #define NODE_SCRUB_MS 500
 
 _Static_assert(BULK_BATCH_BYTES > JOURNAL_RECORD_MAX, "full batches of a bulk write bypass the journal");
@@ -73,10 +73,11 @@ _Static_assert(SERVICE_RENEWAL_FREE_BYTES < KV_RESERVE_MIN, "the store's reserve
 #define NODE_APPLIER_WAIT_MAX_MS 300000u
 #define NODE_DRAIN_POLL_MS       5 /* poll interval during a shutdown */
 #define NODE_LEAD_POLL_MS        1 /* poll interval until a single member is leader */
-/* Poll interval for a shutdown while a new cluster listens for an old one. */
+/* Poll interval for a shutdown request while a new cluster waits for connections from an old
+ * cluster (state/split_brain.h). */
 #define NODE_LISTEN_POLL_MS 10
-/* Minimum interval between checks of the conditions. A condition that holds for less time may leave
- * no event. */
+/* Minimum interval between checks of the conditions. A condition that holds for less time may not
+ * appear in GET /events. */
 #define NODE_CONDITIONS_POLL_MS 1000
 
 _Static_assert(BATCH_WINDOW_MAX_US / 1000 < SERVICE_DEADLINE_MS, "a write outlasts the longest batch window");

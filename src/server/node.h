@@ -21,13 +21,16 @@
 #include "server/task.h"
 #include "store/datadir.h"
 
-/* The state of a task, which determines the thread that owns the task's job. */
+/* The state of a task. It determines which thread owns the task's job, which is the task's private
+ * working memory (task.h). */
 enum task_state {
     TASK_NEW,    /* no owner; the task's thread starts when the task first has work */
     TASK_AWAKE,  /* the task's own thread owns the job */
     TASK_ASLEEP, /* no owner; the task's thread is sleeping */
-    TASK_LENT,   /* another thread owns the job, while the task's own thread sleeps */
-    /* The task's own thread owns the job, and continues where another thread had to stop. */
+    /* Another thread owns the job and runs `work_now`, while the task's own thread sleeps. */
+    TASK_LENT,
+    /* The task's own thread owns the job, and completes the work that `work_now` left unfinished in
+     * another thread. */
     TASK_LEFT
 };
 
@@ -47,14 +50,16 @@ struct task {
  * `peer`, `link` and `non_member`. */
 struct receiver {
     struct node *node;
-    /* The member that sent the hello, until it opens a new connection; otherwise 0. */
+    /* The member that opened the connection. It is 0 if there is none, or once that member has
+     * opened a newer connection. */
     raft_id peer;
     struct hello hello;         /* constant while `peer` is set */
     _Atomic raft_time heard_at; /* when the last bytes arrived, or 0 if none have */
-    bool duplicate_logged;      /* a second process with the peer's identity has been logged */
-    bool non_member;            /* the connection is from a non-member */
-    /* The link is created with the node, because the thread may start when file descriptors have
-     * run out. */
+    /* True if a second process with the peer's identity has been logged. */
+    bool duplicate_logged;
+    bool non_member; /* true if the connection is from a non-member */
+    /* The connection's state. It is allocated with the node and not with the thread, because file
+     * descriptors may have run out by the time the thread starts. */
     struct link *own_link;
     /* `own_link` while the receiver has a connection, and otherwise NULL. Another thread may only
      * interrupt the link, and must hold the mutex to do so. */
@@ -63,7 +68,7 @@ struct receiver {
     struct bytes forwarded;
     /* The pieces of a large entry received so far; private to the thread. */
     struct bytes entry_pieces;
-    /* The peer has been the leader during this connection; private to the thread. */
+    /* True if the peer has been the leader during this connection; private to the thread. */
     bool peer_has_led;
     pthread_t thread;
 };
@@ -76,11 +81,16 @@ struct node {
     struct ballast *ballast; /* shared by the log and the store */
     uint64_t started_ms;
     raft_time listen_until;
-    atomic_bool leaving; /* shutdown has begun, so long work without the mutex must end soon */
-    /* The tasks, which keep running until node_close, must also end long work soon. */
+    /* True once shutdown has begun. Long work that runs without the mutex must then end soon. */
+    atomic_bool leaving;
+    /* True once the tasks must also end their long work soon. Tasks keep running until node_close,
+     * and therefore ignore `leaving`. */
     atomic_bool stopping;
-    atomic_bool inbox_filled; /* shared.inbox has messages; saves the event loop taking the mutex */
-    /* shared.surveys has new requests; saves the event loop taking the mutex. */
+    /* True if shared.inbox has messages. The event loop reads this flag to avoid taking the
+     * mutex. */
+    atomic_bool inbox_filled;
+    /* True if other members have asked for this member's activity (shared.surveys). The event loop
+     * reads this flag to avoid taking the mutex. */
     atomic_bool is_surveyed;
     atomic_uint backups; /* the number of backups in progress */
     atomic_uint paused_ranges;
@@ -89,12 +99,12 @@ struct node {
     struct accept_queue *accept_queue;
     pthread_mutex_t accept_mutex;
     pthread_t main_thread;
-    /* When the main thread next records the conditions in the timeline. */
+    /* When the main thread next records the conditions for GET /events (state/timeline.h). */
     raft_time conditions_due_ms;
     pthread_mutex_t mutex; /* the node's mutex; protects the fields below */
     struct shared shared;
-    /* If its `cluster` is not 0, the main thread must wipe this empty member and join that
-     * cluster. */
+    /* An invitation that this empty member has accepted. If invitation.cluster is not 0, the main
+     * thread must wipe the member and join that cluster. */
     struct service_invitation invitation;
     uint8_t nonces[NODE_NONCES][NONCE_SIZE]; /* an unused slot is all zeros */
     unsigned nonces_given;
@@ -109,7 +119,7 @@ struct node {
     /* Until this time, in microseconds, the event loop's calls do not check again whether there is
      * a leader. */
     uint64_t leaderless_until;
-    /* The main thread has been sent NODE_SIGNAL, and has not called node_news yet. */
+    /* True if the main thread has been sent NODE_SIGNAL, and has not called node_news yet. */
     bool main_signalled;
     struct task tasks[NODE_TASKS_MAX];
     unsigned task_count;
@@ -131,12 +141,13 @@ int node_open(const struct options *o, struct datadir *d, const struct secret *s
 /* If this member is the only voter, waits for up to `timeout_ms` until it is the leader and serves
  * clients. Otherwise it returns immediately, because an election needs other members. */
 void node_await_own_leadership(struct node *n, unsigned timeout_ms);
-/* Waits while a provisional cluster listens for another cluster (state/split_brain.h), for
- * options.listen_ms. Clients must not be served before it returns. Returns ERR_STOPPED if `stop`
- * has returned true. */
+/* Waits for options.listen_ms if this is a new cluster of one member. During that time, an older
+ * cluster that expects its own member at this address can make itself known (state/split_brain.h).
+ * Clients must not be served before the function returns. Returns ERR_STOPPED if `stop` has
+ * returned true. */
 int node_listen_for_old_cluster(struct node *n, bool (*stop)(void));
-/* Lets the seeker begin. Call it once the client port is open, so that at least one of two servers
- * that query each other gets a response. */
+/* Starts the queries of the servers in -cluster or -join (join/join.h). Call it once the client
+ * port is open. Of two servers that query each other, at least one then gets a response. */
 void node_begin_seeking(struct node *n);
 /* Transfers leadership if this member is the leader, after which it stays as a follower that
  * redirects clients. Call it before node_drain. New writes wait for the next leader; bulk writes
@@ -154,8 +165,8 @@ void node_close(struct node *n);
  * with the profile raftexample, the other servers in --cluster, which are learners until they
  * join. */
 int node_bootstrap(const struct options *o, struct datadir *d, struct why *why);
-/* Saves that `cluster` has accepted this server with the configuration entry `index`, and then
- * connects to the cluster's members. */
+/* Records on disk that `cluster` has accepted this server with the configuration entry `index`, and
+ * then connects to the cluster's members. */
 int node_joined(struct node *n, uint64_t cluster, raft_index index, struct why *why);
 /* Saves identity.backup_auth. Servers that join through this server inherit the value. */
 int node_set_backup_auth(struct node *n, enum auth_mode mode, struct why *why);
@@ -170,9 +181,10 @@ struct secret node_secret(struct node *n);
  * whether the condition is new. */
 bool node_set_condition(struct node *n, enum condition c, const char *message);
 
-/* node_news returns the event that the thread that called node_open must handle. That thread calls
- * it after NODE_SIGNAL, and also several times a second, because a member whose files have
- * disappeared (datadir_check_files) fails in this call and acknowledges nothing more. */
+/* node_news returns the next event for the main thread, which is the thread that called node_open.
+ * The main thread calls it after NODE_SIGNAL, and also several times a second. The periodic calls
+ * are needed because node_news also checks that the data files still exist (datadir_check_files).
+ * If they do not, the member fails and acknowledges nothing more. */
 enum node_news { NODE_NOTHING, NODE_FAILED, NODE_OLD_COPY, NODE_REMOVED, NODE_INVITED };
 enum node_news node_news(struct node *n, struct why *failure, struct service_invitation *invitation);
 
@@ -189,15 +201,18 @@ void node_unlock(struct node *n, struct shared **s);
 void node_unlock_unchanged(struct node *n, struct shared **s);
 /* Waits, without the mutex, until the request `r` has ended or clock_now_ms reaches `until`. The
  * request must have been begun under the mutex. Afterwards it is no longer queued, and its fields
- * belong to the caller. The function waits up to 5 minutes longer for an entry that is in transit
- * on a slow link, and for a committed entry while the applier makes progress, because applying a
- * million keys takes seconds. */
+ * belong to the caller.
+ *
+ * In two cases, the function waits up to 5 minutes beyond `until`:
+ * - The entry is still in transit on a slow link.
+ * - The entry is committed and the applier is making progress. Applying a million keys takes
+ *   seconds. */
 void node_await(struct node *n, struct request *r, raft_time until);
 /* Makes the applier commit soon, and waits without the mutex until the store has published the
  * applied entry `index`. Returns false if clock_now_ms reaches `until` first. */
 bool node_await_published(struct node *n, raft_index index, raft_time until);
-/* Releases the mutex until clock_now_ms reaches `until`, to wait for an event that wakes no
- * thread. */
+/* Releases the mutex, sleeps until clock_now_ms reaches `until`, and takes the mutex again. Use it
+ * to poll for an event that wakes no thread. */
 void node_pause(struct node *n, struct shared *s, raft_time until);
 
 /* The following functions start threads. Call them with the mutex held, so that no thread starts

@@ -20,16 +20,19 @@ extern const char *const replay_messages[RAFT_TIMEOUT_NOW + 1];
 struct replay {
     /* The time range of the events to print, as timestamp prefixes. NULL means no limit. */
     const char *from, *to;
-    /* `debug` also prints votes and commits; with `trace` as well, each input is printed. */
+    /* If `debug` is true, votes and commits are also printed. If `trace` is true as well, each
+     * input is printed. */
     bool debug, trace;
     raft_index commit; /* the last commit index printed */
-    struct raft *raft; /* NULL until a block that contains a state has been read */
+    /* NULL until the replay has read a saved state of the core from the recording. */
+    struct raft *raft;
     /* The latest configuration, plus any members that appear only in earlier configurations. */
     struct members members;
     uint64_t run;     /* a random number that identifies the recorded process */
     uint64_t next;    /* the number of the next input in this run */
     uint64_t wall_ns; /* the time of the latest input */
-    /* `compared` counts comparisons of the whole state. */
+    /* Counts of the inputs replayed, the recorded processes, the comparisons of the whole state,
+     * the inputs that are missing from the recording, and the errors. */
     uint64_t inputs, runs, compared, missing, errors;
     uint64_t clock_ns; /* the wall clock time that corresponds to the inputs' time 0 */
     const char *verb;  /* the name of the latest input */

@@ -1,5 +1,5 @@
-/* task.h -- defines a task, the main loop of one thread, as four callbacks and a job. task.c has
- * the single loop that calls them.
+/* task.h -- defines a task, which is the main loop of one thread. A task consists of four callbacks
+ * and a "job", its private working memory. task.c has the single loop that calls the callbacks.
  *
  * `due`, `take` and `done` run under the mutex, and see the member only as struct shared. `work`
  * runs without the mutex, and sees only the job. The types thus enforce the locking rules, and the
@@ -26,7 +26,7 @@ struct task_context {
     const struct envelopes *envelopes; /* builds the entries for commands */
     raft_time election_ms;
     const struct options *options; /* NULL in the simulator */
-    /* For a sender, its slot in shared.peers. */
+    /* For a task that sends to a peer, that peer's slot in shared.peers. */
     unsigned which;
     /* A long-running `work` must return soon after this flag becomes true. */
     const atomic_bool *cancel;

@@ -10,41 +10,46 @@
 #include "wire/members.h"
 
 /* The parameters of a join. Here and in the functions below, `secret` is the cluster secret, for
- * servers that require it. With peer TLS, requests go to the peer port, and a client port is
- * queried only for the peer address. */
+ * servers that require it. With peer TLS, all requests go to peer ports. A client port is then
+ * contacted only to learn the server's peer address. */
 struct join_request {
     /* This server's options, for auth_mode_check. */
     const struct options *options;
     struct node *node; /* used to report targets that run etcd; NULL if the node is not open yet */
     struct secret secret;
     const char *targets;   /* HOST:PORT[,...]: client ports or peer ports of any members */
-    bool lists_peer_ports; /* `targets` is known to contain no client port */
+    bool lists_peer_ports; /* true if `targets` is known to contain no client port */
     raft_id id;
     const char *name, *client, *peer;
     enum profile profile;
     bool learner;
-    bool waits; /* wait until the cluster expects this name; only CONFLICT is then a final error */
-    /* This server keeps its ID, because the inviting leader is waiting for that ID. */
+    /* True if the server waits until a member with its name has been added. All errors except
+     * CONFLICT are then retried. */
+    bool waits;
+    /* True if a leader has invited this server. The server then keeps its ID, because that leader
+     * is waiting for the ID. */
     bool is_invited;
-    /* Wait until this server's peer address is added, and claim that member; `targets` are peer
-     * ports. */
+    /* True if the server may only "claim" a member: it waits until a member with its peer address
+     * has been added, and then joins as that member. `targets` are then peer ports. */
     bool claims;
-    /* Try to claim a member, and add this server only if the leader permits that. */
+    /* True if the server first tries to claim a member. If there is none, it adds itself, provided
+     * that the leader permits that. */
     bool claims_first;
     bool rejoins;     /* request to replace the member that has this server's name */
     raft_id replaces; /* the member that this server replaces, or 0 */
     raft_time timeout_ms;
     uint32_t cluster_token; /* join_poll_others ignores targets that have a different token */
-    /* The -cluster list that targets without a cluster must have, or NULL to accept any. */
+    /* A target that is in no cluster yet must have been started with this -cluster list. NULL
+     * accepts any list. */
     const char *forming;
-    bool bootstraps;    /* this server is the first in the -cluster list */
+    bool bootstraps;    /* true if this server is the first in the -cluster list */
     bool (*stop)(void); /* called between attempts; a true result ends the call with ERR_STOPPED */
 };
-/* Polls the targets at the first start of servers that all have the same -cluster list. Returns 0
- * as soon as one target reports that it is a member of a cluster, and sets *taken. If this server
- * bootstraps, it also returns 0 once every target has itself reported that it is in no cluster.
- * Fails with ERR_STOPPED, or with ERR_TIMEOUT, in which case *why names a missing member. Call it
- * without the mutex. */
+/* Finds out whether the cluster already exists, when servers with the same -cluster list start for
+ * the first time. It polls the targets, and returns 0 with *taken set to true as soon as one of
+ * them is a member of a cluster. If j->bootstraps is set, it also returns 0 once every target has
+ * reported that it is in no cluster. Fails with ERR_STOPPED, or with ERR_TIMEOUT, in which case
+ * *why names a missing member. Call it without the mutex. */
 int join_poll_others(const struct join_request *j, bool *taken, struct why *why);
 
 /* Polls the targets until it finds a member of `cluster` other than this server. Fails with
@@ -76,13 +81,16 @@ struct join_self {
     raft_id id;
     char name[MEMBER_NAME_MAX], peer[ADDRESS_MAX];
     struct address at; /* the address that responded; with peer TLS, the server's peer port */
-    /* The server is in no cluster, and its -cluster list is `forming`, unless that is NULL. If this
-     * field is false, *why has the reason. */
+    /* True if the server is in no cluster, and its -cluster list equals the argument `forming` of
+     * join_identify. A NULL argument matches any list. If this field is false, *why has the
+     * reason. */
     bool free;
-    bool refuses; /* the server would reject an invitation; earlier versions do not report this */
+    /* True if the server would reject an invitation. Earlier versions do not report this. */
+    bool refuses;
     bool failed_peer_tls;
-    bool is_etcd;    /* the server is etcd; `id` is then 0 */
-    bool is_serving; /* the server has a leader; releases before 0.6.0 do not report this */
+    bool is_etcd; /* true if the server is etcd; `id` is then 0 */
+    /* True if the server has a leader. Releases before 0.6.0 do not report this. */
+    bool is_serving;
     enum auth_mode backup_auth;
 };
 enum join_port { JOIN_PEER_PORT, JOIN_ANY_PORT };
@@ -93,10 +101,13 @@ void join_identify(struct address to, enum join_port port, raft_time until, cons
  * with ERR_INVALID. */
 int join_next_target(struct view *rest, struct address *out);
 
-/* The seeker task queries the servers in shared.seeds in turn. It does so once after the start, and
- * again while a seed belongs to another cluster, while such a seed would stop this member
- * (state/seeds.h), or while there is no leader. If a seed is a member of this cluster, that member
- * is then contacted at the address that it reports. */
+/* The seeker task queries the seeds, which are the servers in -cluster or -join, one at a time. It
+ * queries each seed once after the start. It continues while any of the following holds:
+ * - A seed belongs to another cluster.
+ * - This member was restored and is still alone in its cluster (state/seeds.h).
+ * - There is no leader.
+ * If a seed turns out to be a member of this cluster, it is from then on contacted at the address
+ * that it reports. */
 struct task_ops;
 extern const struct task_ops seeker_ops;
 
@@ -105,9 +116,9 @@ extern const struct task_ops seeker_ops;
  * unreachable, has data, or is not named `name`. An empty `name` matches any server. */
 raft_id join_invite(const struct secret *secret, struct address to, const char *name,
                     const struct service_invitation *i, raft_time until, struct why *why);
-/* Requests the leader in r->stamp to remove the member c->id or to demote it to a learner. A former
- * leader, for example, requests this for itself after transferring leadership. Sets r->code and
- * r->text on failure. */
+/* Asks the leader, whose address is in r->stamp, to remove the member c->id or to demote it to a
+ * learner. For example, a former leader asks for its own removal after it has transferred
+ * leadership. Sets r->code and r->text on failure. */
 void join_reconfigure(const struct secret *secret, const struct service_reconfig *c, raft_time until,
                       struct service_result *r);
 

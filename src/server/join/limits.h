@@ -23,7 +23,8 @@ _Static_assert(JOIN_BACKOFF_FIRST_MS <= JOIN_BACKOFF_WAITING_MS && JOIN_BACKOFF_
 
 #define JOIN_QUERY_MS       1000 /* timeout of one query */
 #define JOIN_QUERY_PAUSE_MS 100  /* pause between rounds of queries at startup */
-/* Time without a leader before the seeker searches, so that known addresses are tried first. */
+/* Time without a leader before the seeker task (join.h) looks for members that have moved. The
+ * delay lets their known addresses be tried first. */
 #define SEEK_AFTER_MS 2000
 #define SEEK_MS       500 /* interval between the seeker's queries */
 

@@ -1,5 +1,7 @@
-/* peer_http.h -- serves HTTP on the peer port. The following requests are redirected to the client
- * port, unless that port uses a profile other than raftd's and therefore lacks their routes:
+/* peer_http.h -- serves HTTP on the peer port. The requests below are normally redirected to the
+ * client port. They are served here if the client port emulates another system (base/profile.h),
+ * and therefore lacks their routes. They are also served here if members know only each other's
+ * peer URLs, as in etcd.
  *
  *   GET /cluster/identity        {"cluster":ID,"id":ID,"name":NAME}; cluster is 0 before joining
  *   POST /cluster/members        a server joins; a follower responds 307 with the leader's port
@@ -8,8 +10,9 @@
  *   PUT /cluster/members/ID      a former leader requests to become a learner
  *
  * POST /cluster/claim is never redirected to the client port. It is like POST /cluster/members, but
- * the server can only become a member that was added with its peer address, or that the leader's
- * --initial-cluster lists (state/join_policy.h). Requests from etcd get status 503 (etcd_peer.h).
+ * the server cannot add itself. It can only join as a member that was added with its peer address,
+ * or that the leader's --initial-cluster lists (state/join_policy.h). Requests from etcd get status
+ * 503 (etcd_peer.h).
  *
  * With peer TLS nothing is redirected to the client port, which cannot authenticate a server. */
 #ifndef SERVER_JOIN_PEER_HTTP_H

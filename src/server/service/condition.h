@@ -69,11 +69,11 @@ enum condition {
 
 struct condition_kind {
     const char *code;
-    /* The member already fails at some of its work; otherwise it will fail later. */
+    /* True if the member already fails at some of its work. False if it will only fail later. */
     bool is_critical;
-    bool stops_writes; /* no key can be set while this member is the leader */
-    /* The message for clients other than administrators, if the full message may quote a file, a
-     * user or a key. */
+    bool stops_writes; /* true if no key can be set while this member is the leader */
+    /* The message for clients other than administrators. It is set if the full message may quote a
+     * file, a user or a key, and is otherwise NULL. */
     const char *public_message;
 };
 extern const struct condition_kind condition_kinds[CONDITIONS];

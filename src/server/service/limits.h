@@ -15,9 +15,10 @@
 #define SERVICE_READ_ELECTIONS 4u
 /* Timeout for a server that is being added to report its identity. */
 #define SERVICE_IDENTITY_MS 1000
-/* Timeout for the responses to a survey. */
+/* Timeout for the other members' responses to a query for their activity (service_survey.h). */
 #define SERVICE_SURVEY_MS 2000
-/* Time for which an invitation waits for requests in progress. */
+/* When an empty server is invited to join another cluster, it waits this long for its own requests
+ * in progress to end. */
 #define SERVICE_SETTLE_MS 500
 
 _Static_assert(SERVICE_IDENTITY_MS < SERVICE_DEADLINE_MS, "a server that stays silent leaves time to add it");
@@ -26,7 +27,8 @@ _Static_assert(SERVICE_IDENTITY_MS < SERVICE_DEADLINE_MS, "a server that stays s
 
 #define SERVICE_LEADERLESS_PAUSE_MS 10    /* poll interval while there is no leader */
 #define SERVICE_SPACE_PAUSE_US      2000u /* poll interval while there is no space */
-/* Polls for space while the snapshotter or applier is busy. */
+/* Number of times that a write without space polls again while a disk check or an LMDB commit,
+ * which may find or free space, is pending. */
 #define SERVICE_SPACE_TRIES       50
 #define SERVICE_RECONFIG_PAUSE_MS 5   /* retry delay of a reconfiguration */
 #define SERVICE_BULK_PAUSE_MS     2   /* retry delay of a batch of a bulk write */
@@ -35,8 +37,8 @@ _Static_assert(SERVICE_IDENTITY_MS < SERVICE_DEADLINE_MS, "a server that stays s
 #define SERVICE_SURVEY_POLL_MS    2   /* poll interval for the responses to a survey */
 #define SERVICE_SETTLE_POLL_MS    5   /* poll interval until requests in progress have ended */
 
-/* Pause of a large write that waits for space, as a multiple of the time it takes to prepare an
- * attempt, and the maximum pause. */
+/* A large write that waits for space pauses between attempts. The pause is this multiple of the
+ * time that preparing an attempt takes, up to the given maximum. */
 #define SERVICE_SPACE_PAUSE_FACTOR 4u
 #define SERVICE_SPACE_PAUSE_MAX_US 500000u
 
@@ -45,16 +47,19 @@ _Static_assert(SERVICE_DEADLINE_MS > SERVICE_SPACE_TRIES * SERVICE_SPACE_PAUSE_U
 
 /* ---- single keys, transactions and undo ---- */
 
-/* Longest key, in bytes, that a call stores inline. Longer keys are allocated. */
+/* Longest key, in bytes, that fits inside struct service_call. A longer key needs an allocation. */
 #define SERVICE_SHORT_KEY_MAX 480u
-/* Bytes of steps for which a transaction's deadline is extended by 1 ms. */
+/* A transaction's deadline is extended by 1 ms for every so many bytes of its encoded
+ * operations. */
 #define SERVICE_TXN_BYTES_A_MS 2048u
-/* Total size of users, roles and rate limits up to which even a full store accepts additions. */
+/* While users, roles and rate limits total less than this size, even a full store accepts more of
+ * them. */
 #define SERVICE_AUTH_FREE_BYTES (256u << 10)
-/* Largest value whose TTL a full store still renews. A renewal with a log entry rewrites its
- * record. Up to this size it uses the store's reserve, as a deletion does. */
+/* Largest value whose TTL a full store still renews. A renewal that needs a log entry rewrites the
+ * whole record. Up to this size, it may use the disk space that is reserved for deletions. */
 #define SERVICE_RENEWAL_FREE_BYTES (64u << 10)
-/* Margin for keys that writes add to a prefix between the plan of an undo and its entry. */
+/* Extra space for an undo of a prefix. Other writes may add keys to the prefix after the undo was
+ * planned and before its entry is applied. */
 #define SERVICE_UNDO_MARGIN_BYTES (1u << 20)
 /* Timeout and poll interval of an undo that waits for space. Members measure their free space every
  * second. */
@@ -82,9 +87,10 @@ _Static_assert(RAFT_WINDOW_BYTES_MAX >= BULK_BATCHES * BULK_BATCH_BYTES,
 
 /* ---- long reads, whose transactions prevent the reuse of the store's old pages ---- */
 
-#define SERVICE_READ_MS     30000 /* time until a read ends or a range releases its transaction */
+#define SERVICE_READ_MS     30000 /* longest time for which a read may keep its transaction */
 #define SERVICE_EXCHANGE_MS 100   /* age at which a range replaces its read transaction */
-/* Rows that one history search scans. The search then finishes the revision that it is in. */
+/* History rows that one search of the history scans. At this limit, the search stops as soon as it
+ * has finished the current revision. */
 #define SERVICE_SEARCH_ROWS 250000u
 
 _Static_assert(SERVICE_DEADLINE_MS < SERVICE_READ_MS, "a read that has waited for a leader has time left");

@@ -1,5 +1,6 @@
-/* long_read.h -- manages the read transaction of every read other than that of a key's current
- * value: a range, transaction steps, a hash, changes from the history, or the plan of an undo.
+/* long_read.h -- manages the LMDB read transaction of a long read. That is any read except that of
+ * one key's current value: a range, a read-only transaction, a hash, changes from the history, or
+ * the plan of an undo.
  *
  * A read transaction prevents the reuse of the store's old pages, so it lasts at most
  * SERVICE_READ_MS, and the member's status counts it. A function that returns false has set the
@@ -22,17 +23,20 @@ struct long_read {
     struct node *node;
     struct kv_read_txn *txn; /* NULL if the read is not open */
     uint64_t opened_ms;      /* when the transaction was opened */
-    struct budget *budget;   /* the caller's budget, or `own_budget` */
+    /* Limits the read's work and time. It points to the caller's budget, or to `own_budget`. */
+    struct budget *budget;
     struct budget own_budget;
     raft_index reached;         /* an index that this member is known to have applied */
     LIST_ENTRY(long_read) link; /* in shared.long_reads */
 };
 
-/* The state of the store that a read must see. The last three fields describe the read more
- * precisely, which can save the store a commit. */
+/* The state of the store that a read must see. By default, the store must have published `index`,
+ * which may need an LMDB commit. The other fields are optional. They say what is read, so that the
+ * commit can be skipped if that data is already published. */
 struct read_need {
     raft_index index; /* the read must reflect this applied entry and all earlier entries */
-    /* The range of revisions that are read, or 0 if the current state is also read. */
+    /* The oldest and newest revision that are read. Both are 0 if the read includes the current
+     * state. */
     raft_index oldest, newest;
     const struct key_span *keys; /* the keys that are read, or NULL for any keys */
 };
@@ -42,9 +46,9 @@ struct read_need {
  * `budget` is NULL, the read may last for SERVICE_READ_MS from now. */
 bool long_read_open(struct long_read *l, struct node *n, struct read_need need, struct budget *budget,
                     struct service_result *r);
-/* Waits as service_scan_barrier does, opens a read transaction, and sets all of *r. Fails with
- * SERVICE_INVALID if the cluster has not reached `revision`, which may be 0. Call it only in a
- * worker. */
+/* Waits for the consistency `c` as service_scan_barrier does, opens a read transaction, and sets
+ * all fields of *r. `revision` is a revision that the cluster must have reached, or 0; otherwise
+ * the call fails with SERVICE_INVALID. It blocks, so call it only in a worker thread. */
 bool long_read_await(struct long_read *l, struct node *n, enum service_consistency c, uint64_t revision,
                      struct service_result *r);
 /* Continues the read in the transaction `t`, and takes ownership of `t`. */
@@ -55,14 +59,15 @@ void long_read_close(struct long_read *l); /* may be called for a read that is n
  * the store. `key` is the key that was read, if it is known. */
 bool long_read_check(struct long_read *l, int err, struct view key, struct service_result *r);
 
-/* The next three functions require an open read, and *r as its opening has set it. */
+/* The next three functions require an open read. Pass the same *r that long_read_open or
+ * long_read_await has set. */
 bool long_read_has_reached(const struct long_read *l, uint64_t index, struct service_result *r);
 bool long_read_has_changes_of(uint64_t revision, struct service_result *r);
 /* Sets r->at to the revision that `at` specifies. Fails with SERVICE_COMPACTED if that revision is
  * below the compact revision. */
 bool long_read_resolve_as_of(struct long_read *l, struct service_as_of at, struct service_result *r);
 
-/* Adds the open reads to the status, where they are counted as scans. */
+/* Counts the open long reads in out->scans, and sets out->oldest_scan_ms. */
 void long_reads_count(const struct shared *s, struct service_status *out);
 
 #endif

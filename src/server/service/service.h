@@ -35,17 +35,18 @@ enum service_code {
     /* If-Match or If-None-Match failed; `revision` is the key's revision, or 0 for a missing
      * key. */
     SERVICE_CONDITION_FAILED,
-    SERVICE_NOT_LEADER,  /* stamp.leader_client is the leader's address */
-    SERVICE_NO_LEADER,   /* no leader, or it is not ready; not applied */
-    SERVICE_LOST,        /* overwritten by another leader's entry; not applied */
-    SERVICE_UNKNOWN,     /* timed out; the write may be applied, now or later */
-    SERVICE_NO_QUORUM,   /* no quorum for a linearizable read; a stale read may succeed */
-    SERVICE_BUSY,        /* too many pending requests; not applied, so try again */
-    SERVICE_NO_SPACE,    /* the disk or the store is full; not applied */
-    SERVICE_STOPPING,    /* this server is stopping; not applied */
-    SERVICE_INVALID,     /* an argument is invalid; `text` says which */
-    SERVICE_CONFLICT,    /* the current state forbids the request; see `text` */
-    SERVICE_QUARANTINED, /* this member's store is quarantined; `text` says why */
+    SERVICE_NOT_LEADER, /* stamp.leader_client is the leader's address */
+    SERVICE_NO_LEADER,  /* no leader, or it is not ready; not applied */
+    SERVICE_LOST,       /* overwritten by another leader's entry; not applied */
+    SERVICE_UNKNOWN,    /* timed out; the write may be applied, now or later */
+    SERVICE_NO_QUORUM,  /* no quorum for a linearizable read; a stale read may succeed */
+    SERVICE_BUSY,       /* too many pending requests; not applied, so try again */
+    SERVICE_NO_SPACE,   /* the disk or the store is full; not applied */
+    SERVICE_STOPPING,   /* this server is stopping; not applied */
+    SERVICE_INVALID,    /* an argument is invalid; `text` says which */
+    SERVICE_CONFLICT,   /* the current state forbids the request; see `text` */
+    /* This member's store is corrupt or has diverged, and is not in use; `text` says why. */
+    SERVICE_QUARANTINED,
     /* This restored member serves no keys, because another cluster exists. */
     SERVICE_RESTORED_APART,
     SERVICE_FENCED,     /* this server was started empty in place of another cluster's member */
@@ -56,13 +57,13 @@ enum service_code {
     SERVICE_FAILED      /* this server has failed; `text` says how */
 };
 
-/* The responding member and its leader, for the Raftd-* headers of every response. */
+/* The "stamp" of a response: the responding member and its leader, for the Raftd-* headers. */
 struct service_stamp {
     char node[MEMBER_NAME_MAX];
     char leader[MEMBER_NAME_MAX];    /* "" if none is known */
     char leader_client[ADDRESS_MAX]; /* HOST:PORT, "" if none is known */
-    bool leader_tls;                 /* leader_client uses TLS */
-    enum profile leader_profile;     /* the profile of leader_client */
+    bool leader_tls;                 /* true if leader_client uses TLS */
+    enum profile leader_profile;     /* the API that leader_client emulates (base/profile.h) */
     char leader_peer[ADDRESS_MAX];   /* the leader's peer HOST:PORT, "" if none is known */
     uint64_t cluster, id, leader_id, term;
     uint64_t index; /* a write's log index, or else this member's applied index */
@@ -78,8 +79,8 @@ struct service_preview {
     unsigned quorum, can_lose;
 };
 
-/* The reason why a reconfiguration is a CONFLICT, in the cases where each API has its own
- * advice. */
+/* The reason why a reconfiguration resulted in CONFLICT. It distinguishes only those reasons for
+ * which each API adds its own advice to the message. */
 enum service_conflict {
     SERVICE_CONFLICT_OTHER,
     /* The reachable voters would not form a quorum; `force` overrides this. */
@@ -97,9 +98,10 @@ struct service_result {
     uint64_t at;               /* the revision as of which a historical read was made */
     struct metadata metadata;  /* the metadata of the store that a scan reads */
     uint64_t compact_revision; /* the compact revision that the read saw */
-    /* After a claim failed with NOT_FOUND, the server must not add itself. */
+    /* Set with NOT_FOUND for a join request that has `claims` set. True if the server must wait
+     * until it is added, and must not add itself. */
     bool must_be_added;
-    bool created; /* the key is new, or this call added the member */
+    bool created; /* true if the key is new, or this call added the member */
     /* The record that was read; its revision is 0 if there is none. */
     struct record found;
     struct command_result applied;  /* the result of a write, or of service_read_steps */
@@ -116,7 +118,8 @@ enum service_op {
     SERVICE_SET,
     SERVICE_DELETE,
     SERVICE_RENEW, /* restarts the key's TTL; CONFLICT if the key has no TTL */
-    /* Uses only `compact_revision`; NOT_FOUND if COMMAND_COMPACT results in ABSENT. */
+    /* Compacts the history, and uses only `compact_revision`. The result is NOT_FOUND if that
+     * revision is above the store's revision, or is not above that of an earlier compaction. */
     SERVICE_COMPACT,
     SERVICE_TXN, /* uses only `steps` */
     SERVICE_AUTH /* uses only `auth`; see service_auth.h */
@@ -160,8 +163,9 @@ enum service_consistency {
     SERVICE_SERIALIZABLE,
     SERVICE_STALE /* reads the local store immediately */
 };
-/* Records that this member relays the leader's response to a write, after which the store has the
- * revision `store_revision`. Later serializable reads wait for that revision. */
+/* Records that this member is passing the leader's response to a forwarded write on to its client.
+ * `store_revision` is the store's revision after that write. Later serializable reads on this
+ * member wait for that revision. */
 void service_record_response(struct node *n, uint64_t store_revision);
 
 /* Reads a key, which must not be empty, and replaces the content of *value with its value. A
@@ -176,23 +180,23 @@ void service_get_lease(struct node *n, uint64_t id, enum service_consistency c, 
  * read earlier than that. */
 void service_scan_barrier(struct node *n, enum service_consistency c, unsigned deadline_ms, struct service_result *r);
 
-/* A service call is the non-blocking form of the single reads, writes and barriers above, for a
- * thread that has many calls open and other events to wait for. Only one thread of a node may use
- * calls. */
+/* A service call is the non-blocking form of the single reads, writes and barriers above. (A
+ * barrier waits like a read, but reads no key.) Calls are for a thread that has many of them open
+ * and other events to wait for. Only one thread of a node may use calls. */
 struct service_call;
 struct service_call *service_call_new(void *owner);
 void *service_call_owner(const struct service_call *c);
 void service_call_free(struct service_call *c); /* the call must not be open; `c` may be NULL */
-/* Makes the call switch `stopwatch` to whatever it is waiting for, and to TIME_STORE when it ends.
- * Only the call's thread accesses the stopwatch. The blocking functions likewise switch the
- * stopwatch of their thread. */
+/* Makes the call record its waiting times in `stopwatch`, by cause (disk, majority and so on). When
+ * the call ends, the stopwatch is left counting TIME_STORE. Only the call's thread accesses the
+ * stopwatch. The blocking functions record their times in the stopwatch of their thread. */
 void service_call_set_stopwatch(struct service_call *c, struct stopwatch *stopwatch);
 /* Each of these functions sets the call's operation. The key, value and origin are copied. */
 void service_call_write(struct node *n, struct service_call *c, const struct service_write *w);
 void service_call_get(struct service_call *c, struct view key, enum service_consistency consistency);
 void service_call_get_lease(struct service_call *c, uint64_t id, enum service_consistency consistency);
-/* Sets up a read without a key, which waits as a single-key read does. Its result is OK, with the
- * store's revision, and its stamp has the index to pass to service_read_steps. */
+/* Sets up a barrier that waits as a single-key read does. After OK, the result has the store's
+ * revision, and stamp.index is the index to pass to service_read_steps. */
 void service_call_barrier(struct service_call *c, enum service_consistency consistency);
 void service_call_scan_barrier(struct service_call *c, enum service_consistency consistency);
 /* Makes the call end within `ms` milliseconds, if that is less than SERVICE_DEADLINE_MS. Call it
@@ -201,17 +205,20 @@ void service_call_limit(struct service_call *c, uint64_t ms);
 /* Sets up a read that ends as soon as the key's revision differs from `revision`, or else after
  * `ms` milliseconds. Revision 0 stands for a missing key. */
 void service_call_wait(struct service_call *c, struct view key, uint64_t revision, unsigned ms);
-/* Opens all the calls. *stamp is the stamp of each call, except for its index. */
+/* Starts the calls, which are then open. Sets *stamp, which is valid for all of them except for its
+ * `index`. */
 void service_calls_begin(struct node *n, struct service_call *const *calls, unsigned count,
                          struct service_stamp *stamp);
 /* Returns the notifier that is signalled whenever service_calls_take has a call to return. */
 struct notifier *service_notifier(struct node *n);
 /* Returns the next call that may have ended, or NULL if there is none. */
 struct service_call *service_calls_take(struct node *n);
-/* Returns whether a call from service_calls_take has ended and can be reused. If so, it sets *r as
- * service_write or service_get does, except that the stamp has only the index if the call took a
- * single attempt. *value receives the value that was read, or a transaction's output. Returns false
- * if the call will try again, or is waiting for a change. */
+/* Returns whether a call from service_calls_take has ended and can be reused. Returns false if the
+ * call will try again, or is waiting for a change.
+ *
+ * If the call has ended, *r is set as by service_write or service_get, and *value receives the
+ * value that was read, or a transaction's output. After a call that succeeded at its first attempt,
+ * only `index` is set in r->stamp; the other fields are in the stamp from service_calls_begin. */
 bool service_call_ended(struct node *n, struct service_call *c, struct bytes *value, struct service_result *r);
 /* For each open call, the owner must call service_call_poll when clock_now_us reaches
  * service_call_due. That time changes with service_calls_begin, service_call_ended and
@@ -224,9 +231,10 @@ void service_call_abandon(struct node *n, struct service_call *c);
 
 /* The next five functions wait until the store has published the applied entry `index`, and then
  * read the store in one read transaction. They set the code, text, store_revision and compact
- * revision in *r. The code is TOO_LONG if the budget is exhausted, or if the wait has lasted until
- * SERVICE_DEADLINE_MS after the request. service_read_steps and service_read_leased also set
- * r->applied, and append to *output (wire/txn_output.h). */
+ * revision in *r. `budget` limits their work and time (base/budget.h). The code is TOO_LONG if the
+ * budget is exhausted, or if `index` is not published within SERVICE_DEADLINE_MS of the request.
+ * service_read_steps and service_read_leased also set r->applied, and append to *output
+ * (wire/txn_output.h). */
 /* Runs transaction steps (wire/txn.h) that contain no PUT and no DELETE. If the steps read only
  * revisions that are already published, the function does not wait, and the store revisions in its
  * result may be older than `index`. */
@@ -274,8 +282,8 @@ struct feed_reach {
     struct metadata metadata;
 };
 
-/* The non-blocking callbacks through which the watch feed reads the member's state. `changes` and
- * `entry` return a new reference, or NULL. */
+/* The non-blocking callbacks through which the feed, which delivers changes to watches, reads the
+ * member's state. `changes` and `entry` return a new reference, or NULL. */
 struct feed_source {
     void *context;
     /* Returns the change list that contains the entry after `index`, and sets *last to the last
@@ -287,14 +295,17 @@ struct feed_source {
 /* Returns the member's feed source. After a call of its `changes` callback, service_notifier
  * signals the arrival of further changes. */
 struct feed_source service_feed(struct node *n);
-/* Waits until the store has published e->needed, and fills the catch-up batch. Returns false if the
- * batch was not filled; a later attempt may succeed. */
+/* Fills `e` with changes from the history, for watches that are behind. It first waits until the
+ * store has published the entry e->needed. Returns false if the batch was not filled; a later
+ * attempt may succeed. */
 bool service_read_catch_up(struct node *n, const atomic_bool *is_cancelled, struct catch_up_batch *e);
-/* Returns whether this member can apply changes: it knows a leader, is not stalled, has not yielded
- * to another cluster, and its store is neither quarantined nor full. */
+/* Returns whether this member can apply changes. That requires that it knows a leader, is not
+ * stalled, has not stopped serving in favour of another cluster (state/split_brain.h), and has a
+ * store that is neither quarantined nor full. */
 bool service_follows(struct node *n);
-/* Returns whether clients that know several servers should use another one, because this server has
- * not joined yet, or has yielded to another cluster that can serve them. */
+/* Returns whether clients that know several servers should use another one. That is the case if
+ * this server has not joined a cluster yet, or has stopped serving in favour of another cluster
+ * that can serve them. */
 bool service_is_outside_cluster(struct node *n);
 /* Returns whether this quarantined member is the only voter, so that only an operator can end the
  * quarantine. If so, it sets *why to the cause and the remedy. Call it after
@@ -322,7 +333,7 @@ struct service_backup;
 struct service_backup_info {
     uint64_t cluster, index, term; /* `index` and `term` are those of the backup's last entry */
     uint64_t size;                 /* the size of the dump, in bytes */
-    /* The cluster has users, roles or rate limits, or authentication is enabled. */
+    /* True if the cluster has users, roles or rate limits, or authentication is enabled. */
     bool cluster_has_users;
     enum auth_mode auth;
 };
@@ -354,9 +365,9 @@ struct service_scheduled {
     uint64_t of_other_clusters;
 };
 void service_scheduled_list(struct node *n, struct service_scheduled *out, struct service_result *r);
-/* Returns whether the named backup requires credentials and contains entries that this member has
- * not applied. In that case another member has written it to a shared directory, and those entries
- * may have changed the users. */
+/* Returns whether the named backup is newer than this member's store, and comes from a cluster that
+ * requires credentials. Another member has then written it to a shared directory. The entries that
+ * this member lacks may have changed the users, so its permission check may be outdated. */
 bool service_scheduled_is_ahead(struct node *n, const struct backup_name *name);
 /* Opens a backup from -backup-dir for reading, like service_backup_open. The code is NOT_FOUND if
  * there is no backup of that name. */
@@ -393,25 +404,29 @@ struct service_member {
     char client[ADDRESS_MAX], peer[ADDRESS_MAX];
     enum profile profile;
     char version[32];    /* the member's raftd version, or "" if unknown */
-    bool tls;            /* `client` is known to use TLS */
+    bool tls;            /* true if `client` is known to use TLS */
     uint64_t created_ns; /* when the member was added, in nanoseconds since 1970 */
-    /* `match` and `lag` are known. The leader knows them for all members, and any other member only
-     * for itself. If they are unknown, `last_contact_ms` and `active` refer to the member's last
-     * message; without a leader, all voters send messages to each other. */
+    /* True if `match` and `lag` are known. The leader knows them for all members, and any other
+     * member only for itself. If the flag is false, `last_contact_ms` and `active` are based on the
+     * last message from the member. While there is no leader, all voters send messages to each
+     * other. */
     bool tracked;
     uint64_t match, lag;
     int64_t last_contact_ms; /* -1 if there has been no contact */
-    /* How long the member has been silent, if nothing was heard from it since the last leader;
-     * otherwise 0. */
+    /* If the member has not responded since the previous leader was last heard, the time for which
+     * it has been missed. Otherwise 0. */
     uint64_t unheard_ms;
     bool active;
-    /* The member lacks space, and does not count towards the majority for setting keys; valid if
-     * `tracked`. */
+    /* True if the member lacks space. It then does not count towards the majority that must have
+     * space for a write. The flag is valid only if `tracked` is true. */
     bool is_full;
-    bool is_quarantined; /* valid if `tracked` */
-    bool needs_snapshot; /* known only to the leader */
-    bool delays_format;  /* the format upgrade is waiting for this member */
-    /* The member's -users has been compared with the leader's, so `users_agree` is valid. */
+    /* True if the member's store is quarantined. The flag is valid only if `tracked` is true. */
+    bool is_quarantined;
+    /* True if the member needs a snapshot. Only the leader knows that. */
+    bool needs_snapshot;
+    bool delays_format; /* true if the format upgrade is waiting for this member */
+    /* True if the member's users file (-users) has been compared with the leader's, so that
+     * `users_agree` is valid. */
     bool users_compared;
     bool users_agree;
     /* The result of comparing the member's store with the leader's. For the local member, it tells
@@ -440,34 +455,44 @@ enum reconfig_kind {
     /* Adds a learner. Unless `role` is LEARNER, the learner becomes a voter when it has caught up,
      * and then takes over from the member in `replaces`. The configuration records these
      * intentions, so a later leader also carries them out. If the ID already exists, the attributes
-     * that differ are updated. Sets `id`, `name` and `cluster`. */
+     * that differ are updated. service_reconfigure fills in `id`, `name` and `cluster`. */
     RECONFIG_ADD,
-    /* Adds a learner at `peer` whose server does not exist yet. `name` may be empty. Sets `id`. */
+    /* Adds an "expected" member: a learner at `peer` whose server does not exist yet. `name` may be
+     * empty. service_reconfigure fills in `id`. */
     RECONFIG_EXPECT,
     RECONFIG_UPDATE, /* Changes a role or addresses. For UPDATE and REMOVE, `name` may be an ID. */
     RECONFIG_REMOVE,
-    /* The service turns an ADD into a VACATE if no server can be invited at the address of the
-     * member in `replaces`. That member becomes an expected learner with the ID `id`. */
+    /* Turns the member in `replaces` into an expected learner with the ID `id`, so that a new
+     * server can later join as that member. The service uses it in place of an ADD if no server can
+     * be invited at that member's address. */
     RECONFIG_VACATE
 };
 struct service_reconfig {
     enum reconfig_kind kind;
     uint64_t cluster;
-    /* The member's ID. If it is 0, the server at `client`, or at `peer` if `client` is "", is
-     * invited to join and reports its identity. A `name` must then be that server's own name. */
+    /* The member's ID, or 0 to have the server invited to join and report its own ID. The
+     * invitation goes to `client`, or to `peer` if `client` is "". If `name` is set, it must then
+     * match the server's own name. */
     uint64_t id;
     char name[MEMBER_NAME_MAX];
     char client[ADDRESS_MAX], peer[ADDRESS_MAX]; /* "" leaves an address unchanged */
-    enum profile profile;                        /* the profile of `client` */
-    /* The server is to become the member that is expected under its name. The result is NOT_FOUND
-     * until there is such a member. */
+    /* The API that `client` emulates (base/profile.h). */
+    enum profile profile;
+    /* True if the server may only join as an expected member that has its name. The result is
+     * NOT_FOUND until there is such a member. */
     bool waits;
-    bool rejoins; /* the server requests to replace the member of the same name (state/rejoin.h) */
-    /* `id` is provisional: the server adopts the ID of an unnamed member at `peer`. */
+    /* True if the server asks to replace the member of the same name (state/rejoin.h). */
+    bool rejoins;
+    /* True if `id` is provisional. If an expected member without a name has the address `peer`, the
+     * server joins as that member and adopts its ID. */
     bool takes_id;
-    /* The server adopts an ID from the leader; NOT_FOUND until the server is expected. */
+    /* True if the server may only join as a member that the leader expects at `peer`, and adopts
+     * the ID that the leader assigns. The result is NOT_FOUND until the leader expects the
+     * server. */
     bool claims;
-    bool adds_itself; /* the request came to the peer port, so state/join_policy.h applies */
+    /* True if the server itself sent the request to the peer port, so that state/join_policy.h
+     * applies. */
+    bool adds_itself;
     enum { SERVICE_ROLE_UNCHANGED, SERVICE_ROLE_VOTER, SERVICE_ROLE_LEARNER } role;
     /* For a new member, the name or ID of the member that it replaces, or "" for none. */
     char replaces[MEMBER_NAME_MAX];
@@ -481,28 +506,30 @@ struct service_reconfig {
  * voters would not form a quorum afterwards, unless `force` is set. A leader that would lose its
  * own vote transfers leadership, and leaves the reconfiguration to its successor. */
 void service_reconfigure(struct node *n, struct service_reconfig *c, unsigned deadline_ms, struct service_result *r);
-/* Removes the member `id`. Unlike service_reconfigure, it also works on a follower, which sends the
- * request to the leader with the cluster secret. The leader then cannot check the client, so the
- * result is CONFLICT if the leader is configured with different users. */
+/* Removes the member `id`. Unlike service_reconfigure, it also works on a follower. The follower
+ * checks the client's permission, and sends the request to the leader with the cluster secret. The
+ * leader has to rely on that check, so the result is CONFLICT if the two are configured with
+ * different users. */
 void service_remove(struct node *n, uint64_t id, unsigned deadline_ms, struct service_result *r);
 /* Transfers leadership to the given voter, or to the most suitable voter if `name_or_id` is "". The
  * result is OK when another member has become the leader. */
 void service_transfer(struct node *n, const char *name_or_id, unsigned deadline_ms, struct service_result *r);
-/* An invitation to join `cluster`, from its leader at the address `leader`. service_invited accepts
- * it with OK if this server has no client data and no other member, and the server then joins.
- * Otherwise the result is CONFLICT, and no data is lost. service_invited returns this server's
- * ID. */
+/* An invitation to join `cluster`, from its leader at the address `leader`. service_invited handles
+ * it, and returns this server's ID. If this server has no client data and no other member, the
+ * result is OK and the server then joins. Otherwise the result is CONFLICT, and no data is lost. */
 struct service_invitation {
     uint64_t cluster;
     char leader[ADDRESS_MAX];
     bool learner;
-    uint64_t replaces;          /* the member that this server replaces, or 0 */
-    enum auth_mode backup_auth; /* the leader's value (struct identity) */
+    uint64_t replaces; /* the member that this server replaces, or 0 */
+    /* The leader's identity.backup_auth, which the joining server inherits. */
+    enum auth_mode backup_auth;
 };
 uint64_t service_invited(struct node *n, const struct service_invitation *i, struct service_result *r);
 
 /* service_knows_secret returns whether `mac` proves that the sender of a request knows -secret. If
- * not, it sets `challenge` to a header line, without the line ending, that requests a MAC. */
+ * not, it sets `challenge` to an HTTP header line that asks the sender for a MAC. The line has no
+ * line ending. */
 #define SERVICE_CHALLENGE_MAX 80
 bool service_knows_secret(struct node *n, struct view method, struct view target, struct view body, struct view mac,
                           char challenge[SERVICE_CHALLENGE_MAX]);
@@ -539,8 +566,8 @@ struct service_backups {
     uint64_t time_ms, revision, age_ms; /* these describe the newest backup, if there is one */
     /* These describe the oldest backup that has keys, or else the newest backup. */
     uint64_t oldest_time_ms, oldest_revision;
-    /* The time since the newest backup was made or was found to be current. If there is no backup,
-     * the time since the member started. */
+    /* The time since the newest backup was made, or since a check last found that it still matches
+     * the store. If there is no backup, this is the time since the member started. */
     uint64_t checked_ms;
     uint64_t failures, command_failures; /* since the member started */
 };
@@ -561,8 +588,10 @@ struct service_status {
     uint64_t compact_revision, compact_time_ms, history_bytes;
     uint64_t uptime_ms;
     uint64_t requests_waiting;
-    uint64_t writes_waiting; /* the waiting requests that are calls with an entry */
-    /* The number of keys with a running TTL; only a leader has countdowns. */
+    /* The number of waiting requests that are writes, and are in a batch or were proposed with
+     * one. */
+    uint64_t writes_waiting;
+    /* The number of keys whose TTL this member is tracking. Only a leader tracks TTLs. */
     uint64_t countdowns;
     /* The number of open read transactions (long_read.h), and the age of the oldest. Each prevents
      * the reuse of old pages. */
@@ -570,9 +599,10 @@ struct service_status {
     /* The store's hash after the entry `store_hash_index`. The index is 0 if the hash is
      * unknown. */
     uint64_t store_hash, store_hash_index;
-    /* The store differs from the stores of a majority, or is corrupt. */
+    /* True if the store is not in use, because it is corrupt or differs from the stores of a
+     * majority. */
     bool store_quarantined;
-    bool full; /* there is no space for the largest value */
+    bool full; /* true if there is no space for the largest value */
     /* The number of records verified, complete passes, and corrupt records found. */
     uint64_t records_scrubbed, scrub_passes, records_corrupt;
     struct service_backups backups;
@@ -591,9 +621,9 @@ struct service_load {
 };
 struct service_load service_load(struct node *n);
 
-/* Records a turn of the event loop, which must call it in every turn. After the first call,
- * service_notifier wakes the event loop periodically, and the member counts as stalled if the loop
- * makes no turn. */
+/* Records that the event loop is running. The loop must call it in every iteration. After the first
+ * call, service_notifier wakes the event loop periodically, and the member counts as stalled if the
+ * calls stop. */
 void service_record_turn(struct node *n);
 /* Returns whether a load balancer should send clients to this member: there is a leader, and the
  * member keeps up with it. If not, it writes the reason to `why`. */

@@ -6,8 +6,9 @@
  * CONFLICT, r->applied.auth is the reason, and r->text is its auth_outcome_text. OLD_FORMAT means
  * that the cluster awaits its format upgrade.
  *
- * Reads come from memory, do not block, and may be made by any thread. A change is visible before
- * its write is acknowledged, and before any later barrier (service_call_barrier) ends. */
+ * Reads come from memory, do not block, and may be made by any thread. A change is visible here
+ * before its write is acknowledged. It is also visible once a later read barrier
+ * (service_call_barrier) has ended. */
 #ifndef SERVER_SERVICE_SERVICE_AUTH_H
 #define SERVER_SERVICE_SERVICE_AUTH_H
 
@@ -29,22 +30,24 @@ bool service_auth_get(struct node *n, enum auth_kind kind, struct view name, str
 /* Appends copies of all records of a kind, sorted by name. Read them with auth_update_take. */
 void service_auth_list(struct node *n, enum auth_kind kind, struct bytes *records);
 
-/* Calls `follow` immediately with the whole state, and later with each update, one at a time and
- * before the update is visible elsewhere. The applier makes the later calls, and waits for them.
- * The callback may use notifier_notify, but no function of the service. A node has only one such
- * callback; pass NULL to remove it. */
+/* Registers the callback `follow`, and calls it immediately with the whole state. The applier later
+ * calls it with each update, one at a time, before the update is visible elsewhere. The applier
+ * waits for each call to return. The callback may use notifier_notify, but no function of the
+ * service. A node has only one such callback; pass NULL to remove it. */
 void service_auth_follow(struct node *n, auth_follower *follow, void *context);
 
 /* Returns false if this member has lost its store, or has not applied the entry by which it joined.
  * The authentication setting may then have changed without the member's knowledge. */
 bool service_auth_is_known(struct node *n);
-/* Returns whether a barrier could bring user changes: a leader is known, and that leader is another
- * member or has yet to apply the entries of earlier terms. */
+/* Returns whether this member may lack user changes that a read barrier would fetch. That is the
+ * case if another member is the leader, or if this member is the leader and has yet to apply the
+ * entries of earlier terms. */
 bool service_auth_may_lag(struct node *n);
-/* Record that the permissions for the writes of this thread, or of the call `c`, were checked as of
- * the given auth_version. Such a write fails with LOST if that version lacks a change that the
- * leader has from an earlier term, because the change may have been acknowledged before the client
- * sent its request. */
+/* These functions record the version of the users (auth_version) against which a client's
+ * permissions were checked: for the writes of the current thread, or for the call `c`. A write
+ * fails with LOST if the leader has a newer user change from an earlier term. That change may have
+ * been acknowledged before the client sent its request, so the permissions must be checked
+ * again. */
 void service_auth_vouch_for_thread(uint64_t version);
 void service_auth_vouch_for_call(struct service_call *c, uint64_t version);
 

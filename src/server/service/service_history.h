@@ -25,11 +25,12 @@ void service_get_at(struct node *n, struct view key, struct service_as_of at, en
 
 /* ---- changes, newest first (service_changes.c) ---- */
 
-/* The start of a page of changes: in `revision`, after `passed` of its changes. Only changes that
- * match the query are counted, so the number reveals nothing about other keys. */
+/* The position at which a page of changes starts: within `revision`, after skipping `passed` of its
+ * changes. Only changes that match the query are counted, so the number reveals nothing about other
+ * keys. */
 struct service_page {
     uint64_t revision; /* 0 starts with the newest change */
-    uint64_t passed;   /* PAGE_ALL_PASSED starts with the revisions before `revision` */
+    uint64_t passed;   /* the value PAGE_ALL_PASSED skips all changes of `revision` */
 };
 #define PAGE_ALL_PASSED UINT64_MAX
 
@@ -38,10 +39,13 @@ struct service_changes_query {
     /* An additional filter on the keys, or NULL. */
     bool (*filter)(void *context, struct view key);
     void *context;
-    struct view filter_id; /* identifies the filter: equal only if `filter` selects the same keys */
-    uint64_t revision;     /* selects the changes of one revision; 0 selects all revisions */
-    /* A search examines SERVICE_SEARCH_ROWS rows, and leaves the rest to the next page. Only a
-     * search uses `choice`, `since` and `until`. */
+    /* Identifies the filter. Two queries may have the same ID only if their filters select the same
+     * keys. */
+    struct view filter_id;
+    uint64_t revision; /* selects the changes of one revision; 0 selects all revisions */
+    /* True if the query is a search. A search examines at most about SERVICE_SEARCH_ROWS history
+     * rows, and leaves the rest to the next page. Only a search uses `choice`, `since` and
+     * `until`. */
     bool is_search;
     struct history_choice choice;
     /* Selects the changes after `since` and up to `until`. AS_OF_CURRENT means no bound. */
@@ -83,8 +87,9 @@ struct service_undo {
 struct service_undo_plan {
     struct undo command;
     struct undo_plan effect;
-    uint64_t copied;   /* as in struct cost */
-    struct bytes runs; /* storage for the runs of `command` */
+    /* The bytes of existing LMDB pages that applying the undo will copy (wire/cost.h). */
+    uint64_t copied;
+    struct bytes runs; /* the buffer that command.runs points into */
 };
 
 /* Computes what the undo would currently do, and calls `visit` for each key. Sets
@@ -97,14 +102,15 @@ void service_undo_plan_clear(struct service_undo_plan *plan);
 
 enum service_undo_space {
     UNDO_FITS,
-    /* The undo fits if pages are filled; if they stay half empty, it fills the store. */
+    /* The undo fits if LMDB packs its pages tightly. If they stay half empty, it fills the
+     * store. */
     UNDO_MAY_FILL,
     UNDO_LACKS_SPACE
 };
 /* Returns whether the planned undo fits into the store, for a dry run. */
 enum service_undo_space service_undo_space(struct node *n, const struct service_undo_plan *plan);
-/* Executes a plan. With OK, r->applied has the numbers of keys. CONDITION_FAILED means that the
- * plan is outdated and nothing was changed; a new plan shows the reason. */
+/* Executes a plan. With OK, r->applied has the numbers of affected keys. CONDITION_FAILED means
+ * that the plan is outdated and nothing was changed; a new plan shows the reason. */
 void service_undo(struct node *n, const struct service_undo_plan *plan, const struct origin *origin,
                   struct service_result *r);
 

@@ -47,9 +47,10 @@ struct service_leases {
     struct service_lease list[SERVICE_LISTED_MAX]; /* in ascending order of remaining TTL */
 };
 
-/* A lock is a key below "lock/" with a TTL, as raftctl lock creates it. NAME is also a lock if
- * there are keys NAME/LEASE that are attached to the lease LEASE, as in etcd's locks and
- * elections. */
+/* A lock, in one of two forms:
+ * - A key below "lock/" with a TTL, as `raftctl lock` creates it.
+ * - A set of keys NAME/LEASE, each attached to the lease LEASE, as in etcd's locks and
+ *   elections. */
 struct service_lock {
     struct listed_bytes name;
     /* The value of the key that holds the lock, or the user of that key's lease. */
@@ -59,7 +60,8 @@ struct service_lock {
     uint64_t ttl_ms, left_ms;
 };
 struct service_locks {
-    uint64_t total; /* also counts each key that is waiting for an unlisted lock */
+    /* The number of locks. For a lock that is not in `list`, each waiting key is also counted. */
+    uint64_t total;
     unsigned count;
     struct service_lock list[SERVICE_LISTED_MAX]; /* the first locks, in order of name */
 };

@@ -24,22 +24,30 @@ enum service_code service_leads(const struct shared *s);
 /* Returns OK if this member is the leader and accepts new writes of keys, and otherwise the reason.
  * During a leadership transfer, such writes wait for the next leader. */
 enum service_code service_may_begin(const struct shared *s);
-/* Returns whether requests for keys may be served; all such requests pass this check. It is false
- * while the store is empty or quarantined, has the format of a release before 0.3.0, or predates
- * this member's join, when authentication may have been disabled. All code that serves clients may
- * therefore assume that there is a history, and that commands have envelopes. */
+/* Returns whether requests for keys may be served; all such requests pass this check. The result is
+ * false in these cases:
+ * - The store is empty, or quarantined because it is corrupt or has diverged.
+ * - The store has the format of a release before 0.3.0.
+ * - The store has not applied the entry that added this member. Authentication may have been
+ *   enabled since the store's last entry.
+ * All code that serves clients may therefore assume that there is a history, and that commands
+ * carry their time and user (the envelope). */
 bool service_serves_keys(const struct shared *s);
 /* Pauses and returns true if a write that failed with NO_LEADER or LOST may be tried again. Returns
  * false if `until` has passed, or if this server is not serving. */
 bool service_try_again(struct node *n, enum service_code code, raft_time until);
-/* Returns the entry for a command, with its envelope and its full cost. */
+/* Returns the entry for a command, including its metadata (the envelope) and the estimate of the
+ * disk space that it needs (wire/cost.h). */
 struct entry *service_make_entry(struct node *n, const struct command *c);
 /* Takes the mutex like node_lock, and updates the measurement of free space (state/space.h). */
 struct shared *service_lock_with_space(struct node *n);
-/* Updates *tries for a write that found no space. The write starts with SERVICE_SPACE_TRIES, and
- * tries again after a short pause as long as *tries is not 0. It thus keeps trying while the log or
- * the history is being trimmed for lack of space, until the snapshotter has checked the disk, and
- * once after that. The history is trimmed to make space for the write. */
+/* Decides whether a write that found no space should keep trying, and updates *tries. The caller
+ * starts with SERVICE_SPACE_TRIES, and tries again after a short pause as long as *tries is not 0.
+ * The first of these cases applies:
+ * - If space is about to become available (space_is_coming), *tries is unchanged.
+ * - If a disk check or an LMDB commit is pending, *tries is decremented, but not below 1.
+ * - If dropping the history would make enough space, that is requested, and *tries is unchanged.
+ * - Otherwise *tries becomes 0, and the next attempt is the last. */
 void service_poll_for_space(struct node *n, struct cost cost, unsigned *tries);
 /* Waits until the store has space for `size` bytes, by polling with service_poll_for_space. Returns
  * false if the space does not become available. */

@@ -1,15 +1,15 @@
 /* service_range.h -- reads key ranges for both APIs. It returns the keys of a range one by one, all
  * as of one revision.
  *
- * A worker reads a range in one pass, within SERVICE_READ_MS. A thread pool reads it in steps,
- * between which any time may pass and the thread may change. Such a range replaces its read
- * transaction several times a second, so a slow client does not prevent the reuse of the store's
- * old pages. Only if the range's revision is compacted does it keep its transaction, again for up
- * to SERVICE_READ_MS.
+ * A worker thread reads a range in one pass, within SERVICE_READ_MS. A thread pool reads a range in
+ * several steps. Any time may pass between two steps, and each may run in another thread. Such a
+ * range replaces its read transaction several times a second, so a slow client does not prevent the
+ * reuse of the store's old pages. Once the range's revision has been compacted, a new transaction
+ * could not read it. The range then keeps its transaction, for up to SERVICE_READ_MS.
  *
  * Besides the errors of any read, these functions report:
- * - TOO_LONG if the budget is exhausted. The range can continue with another budget.
- * - GONE for a revision or time below the compact revision.
+ * - TOO_LONG if the budget of work or time is exhausted. The range can continue with a new budget.
+ * - COMPACTED for a revision or time below the compact revision.
  * - INVALID for a revision that the cluster has not reached. */
 #ifndef SERVER_SERVICE_SERVICE_RANGE_H
 #define SERVER_SERVICE_SERVICE_RANGE_H
@@ -41,9 +41,9 @@ struct service_range;
 /* Opens a range for a worker, after waiting as service_scan_barrier does. */
 struct service_range *service_range_open(struct node *n, enum service_consistency c,
                                          const struct service_range_query *query, struct service_result *r);
-/* Opens a range for a thread pool, after a barrier has returned `index`. The store need not commit
- * unless a key in the range has changed since the last commit, so the store that is read may be
- * older than `index`. */
+/* Opens a range for a thread pool. `index` is the stamp.index from service_call_barrier. The store
+ * need not commit unless a key in the range has changed since the last commit, so the store that is
+ * read may be older than `index`. */
 struct service_range *service_range_open_after(struct node *n, uint64_t index, const struct service_range_query *query,
                                                struct budget *budget, struct service_result *r);
 void service_range_close(struct service_range *range); /* `range` may be NULL */

@@ -1,5 +1,5 @@
-/* service_survey.h -- queries all members for their activity, over the peer connections. The node
- * does not interpret the responses. */
+/* service_survey.h -- performs surveys, which query all members for their recent client activity
+ * over the peer connections. The server passes the responses on without interpreting them. */
 #ifndef SERVER_SERVICE_SERVICE_SURVEY_H
 #define SERVER_SERVICE_SERVICE_SURVEY_H
 

@@ -15,9 +15,10 @@
 #include "server/tasks/limits.h"
 
 struct backup_command {
-    const char *program;    /* a path, or a name in PATH */
-    uint64_t limit_ms;      /* the program is killed if it runs for longer */
-    bool drops_res_options; /* remove RES_OPTIONS from the program's environment */
+    const char *program; /* a path, or a name in PATH */
+    uint64_t limit_ms;   /* the program is killed if it runs for longer */
+    /* True if RES_OPTIONS is to be removed from the program's environment. */
+    bool drops_res_options;
 
     pid_t pid; /* 0 if the program is not running */
     uint64_t started_ms;

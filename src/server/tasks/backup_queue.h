@@ -1,8 +1,8 @@
 /* backup_queue.h -- the queue of backups that -backup-command has yet to upload.
  *
- * New files come first, oldest first. Files whose upload has failed follow in rotation, so that
- * none blocks another. Only `sent` survives a restart, so files with a higher serial number are
- * uploaded again. */
+ * New files are uploaded first, beginning with the oldest. Files whose upload has failed are then
+ * retried in rotation, so that none blocks another. Only backup_queue.sent survives a restart, so
+ * all files with a higher serial number are then uploaded again. */
 #ifndef SERVER_TASKS_BACKUP_QUEUE_H
 #define SERVER_TASKS_BACKUP_QUEUE_H
 
@@ -24,9 +24,10 @@ struct backup_queue {
     uint64_t highest_done, highest_failed;
 };
 
-/* Adds the new files in `own`, and drops the files that no longer exist. It omits empty backups
- * that precede the first backup with data, because after a reinstallation they would appear to be
- * the newest in the storage bucket. */
+/* Updates the queue from `own`, the list of this member's backup files: adds new files, and drops
+ * those that no longer exist. Empty backups are not queued until there has been a backup with data.
+ * Otherwise a reinstalled member would upload an empty backup, which would appear to be the newest
+ * at the destination. */
 void backup_queue_update(struct backup_queue *q, const struct backup_directory *f, const struct backup_files *own);
 /* Returns the next file to upload, or NULL if none is waiting. The pointer is valid until the next
  * update. */

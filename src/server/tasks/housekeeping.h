@@ -1,6 +1,6 @@
 /* housekeeping.h -- the work that a leader does without a client request, in the timer task.
  *
- * Housekeeping never changes the voters so that the members that currently respond would not form a
+ * Housekeeping changes the voters only if the members that currently respond would still form a
  * quorum. For example, a learner that caught up and then died is not promoted [thesis 4.2.1].
  *
  * An entry is planned under the mutex and built without it. It is then proposed under the mutex, if
@@ -17,7 +17,7 @@ enum housekeeping_kind {
     HOUSEKEEPING_NONE,
     HOUSEKEEPING_NOOP,    /* the first entry of a term */
     HOUSEKEEPING_CONFIG,  /* promotes a learner, removes a replaced member, or updates addresses */
-    HOUSEKEEPING_ABANDON, /* ends a restore whose leader has been lost */
+    HOUSEKEEPING_ABANDON, /* ends a restore that was interrupted by a change of leader */
     HOUSEKEEPING_FORMAT   /* upgrades the format (state/format_upgrade.h) */
 };
 
@@ -33,8 +33,9 @@ struct housekeeping {
 
 /* Returns the time at which housekeeping_plan has work, or `latest` if that is earlier. */
 raft_time housekeeping_due(const struct shared *s, raft_time latest);
-/* Plans the most urgent entry, if there is one. If this member is quarantined, full or replaced, it
- * also transfers leadership, which needs no entry. */
+/* Plans the most urgent entry, if there is one. It also transfers leadership, which needs no entry,
+ * if this member's store is quarantined (state/integrity.h) or full, or if the member is being
+ * replaced. */
 void housekeeping_plan(struct shared *s, raft_time now, struct housekeeping *out);
 /* Builds the entry for a plan, or returns NULL for HOUSEKEEPING_NONE. It does not need the
  * mutex. */

@@ -12,10 +12,11 @@
 
 /* Maximum entry bytes per write. Flushing 64 MB took so long that the disk counted as hung. */
 #define WRITER_BYTES_MAX (4u << 20)
-/* The write of a large entry gets 1 ms more before it counts as hung, for every so many bytes
- * beyond WRITER_BYTES_MAX. */
+/* A write that exceeds WRITER_BYTES_MAX gets more time before it counts as hung: 1 ms for every so
+ * many additional bytes. */
 #define WRITER_BYTES_A_MS (16u << 10)
-/* Idle time after which the writer deletes the compacted entries that its last write left. */
+/* Each write deletes only some of the compacted entries. The writer deletes the rest after it has
+ * been idle for this time. */
 #define WRITER_IDLE_MS 20
 /* Retry delays when the disk is full: for a log write, and for a checkpoint or commit. */
 #define WRITER_NO_SPACE_RETRY_MS 250
@@ -23,32 +24,36 @@
 
 /* ---- applier and decider ---- */
 
-/* Maximum size of a batch of entries. It takes twice its bytes in memory, because the replaced
- * values are held too. */
+/* Maximum entries and bytes in a batch that the applier applies. A batch takes twice its size in
+ * memory, because the replaced values are held too. */
 #define APPLY_ENTRIES_MAX 1024u
 #define APPLY_BYTES_MAX   (1u << 20)
 /* Pause between batches on a member for which no client is waiting. Without it, the throughput of
  * large updates drops by a twelfth and their p99 latency rises by a fifth. */
 #define APPLY_FOLLOWER_MS 10
-/* Maximum lead of the decider over the applier, in entries and bytes. Listings wait for the
- * applier. */
+/* The decider computes the results of simple writes ahead of the applier, by at most this many
+ * entries and bytes. The lead is limited because listings have to wait until the applier has caught
+ * up. */
 #define DECIDED_MAX       2048u
 #define DECIDED_BYTES_MAX (1u << 20)
 
-/* Idle time, and age, at which the store's transaction is committed. Delaying the commit saves most
- * of the disk I/O when the same keys change repeatedly. */
+/* The applier commits the store's transaction once it has been idle for COMMIT_IDLE_MS, or once the
+ * transaction is COMMIT_MS old. Delaying the commit saves most of the disk I/O when the same keys
+ * change repeatedly. */
 #define COMMIT_IDLE_MS 20
 #define COMMIT_MS      500
-/* The age that replaces COMMIT_MS after a scan has had to wait for a commit, and for how long it
- * applies. This halves the p99 latency of repeated listings during small writes. */
+/* After a scan has had to wait for a commit, COMMIT_SCANNING_MS replaces COMMIT_MS for the next
+ * COMMIT_SCANNING_PERIOD_MS. This halves the p99 latency of repeated listings during small
+ * writes. */
 #define COMMIT_SCANNING_MS        10
 #define COMMIT_SCANNING_PERIOD_MS 200
-/* Estimated memory of dirty pages, and of history, at which the transaction is also committed. A
- * store of ten thousand small values fits, so that COMMIT_MS ends its transactions. */
+/* The transaction is also committed once its dirty pages, or its history, are estimated to take
+ * this much memory. A store of ten thousand small values stays below these limits, so its commits
+ * are triggered by COMMIT_MS. */
 #define COMMIT_BYTES         (8u << 20)
 #define COMMIT_HISTORY_BYTES (6u << 20)
-/* Copies of a value that exist until the commit: in its page, in kv_recent, and in change lists or
- * entries. */
+/* Copies of a value that are in memory until the commit: in its LMDB page, in the table of recent
+ * changes (kv_recent), and in change lists or log entries. */
 #define COMMIT_VALUE_COPIES 3u
 /* Additional dirty page bytes assumed for each entry. */
 #define COMMIT_PAGE_BYTES 4096u
@@ -66,21 +71,23 @@ _Static_assert(COMMIT_BYTES / COMMIT_VALUE_COPIES + APPLY_BYTES_MAX + DECIDED_BY
 
 /* ---- senders ---- */
 
-/* Maximum entry bytes per append, unless a single entry is larger. Also the size of a piece of
- * forwarded messages. */
+/* Maximum entry bytes per AppendEntries request, unless a single entry is larger. Forwarded client
+ * requests and responses are also sent in pieces of this size. */
 #define SEND_BYTES_MAX (256u << 10)
 /* Largest entry that is sent whole; a larger entry is sent in pieces of SEND_BYTES_MAX. Values
  * within the default size limit stay below it. */
 #define SEND_WHOLE_ENTRY_MAX (2u << 20)
 /* Maximum size of a frame, excluding its entries or chunk data. */
 #define SEND_HEAD_BYTES_MAX 4096u
-/* Largest message that is sent inline. Larger messages are left to the sender's own thread. */
+/* Largest message that the thread which releases the mutex sends itself. Larger messages are left
+ * to the sender task's own thread. */
 #define SEND_NOW_BYTES_MAX (32u << 10)
-/* Delay after sending entries until the sender polls again. The entries will soon be committed, and
- * the new commit index must follow them unless other entries carry it. */
+/* After sending entries, a sender checks for new messages again after this delay. By then the
+ * entries are probably committed, and the peer must be sent the new commit index unless further
+ * entries carry it. */
 #define SENDER_POLL_MS 2
-/* Interval between the hello messages of a member whose address has changed, until all members know
- * that address. */
+/* A member whose address has changed announces the new address at this interval, until all members
+ * know it. */
 #define SENDER_GREET_MS 500
 /* Interval between samples of the link's round-trip time. Each sample is a system call. */
 #define SENDER_ROUND_TRIP_MS 1000
@@ -103,10 +110,10 @@ _Static_assert(SENDER_POLL_MS <= RAFT_COMMIT_DELAY_MS, "no commit has to wake th
 #define COMPACT_SHORT_MS 10u
 /* Time for which writes wait for the space that a compaction frees. */
 #define COMPACT_SPACE_MS 1000u
-/* Writes wait for a compaction only if it is about to free at least this many bytes, because the
- * writer leaves a few entries undeleted. */
+/* Writes wait for a log compaction only if it is about to free at least this many bytes. A smaller
+ * amount may be just the few compacted entries that the writer leaves undeleted. */
 #define COMPACT_LEAVING_MIN (1u << 20)
-/* Time for which compaction waits for the transfer of a new snapshot. */
+/* After a new snapshot file is ready, log compaction waits this long for its transfer to begin. */
 #define COMPACT_PIN_MS 1000u
 
 _Static_assert(COMPACT_SHORT_MS <= COMPACT_MS, "want of space does not slow compaction down");
@@ -116,7 +123,7 @@ _Static_assert(COMPACT_MS < COMPACT_SPACE_MS, "sets wait through the pause betwe
 #define SNAPSHOTTER_FILE_POLL_MS  1000u
 #define SNAPSHOTTER_SPACE_POLL_MS 1000u /* interval of free space checks */
 
-/* ---- timer and housekeeping ---- */
+/* ---- timer, and the leader's own entries (housekeeping.h) ---- */
 
 /* Time without a message from any member after which the silence is logged. */
 #define TIMER_SILENCE_MS 5000
@@ -132,30 +139,34 @@ _Static_assert(COMPACT_MS < COMPACT_SPACE_MS, "sets wait through the pause betwe
 /* Roles and permissions listed in the log line about a user. */
 #define AUDIT_PERMISSIONS_LISTED 8u
 
-/* ---- expirer ---- */
+/* ---- expirer, which deletes keys whose TTL has expired ---- */
 
-#define EXPIRER_KEYS_MAX 1024u /* keys per transaction, and per search step */
-#define EXPIRER_RETRY_MS 100   /* retry delay for a failed search or proposal */
+/* Keys that one transaction deletes, and keys that a new leader's scan for TTLs reads at a time. */
+#define EXPIRER_KEYS_MAX 1024u
+#define EXPIRER_RETRY_MS 100 /* retry delay for a failed search or proposal */
 
 _Static_assert(EXPIRER_KEYS_MAX <= TXN_STEPS_MAX, "a transaction has a step for each key that expires");
 _Static_assert(RECORD_KEY_MAX < COMMAND_PART_MAX / EXPIRER_KEYS_MAX, "an entry holds the keys that expire together");
 
-/* ---- retainer ---- */
+/* ---- retainer, which compacts the history ---- */
 
 #define RETAINER_PAUSE_MS    20u    /* minimum interval between polls */
 #define RETAINER_AGE_POLLS   60u    /* checks of the history's age per -history-time */
 #define RETAINER_AGE_POLL_MS 60000u /* maximum interval between checks of the history's age */
 /* The history is trimmed to 1/N below its size limit, so that compaction entries are rare. */
-#define RETAINER_SLACK_PART    16u
-#define RETAINER_OVERSIZE_MS   3600000u /* retention of a revision larger than -history-size */
-#define RETAINER_STEADY_MS     600000u  /* time without a clock step before trimming by age */
-#define RETAINER_TOP_WRITER_MS 5000u    /* interval of searches for the heaviest writer */
-#define RETAINER_SPACE_LOG_MS  60000u   /* interval of log lines about low space */
+#define RETAINER_SLACK_PART 16u
+/* Time for which a single revision is kept although it exceeds the history's size limit. */
+#define RETAINER_OVERSIZE_MS 3600000u
+/* The history is trimmed by age only if the wall clock has not jumped for this long. */
+#define RETAINER_STEADY_MS 600000u
+/* Interval between searches for the user or client that wrote most of the history. */
+#define RETAINER_TOP_WRITER_MS 5000u
+#define RETAINER_SPACE_LOG_MS  60000u /* interval of log lines about low space */
 
-/* ---- scrubber ---- */
+/* ---- scrubber, which verifies the records in the store ---- */
 
-/* Size of one scrubber step, whose last value may exceed the byte limit. Ten million keys take
- * about three hours, with no noticeable load. */
+/* Records and bytes that the scrubber verifies in one step. The last value may exceed the byte
+ * limit. Ten million keys take about three hours, with no noticeable load. */
 #define SCRUB_RECORDS 512u
 #define SCRUB_BYTES   (1u << 20)
 /* Pause after a full pass, as a multiple of the pause after a step. */
@@ -171,19 +182,21 @@ _Static_assert(RECORD_KEY_MAX < COMMAND_PART_MAX / EXPIRER_KEYS_MAX, "an entry h
 #define BACKUP_COMMAND_LIMIT_MIN_MS 60000u
 /* Time for which a shutdown waits for the killed command to exit. */
 #define BACKUP_COMMAND_STOP_MS 200u
-/* Limits on the command's output: the amount read per poll, which empties a pipe, and the bytes
- * kept for a message. */
+/* Each poll reads the command's output in up to BACKUP_COMMAND_PIECES_MAX pieces of
+ * BACKUP_COMMAND_PIECE_BYTES, which is enough to empty a pipe. BACKUP_COMMAND_LINE_SIZE bytes of
+ * the last line are kept for an error message. */
 #define BACKUP_COMMAND_PIECE_BYTES 4096u
 #define BACKUP_COMMAND_PIECES_MAX  16u
 #define BACKUP_COMMAND_LINE_SIZE   200u
 
-/* ---- recorder ---- */
+/* ---- recorder, which writes the Raft core's inputs to a file (-record) ---- */
 
-#define RECORDER_BLOCKS          2u         /* buffers: one is filled while the other is written */
-#define RECORDER_FLUSH_MS        250        /* flush interval; a kill may lose newer inputs */
-#define RECORDER_WRITE_OUT_BYTES (1u << 20) /* bytes after which the file is written out */
-#define RECORDER_RETRY_MS        10000      /* retry delay after a file error */
-/* Time for which an abort waits for the block that is being written. */
+#define RECORDER_BLOCKS   2u  /* buffers: one is filled while the other is written */
+#define RECORDER_FLUSH_MS 250 /* flush interval; a kill may lose newer inputs */
+/* The kernel is asked to write the file to disk after every so many bytes. */
+#define RECORDER_WRITE_OUT_BYTES (1u << 20)
+#define RECORDER_RETRY_MS        10000 /* retry delay after a file error */
+/* After a failed assertion, the process waits this long for the buffer that is being written. */
 #define RECORDER_ABORT_WAIT_MS 1000u
 
 #endif
