@@ -33,7 +33,9 @@ struct terms {
     struct raft_pos base;
     raft_index last;
     unsigned count, heap_capacity;
-    struct raft_pos *heap; /* replaces `runs` once that has overflowed; usually NULL */
+    /* An allocated array that replaces `runs` once more runs are needed than fit there. It is
+     * usually NULL. */
+    struct raft_pos *heap;
     struct raft_pos runs[RAFT_TERM_RUNS_MAX];
 };
 
@@ -43,9 +45,9 @@ void terms_reset(struct terms *t, struct raft_pos base);
 raft_term terms_at(const struct terms *t, raft_index index); /* returns 0 if the term is unknown */
 struct raft_pos terms_last(const struct terms *t);
 bool terms_match(const struct terms *t, struct raft_pos pos);
-/* Deletes as many of the oldest runs as necessary for an entry of `term` to fit within
- * RAFT_TERM_RUNS_MAX runs, but only runs that end at or before `applied`. Returns whether it
- * deleted any. */
+/* Makes space for an entry of `term` if it would exceed RAFT_TERM_RUNS_MAX runs, by deleting the
+ * oldest runs. Only runs that end at or before `applied` are deleted. Returns whether it deleted
+ * any. */
 bool terms_trim(struct terms *t, raft_index applied, raft_term term);
 /* Reserves space for one more entry of `term`. Returns false if memory is exhausted. */
 bool terms_reserve(struct terms *t, raft_term term);
@@ -77,7 +79,8 @@ struct window {
  * Each kind of response has a single slot, because a newer response supersedes an older one. */
 struct progress {
     raft_id id;
-    /* The peer is in the latest configuration. If false, it is a non-member or is being removed. */
+    /* True if the peer is in the latest configuration. If false, it is a non-member or is being
+     * removed. */
     bool member;
     /* When this slot was last used. In a full table, the least recently used slot of a non-member
      * is reused. */
@@ -95,11 +98,14 @@ struct progress {
         bool pending, ok;
         raft_index index; /* in a rejection, the prev.index that the leader should try next */
         raft_term hint;
-        uint64_t round;   /* the newest read round in the peer's appends */
+        /* The newest read round (see `round` in struct raft) that the peer's appends have
+         * carried. */
+        uint64_t round;
         raft_index acked; /* the highest index acknowledged in this term */
         raft_time at;     /* when this member last responded */
     } ack;
-    /* This member has stepped down as leader and still has to send TimeoutNow to the peer. */
+    /* True if this member has stepped down as leader, and has yet to send TimeoutNow to the
+     * peer. */
     bool timeout_now;
 
     /* The following fields are used while this member is a candidate or precandidate
@@ -112,43 +118,52 @@ struct progress {
      * always holds. In state RAFT_REPLICATE, the entries match + 1 .. next - 1 are in flight. */
     enum raft_progress_state state;
     raft_index match, next;
-    /* The read round that checks whether a rejection below `match` was merely delayed, or 0 if no
-     * check is in progress (progress_contradicted). */
+    /* A rejection below `match` is either an old, delayed response, or shows that the peer has lost
+     * entries. To find out, the leader starts a new read round, and examines the peer's response to
+     * it (progress_contradicted). This field is that round, or 0 if no such check is in
+     * progress. */
     uint64_t question;
-    /* The peer has lost entries that it had acknowledged, and counts in no quorum. */
+    /* True if the peer has lost entries that it had acknowledged, and counts in no quorum. */
     bool forgot;
     raft_time since; /* when replication to the peer began */
     /* The time of the peer's last response or contact (raft_contact), or 0 if the peer has not
      * responded in this term. */
     raft_time heard;
-    bool full;           /* the peer's last response reported a full disk */
-    raft_time append_at; /* when the next heartbeat, or retry of a probe, is due */
+    bool full; /* true if the peer's last response reported a full disk */
+    /* When the next heartbeat is due or, in state RAFT_PROBE, the next retry. */
+    raft_time append_at;
     /* An append that would carry only a new commit index is delayed until this time. */
     raft_time commit_at;
-    /* The quorum does not need the peer, so appends to it are delayed (thrifty.c). */
+    /* True if the quorum does not need the peer, so appends to it are delayed (thrifty.c). */
     bool thrifty;
     raft_time thrifty_at; /* the earliest time of the next append, if `thrifty` is set */
     /* When to send or repeat TimeoutNow, if the peer is the target of a leadership transfer. */
     raft_time timeout_now_at;
-    bool probed; /* the first probe was sent, so retries carry no entries */
+    /* True if the first append in state RAFT_PROBE has been sent. Retries of it carry no
+     * entries. */
+    bool probed;
     struct window window;
     raft_index commit_sent;
     /* The newest read round that the peer has confirmed, and the newest that was sent to it. */
     uint64_t round, round_sent;
-    uint64_t read_ticket; /* the ticket of the peer's pending ReadIndex request, or 0 */
-    /* The index for the ReadIndex response, or 0 if the read with own_ticket will supply it. */
+    /* The peer's own number (ticket) for its pending ReadIndex request, or 0 if there is none. */
+    uint64_t read_ticket;
+    /* The index to send in the ReadIndex response. It is 0 if the index is not known until the read
+     * with `own_ticket` is confirmed. */
     raft_index read_index;
     /* The ticket of the read that the leader performs for the peer's ReadIndex request. */
     uint64_t own_ticket;
     struct raft_pos snapshot; /* the position of the snapshot that is being sent to the peer */
-    bool recovering;          /* the peer received a snapshot and has not caught up since */
+    bool recovering;          /* true if the peer received a snapshot and has not caught up since */
     /* The index of the entry that removed the peer, while the leader is still informing the peer of
      * its removal. Otherwise 0. */
     raft_index removed_at;
     raft_time removed_until;
-    raft_index goal; /* the current catch-up round ends when `match` reaches this index */
+    /* The leader measures whether a learner has caught up in rounds [thesis 4.2.1]. The current
+     * round ends when `match` reaches this index. */
+    raft_index goal;
     raft_time goal_since;
-    bool caught_up; /* the last catch-up round took less than an election timeout */
+    bool caught_up; /* true if the last catch-up round took less than an election timeout */
 };
 
 /* ---- the member ---- */
@@ -160,7 +175,8 @@ struct indexed_config {
     raft_index index;
 };
 
-/* Reads with tickets after + 1 .. until may be served once `index` is applied. */
+/* A batch of confirmed reads: those with the tickets (read numbers) after + 1 .. until. They may be
+ * served once `index` is applied. */
 struct ready {
     uint64_t after, until;
     raft_index index;
@@ -188,7 +204,7 @@ struct raft {
     raft_id leader;        /* 0 if no leader is known */
     raft_time election_at; /* when the election timeout ends */
     raft_time heard;       /* the time of the leader's last message or contact */
-    bool transfer;         /* this member became a candidate because of TimeoutNow */
+    bool transfer;         /* true if this member became a candidate because of TimeoutNow */
 
     /* The log. */
     struct terms terms;
@@ -206,13 +222,13 @@ struct raft {
     raft_index durable; /* the log on disk matches `terms` up to this index */
     raft_index writing; /* the highest index that the write in flight may make durable (D4) */
     bool write_in_flight;
-    bool write_failed; /* the last write failed for lack of disk space */
-    bool full;         /* the disk is too full for client data (raft_set_full) */
+    bool write_failed; /* true if the last write failed for lack of disk space */
+    bool full;         /* true if the disk is too full for client data (raft_set_full) */
     /* When the write in flight began, plus any extra time allowed by raft_long_write. */
     raft_time write_since;
     struct raft_pos keep; /* entries up to this position may be deleted on disk */
     raft_index kept;      /* keep.index as of the last durable write */
-    /* The log on disk must be reset, after an installed snapshot or a revision bump. */
+    /* True if the log on disk must be reset, after an installed snapshot or a revision bump. */
     bool reset;
     struct raft_pos reset_base; /* the position after which the reset log begins */
 
@@ -228,11 +244,12 @@ struct raft {
     raft_id transfer_to;   /* the target, or 0 if no transfer is in progress */
     raft_time transfer_by; /* when the transfer is abandoned */
 
-    /* Linearizable reads [thesis 6.4]. Each read gets an increasing number, its ticket
-     * (reads.c). */
+    /* Linearizable reads [thesis 6.4]. Each read gets an increasing number, its ticket (reads.c).
+     * The leader confirms reads with a round of heartbeats, called a read round. A round is
+     * identified by the newest ticket that it covers. */
     uint64_t ticket;    /* the newest ticket that was issued */
     uint64_t round;     /* on a leader, the ticket of the last read round that it began */
-    uint64_t confirmed; /* on a leader, the newest ticket that a quorum has returned */
+    uint64_t confirmed; /* on a leader, the newest read round to which a quorum has responded */
     uint64_t lost;      /* reads up to this ticket have failed, unless they are in `ready` */
     unsigned ready_count;
     struct ready ready[RAFT_READY_MAX]; /* oldest first */
@@ -247,14 +264,16 @@ struct raft {
 
     unsigned event_head, event_count;
     struct raft_event events[RAFT_EVENTS_MAX];
-    /* The number of pre-vote attempts since a leader was last known. It serves only to limit
-     * events. */
+    /* The number of pre-vote attempts since a leader was last known. It is used only to report
+     * fewer RAFT_EVENT_PRECANDIDATE events. */
     unsigned tries;
 
     raft_tap *tap; /* the callback installed by raft_listen, or NULL */
     void *tap_context;
 
-    struct seen *seen; /* points to seen_before, so that a const struct raft can be checked */
+    /* Points to `seen_before`. raft_check takes a const struct raft, and updates the field through
+     * this pointer. */
+    struct seen *seen;
     struct seen seen_before;
 };
 
@@ -268,8 +287,9 @@ static inline uint64_t max(uint64_t a, uint64_t b)
     return a > b ? a : b;
 }
 
-/* Passes an input to the tap, if one is installed, and advances the core's time. Each function that
- * has a verb in input.h calls this, through INPUT, before it changes any state. */
+/* Passes an input to the callback `tap`, if one is installed, and advances the core's time. Each
+ * function in the list RAFT_VERBS (input.h) calls this, through INPUT, before it changes any
+ * state. */
 static inline void input_begin(struct raft *r, const struct raft_input *in)
 {
     if (r->tap != NULL)
@@ -295,7 +315,8 @@ void log_truncate(struct raft *r, raft_index first, raft_id leader);
 bool log_reserve_term(struct raft *r, raft_term term);
 /* Brings the election timer forward so that the voters start elections one after another, in ID
  * order, beginning at time `first`. This is used when the leader's process has exited or a
- * candidate cannot win. `loser`, unless it is 0, is a voter that has already had its turn. */
+ * candidate cannot win. `loser` is a voter to leave out of the order because it has already tried,
+ * or 0. */
 void timer_in_turn(struct raft *r, raft_time first, raft_id loser);
 void timer_reset(struct raft *r); /* restarts the election timer with a new random timeout */
 
@@ -400,7 +421,8 @@ raft_time progress_due(const struct raft *r, const struct progress *p);
 void thrifty_sending(const struct raft *r, struct progress *p);
 /* Chooses the peers whose appends are delayed (the thrifty peers), after a response from `p`. */
 void thrifty_handle_response(struct raft *r, struct progress *p);
-/* Stops delaying appends to all peers, because replication to one peer has stalled or restarted. */
+/* Stops delaying appends to any peer. Call it when replication to one peer has stalled or
+ * restarted, because the quorum may then need the others. */
 void thrifty_suspend(struct raft *r);
 /* Returns the earliest time at which the next append may be sent to `p`. */
 raft_time thrifty_due(const struct progress *p);

@@ -96,9 +96,9 @@ struct raft_election {
 struct raft_election raft_election(const struct raft *r);
 
 /* Encodes the state as an array of numbers. The array covers everything that determines future
- * behaviour, which excludes the tap and the events. Writes at most RAFT_STATE_MAX numbers to `out`
- * and returns their count. Unless `names` is NULL, names[i] is set to the name of the field in
- * out[i]. Returns 0 while the log has more than RAFT_TERM_RUNS_MAX terms. */
+ * behaviour, which excludes the tap and the queued events. Writes at most RAFT_STATE_MAX numbers to
+ * `out` and returns their count. Unless `names` is NULL, names[i] is set to the name of the field
+ * in out[i]. Returns 0 while the log has more than RAFT_TERM_RUNS_MAX terms. */
 size_t raft_save(const struct raft *r, uint64_t *out, const char **names);
 /* Restores a state from raft_save into `r`, which must come directly from raft_new. Returns false
  * if the numbers are invalid, and `r` can then only be freed. */

@@ -17,9 +17,10 @@
 #define RAFT_UNFINISHED_MAX 8192
 /* Minimum number of indexes that a revision bump (raft_bumped) skips. */
 #define RAFT_BUMP_MIN ((uint64_t)4 * RAFT_UNFINISHED_MAX)
-/* Size of the table of runs (a run is a sequence of entries with the same term). Beyond this
- * number, the oldest runs are treated as compacted if they have been applied. Otherwise the table
- * grows, and raft_save cannot save it. */
+/* The core stores the terms of the log as runs, where a run is a sequence of entries with the same
+ * term. This is the size of that table. When the table is full, the oldest runs are treated as
+ * compacted if they have been applied. If they have not, the table grows, and raft_save cannot save
+ * it. */
 #define RAFT_TERM_RUNS_MAX 1024
 /* Highest index. No log reaches it, and adding a count to a lower index cannot overflow. */
 #define RAFT_INDEX_MAX (UINT64_MAX / 2)
@@ -36,9 +37,10 @@ _Static_assert(RAFT_UNFINISHED_MAX < RAFT_BUMP_MIN / 2, "voters tell by its leng
  * in bytes. One request may exceed these limits. */
 #define RAFT_WINDOW_MESSAGES_MAX 64
 #define RAFT_WINDOW_BYTES_MAX    (4U << 20)
-/* Time for which the leader delays an append that would carry only a new commit index, so that
- * entries can be sent with it. Together with the sender's poll after the same time, this improves
- * the throughput of a single writer by about a tenth. */
+/* Time for which the leader delays an AppendEntries request that would carry only a new commit
+ * index, so that entries can be sent with it. The task that sends to the peer polls after the same
+ * time (SENDER_POLL_MS). Together, the two improve the throughput of a single writer by about a
+ * tenth. */
 #define RAFT_COMMIT_DELAY_MS 2
 
 /* Interval between appends to a voter that the quorum does not need (thrifty.c). */
@@ -47,7 +49,7 @@ _Static_assert(RAFT_UNFINISHED_MAX < RAFT_BUMP_MIN / 2, "voters tell by its leng
 /* ---- compaction: entries that are kept although the store contains them (store.c) ---- */
 
 #define RAFT_KEEP_TAIL       32    /* entries kept so that a slight lag needs no snapshot */
-#define RAFT_KEEP_BEHIND_MAX 65536 /* entries kept for a slow peer that responds */
+#define RAFT_KEEP_BEHIND_MAX 65536 /* entries kept for a peer that is slow but still responds */
 
 _Static_assert(RAFT_KEEP_TAIL <= RAFT_KEEP_BEHIND_MAX, "a slow peer is kept no less than any other");
 
@@ -58,15 +60,15 @@ _Static_assert(RAFT_KEEP_TAIL <= RAFT_KEEP_BEHIND_MAX, "a slow peer is kept no l
 /* Time for which entries are kept for a peer that is receiving a snapshot and has gone silent. */
 #define RAFT_SNAPSHOT_TIMEOUTS 100
 
-/* Number of turns per election timeout. After the leader's process has exited, the voters start
- * elections one turn apart, so that they do not split the vote. */
+/* After the leader's process has exited, the voters start elections one after another, so that they
+ * do not split the vote. They do so at intervals of 1/N of the election timeout. */
 #define RAFT_TURN_PART 20
 
 /* ---- the core's state ---- */
 
-/* Maximum number of batches of confirmed reads, each with its own read index. With a single index
- * for all reads, a reader under load would wait for an index that rises with every later read
- * round. */
+/* Maximum number of batches of confirmed reads that wait for the store. Each batch has its own read
+ * index. If all reads shared one index, later reads would keep raising it under load, and earlier
+ * reads would have to keep waiting. */
 #define RAFT_READY_MAX 16
 /* Maximum number of events queued for the caller. A further event drops the oldest. */
 #define RAFT_EVENTS_MAX 64

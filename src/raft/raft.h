@@ -9,8 +9,8 @@
  *   applies committed entries to the "store", which is the paper's state machine.
  * - The core has no queue of outgoing messages. The caller's tasks ask when there is something to
  *   write, apply or send (the *_due functions), fetch that work (raft_next_*), do it, and report
- *   the result. Work is therefore batched without further code, a newer acknowledgement replaces an
- *   older one, and memory is bounded.
+ *   the result. Work that accumulates in the meantime is batched automatically, a newer
+ *   acknowledgement replaces an older one, and memory is bounded.
  * - The core is not thread-safe. The caller's lock protects it (server/state/shared.h).
  *
  * Sections in brackets are those of "In Search of an Understandable Consensus Algorithm" (paper)
@@ -25,9 +25,10 @@
  *     index.
  * D3  raft_next_apply returns entries up to min(commit, durable), so the store never applies an
  *     entry that is not yet on disk.
- * D4  One disk write is in flight at a time. A truncation at index i lowers to i - 1 both the
- *     durable index and the index that the write in flight may make durable. If an entry is
- *     replaced while it is being written, that write cannot mark its replacement as durable. */
+ * D4  One disk write is in flight at a time. A truncation at index i lowers the durable index to
+ *     i - 1. It also limits the write in flight, which can then raise the durable index no further
+ *     than i - 1. If an entry is replaced while it is being written, that write therefore cannot
+ *     mark the replacement as durable. */
 #ifndef RAFT_RAFT_H
 #define RAFT_RAFT_H
 
@@ -104,9 +105,9 @@ struct raft_message {
     union {
         struct {
             struct raft_pos last; /* the candidate's last entry [paper 5.4.1] */
-            bool pre;             /* a pre-vote [thesis 9.6] */
-            /* The election was started by TimeoutNow, so a voter may grant the request even though
-             * a leader is alive [thesis 4.2.3]. */
+            bool pre;             /* true if this is a pre-vote [thesis 9.6] */
+            /* True if the election was started by TimeoutNow. A voter may then grant the request
+             * even though a leader is alive [thesis 4.2.3]. */
             bool transfer;
         } vote;
         struct {
@@ -115,7 +116,8 @@ struct raft_message {
         struct {
             struct raft_pos prev;
             raft_index commit;
-            /* The leader's newest read round [thesis 6.4]. The response repeats it. */
+            /* Identifies the leader's newest round of heartbeats for confirming reads [thesis 6.4].
+             * The response repeats it. */
             uint64_t round;
             unsigned count;
             const struct raft_head *heads;
@@ -128,13 +130,13 @@ struct raft_message {
             /* If not `ok`, the term of the follower's entry at `index`, or 0 if unknown. */
             raft_term hint;
             uint64_t round;
-            bool full; /* the follower's disk is full (raft_set_full) */
+            bool full; /* true if the follower's disk is full (raft_set_full) */
         } append_response;
         struct {
             struct raft_pos pos; /* the position of the snapshot that the leader offers */
         } snapshot;
         struct {
-            /* A request carries the follower's read ticket, and the response repeats it. */
+            /* The follower's number for its read (raft_read). The response repeats it. */
             uint64_t ticket;
             /* In a response, the index that must be applied before the read is served. */
             raft_index index;
@@ -215,15 +217,16 @@ raft_id raft_target_with_space(const struct raft *r);
 bool raft_quorum_has_space(const struct raft *r);
 
 /* Reports that `peer` closed or reset its connection, as happens when its process exits. If `peer`
- * is the leader, a follower does not wait for its election timeout: it grants pre-votes, and
- * requests them itself when its turn comes (voters take turns in ID order). This affects only
- * liveness. Votes follow the usual rules, and a pre-vote still fails while a quorum is in contact
- * with the leader. */
+ * is the leader, a follower does not wait for its election timeout. It grants pre-votes at once,
+ * and requests them itself after a short delay. Voters with higher IDs wait longer, which avoids a
+ * split vote. This affects only liveness. Votes follow the usual rules, and a pre-vote still fails
+ * while a quorum is in contact with the leader. */
 void raft_link_lost(struct raft *r, raft_time now, raft_id peer);
 
-/* Reports that bytes from `peer` are arriving, behind which its messages may be queued. A follower
- * treats bytes from its leader as a heartbeat, and a leader counts the peer in its quorum check.
- * This affects only liveness: it acknowledges no new entry and confirms no read. */
+/* Reports that data from `peer` is arriving, which may be delaying the peer's Raft messages. A
+ * follower treats data from its leader as a heartbeat. A leader counts the peer as alive when it
+ * checks that it still has a quorum. This affects only liveness: it acknowledges no new entry and
+ * confirms no read. */
 void raft_contact(struct raft *r, raft_time now, raft_id peer);
 
 /* Handles the offer of a snapshot at `pos` by `from`, the leader of `term`. A valid offer counts as
@@ -240,7 +243,8 @@ raft_time raft_tick_due(const struct raft *r);
 /* Returns when the next disk write is due, or RAFT_NEVER while a write is in flight. */
 raft_time raft_write_due(const struct raft *r);
 /* Returns whether the next write will contain the term and vote but no entries. This happens after
- * a write failed for lack of disk space, because candidates are waiting for this member's vote. */
+ * a write has failed for lack of disk space. The term and vote need hardly any space, and
+ * candidates may be waiting for this member's vote. */
 bool raft_saves_alone(const struct raft *r);
 /* Returns whether the term, the vote and the whole log are on disk, so that a write could only
  * delete compacted entries. */
@@ -269,7 +273,8 @@ struct raft_write {
 };
 /* Fills *w with the next disk write, and marks that write as in flight. */
 void raft_next_write(struct raft *r, raft_time now, struct raft_write *w);
-/* Allows the write in flight, which is large, another more_ms before it counts as hung. */
+/* Gives the write in flight `more_ms` more time before it counts as hung. Call it for a large
+ * write. */
 void raft_long_write(struct raft *r, raft_time more_ms);
 /* Returns the next batch of entries to apply, *first .. *last, and marks it as in flight. */
 void raft_next_apply(struct raft *r, raft_index *first, raft_index *last);
@@ -288,7 +293,7 @@ void raft_next_message(const struct raft *r, raft_time now, raft_id peer, struct
  * snapshot, false means that the peer needs no snapshot, or a newer one. */
 bool raft_sending(struct raft *r, raft_time now, const struct raft_message *m, uint32_t bytes);
 /* Reports that a send to `peer` failed. The core sends nothing to the peer for a heartbeat
- * interval, and a leader then probes the peer's log again. */
+ * interval. A leader then determines again up to where the peer's log matches (RAFT_PROBE). */
 void raft_unreachable(struct raft *r, raft_time now, raft_id peer);
 /* Reports that the write in flight is durable. If the caller wrote fewer entries than requested,
  * w->last must be the last entry that it wrote. */
@@ -300,8 +305,9 @@ void raft_write_failed(struct raft *r, raft_time now);
  * `index`. */
 void raft_applied(struct raft *r, raft_time now, raft_index index);
 /* Reports that a leader's snapshot at `pos` has replaced the store, and that the store is synced to
- * disk. The snapshot is ignored if the store was newer. If the store was at the same position, the
- * snapshot may still supply a configuration that this member lacks.
+ * disk. The core ignores the snapshot if it has already applied entries beyond `pos`. If it has
+ * applied exactly up to `pos`, the snapshot may still supply a configuration that this member
+ * lacks.
  *
  * After a crash before the next write, the log on disk may not contain `pos`. The caller must then
  * reset the log to begin after `pos`, and recover from that log. */
@@ -314,9 +320,10 @@ void raft_installed(struct raft *r, raft_time now, struct raft_pos pos, const st
  * log, because those entries are dropped even if they are committed. */
 void raft_bumped(struct raft *r, raft_time now, raft_index index);
 /* Compacts the log: the store is durable up to `index`, so the entries up to there may be deleted.
- * The core retains the last 32 of them, and those needed by a peer that is slow, is receiving a
- * snapshot, or has not caught up since it received one. It never retains more than keep_max, which
- * is the number of entries that are cheaper to send than another snapshot. */
+ * The core retains the last 32 of them. It also retains the entries that a peer needs if the peer
+ * is slow, is receiving a snapshot, or has not caught up since it received one. It never retains
+ * more than `keep_max` entries. The caller sets that limit to the point at which another snapshot
+ * is cheaper than sending the entries. */
 void raft_compact(struct raft *r, raft_index index, uint64_t keep_max);
 
 enum raft_read_state { RAFT_READ_WAIT, RAFT_READ_READY, RAFT_READ_LOST };
@@ -387,11 +394,12 @@ struct raft_progress {
     raft_index match, next;
     raft_time since; /* when this leader began to replicate to the peer */
     raft_time heard; /* when the peer was last heard from; 0 if it has not responded in this term */
-    bool active;     /* the peer was heard from within the last election timeout */
-    bool full;       /* the peer's last response reported a full disk */
-    /* The peer has lost entries that it had acknowledged (up to `match`), for example because it
-     * runs on an older copy of its disk. This leader ignores the peer's responses and counts it in
-     * no quorum. The caller must stop the peer, because it may also have lost votes. */
+    bool active;     /* true if the peer was heard from within the last election timeout */
+    bool full;       /* true if the peer's last response reported a full disk */
+    /* True if the peer has lost entries that it had acknowledged (up to `match`), for example
+     * because it runs on an older copy of its disk. This leader ignores the peer's responses and
+     * counts it in no quorum. The caller must stop the peer, because it may also have lost
+     * votes. */
     bool forgot;
     /* In state RAFT_NEEDS_SNAPSHOT, the peer needs a snapshot at this position or later. */
     struct raft_pos snapshot;
@@ -430,7 +438,7 @@ enum raft_event_type {
     RAFT_EVENT_PEER,
     /* `peer` rejected an append, so this leader retries with the entries after `index`. */
     RAFT_EVENT_PROBE,
-    /* A send to `peer` failed, so this leader probes with the entries after `index`. */
+    /* A send to `peer` failed, so this leader retries with the entries after `index`. */
     RAFT_EVENT_RETRY,
     /* This member rejected an append from leader `peer`, because it has no matching entry at
      * `index`. Only the first of consecutive rejections in a term is reported. */
