@@ -26,14 +26,16 @@ struct account_token {
 
 /* A user, a role, or the rate limits for a user name. */
 struct account {
-    struct auth_record record; /* its views point into the account; it contains no tokens */
+    /* The account's record, without its tokens. The views point into `bytes`. */
+    struct auth_record record;
     struct key_set readable, writable;
 
     /* The fields of this group apply only to users. */
     bool is_admin;
     struct account_token *tokens;
     unsigned token_count;
-    /* The login token, for clients that have sent the user's password. */
+    /* The login token. It is derived from the user's record, and represents a client that has sent
+     * the user's password. */
     struct account_token login;
     int64_t last_use_s;
 
@@ -67,13 +69,14 @@ void accounts_list(const struct accounts *all, struct bytes *array);
 void accounts_hash_token(struct view token, uint8_t hash[AUTH_TOKEN_HASH_SIZE]);
 /* Records a use of the token with this hash, if the user has it. */
 void accounts_record_token_use(struct account *user, const uint8_t hash[AUTH_TOKEN_HASH_SIZE], int64_t time_s);
-/* Returns whether a stored user is inactive: it was imported from an etcd with authentication
- * disabled, where it may have been forgotten. Its password, and its name in a certificate, are not
- * accepted until authentication is first enabled or the user gets a new password. Its token is
- * accepted, because only raftd can have issued it. */
+/* Returns whether a stored user is inactive. A user is inactive if it was imported from an etcd
+ * cluster with authentication disabled, where it may have been a forgotten account. Neither its
+ * password nor a certificate with its name is accepted. That lasts until authentication is first
+ * enabled, or until the user gets a new password. Its token is accepted, because only raftd can
+ * have issued a token. */
 bool accounts_is_inactive(const struct accounts *all, const struct account *user);
-/* Computes the user's login token. Returns false if the user has no password or is inactive, or if
- * the cluster has no login key. */
+/* Computes the user's login token, an HMAC under the cluster's login key. Returns false if the user
+ * has no password or is inactive, or if the cluster has no login key yet. */
 bool accounts_login_token(const struct accounts *all, const struct account *user, char token[ACCOUNT_LOGIN_TOKEN_SIZE]);
 
 /* Returns whether the user has the permission (PERMISSION_READ or PERMISSION_WRITE) for all of

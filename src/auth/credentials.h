@@ -9,8 +9,9 @@
 
 /* Do not copy this struct: its views point into the struct itself, or into the parsed text. */
 struct credentials {
-    struct view name;   /* the user name; empty except for Basic credentials */
-    struct view secret; /* a token or, if there is a name, possibly a password */
+    struct view name; /* the user name; empty except for Basic credentials */
+    /* A token. If `name` is not empty, it may also be a password. */
+    struct view secret;
     uint8_t decoded[USERS_BASIC_MAX_BYTES];
 };
 

@@ -4,14 +4,15 @@
  *
  * Three rules make a user change take effect immediately on every member:
  * - A request that would be rejected is authorized again after an inquiry.
- * - A read is authorized again after its read barrier, if users_version has changed.
- * - A write is authorized by the leader. A new leader accepts no write that was authorized before
- *   it had applied the user changes of earlier terms (service_auth.h).
+ * - A read is authorized again after it has waited for the leader's commit index, if users_version
+ *   has changed in the meantime.
+ * - A write is authorized by the leader. A new leader must first apply the user changes of earlier
+ *   terms, and rejects any write that was authorized without them (service_auth.h).
  *
  * All waiting inquiries share one round trip to the leader (a round), and there is a minimum
  * interval between rounds. Wrong tokens therefore cost the leader little, however many there are. A
- * member without a leader decides from its local state, but directs a client with unknown
- * credentials to another member.
+ * member without a leader decides from its local state. If it does not know a client's credentials,
+ * it reports that it is unavailable, so that the client tries another member.
  *
  * Only the event loop's thread may use these functions. */
 #ifndef AUTH_INQUIRY_H
@@ -24,8 +25,8 @@
 #include "front/loop.h"
 
 /* Begins a round, which is a linearizable read of no key. The callback must ensure that
- * inquiries_end_round is called, immediately or in a later turn, whether or not the leader
- * responds. */
+ * inquiries_end_round is called, whether or not the leader responds. That may happen immediately,
+ * or in a later iteration of the event loop. */
 typedef void inquiry_round(void *context);
 
 /* Creates the queue of inquiries and adds it to the event loop, which must not be running yet. */
@@ -34,9 +35,10 @@ struct inquiries *inquiries_new(struct loop *loop, struct users *users, struct p
 void inquiries_free(struct inquiries *all); /* call it after http_stop */
 void inquiries_end_round(struct inquiries *all);
 
-/* Begins an inquiry, which calls `ended` in a later turn. If `login` is NULL, the outcome is
- * PASSWORD_WRONG. Otherwise `login` is copied, and the outcome is that of password_check. A token
- * of the named user is also accepted as the password, and is then passed to `ended`. */
+/* Begins an inquiry, which calls `ended` in a later iteration of the event loop. `login` is a name
+ * and password to verify, and is copied. The outcome is that of password_check, or PASSWORD_WRONG
+ * if `login` is NULL. The password may also be one of the named user's tokens, which is then passed
+ * to `ended` as its `text`. */
 struct inquiry *inquiry_begin(struct inquiries *all, const struct login *login, password_ended *ended, void *owner);
 /* Cancels the inquiry without calling `ended`. */
 void inquiry_abandon(struct inquiry *inquiry);

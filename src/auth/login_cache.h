@@ -1,16 +1,16 @@
 /* login_cache.h -- caches correct passwords, and throttles wrong ones.
  *
- * The cache and the throttling depend on each other. A cached password is accepted immediately, so
- * a client that gets no immediate response has learnt that its guess was wrong, and need not wait
- * for bcrypt. A password therefore counts as a failure as soon as it misses the cache, until bcrypt
- * confirms it. The same password counts only once, so a client with an outdated configuration
- * delays nobody.
+ * The cache and the throttling depend on each other. A cached password is accepted immediately. An
+ * attacker who gets no immediate response therefore knows that the guess was wrong, and can send
+ * the next guess without waiting for bcrypt. For that reason, a password counts as a failure as
+ * soon as it misses the cache. The failure is cancelled if bcrypt confirms the password. The same
+ * password counts only once, so a client that keeps sending an outdated password delays nobody.
  *
  * Each failure is counted in two leaky buckets:
  * - One for the name at the client's address. While it is full, no password for that name from that
  *   address is checked.
- * - One for the name at all addresses. While it is full, each new address needs its own bcrypt
- *   check.
+ * - One for the name at all addresses. While it is full, a password that was cached for one address
+ *   is not accepted from another address without a new bcrypt check.
  *
  * Failures at one address therefore lock out nobody at another address. An unknown name is treated
  * like an existing user.
@@ -51,8 +51,8 @@ enum login_verdict {
 struct login_cache *login_cache_new(uint64_t seed);
 void login_cache_free(struct login_cache *cache);
 
-/* Returns the cache keys of the login. `hash` is the user's bcrypt hash, or "". The hash is salted,
- * so setting a password changes the keys. */
+/* Returns the cache keys of the login. `hash` is the user's bcrypt hash, or "", and is part of the
+ * keys. Each new hash has a new salt, so setting a password invalidates the cached entries. */
 struct login_key login_key_of(const struct login_cache *cache, const struct login *login, const char *hash);
 
 bool login_cache_is_throttled(const struct login_cache *cache, const struct login_key *key, uint64_t now_ms);

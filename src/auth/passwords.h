@@ -1,8 +1,9 @@
 /* passwords.h -- hashes and checks passwords with bcrypt, for both APIs.
  *
- * bcrypt takes about 60 ms, so it runs in a thread pool, behind a bounded queue that serves client
- * addresses in turn. A check takes equally long for a name that has no password. login_cache.h lets
- * most logins skip bcrypt, and delays a client after too many failures.
+ * bcrypt takes about 60 ms, so it runs in a thread pool. Its queue is bounded, and serves the
+ * client addresses round-robin. A check takes just as long if the name has no password, so its
+ * duration reveals nothing. login_cache.h lets most logins skip bcrypt, and delays a client after
+ * too many failures.
  *
  * Only the event loop's thread may use these functions. */
 #ifndef AUTH_PASSWORDS_H
@@ -20,8 +21,9 @@ enum password_outcome {
     PASSWORD_WRONG, /* the password is wrong, or the name has no password */
     PASSWORD_BUSY   /* too many jobs are waiting, or this job has waited too long */
 };
-/* The completion callback of a job, which the owner must no longer use. For PASSWORD_DONE, `text`
- * is the login token or the requested hash. Otherwise it is "". */
+/* The completion callback of a job. Once it is called, the owner must no longer use the job. For
+ * PASSWORD_DONE, `text` is the result: the token that represents the user after password_check, or
+ * the bcrypt hash after password_hash. Otherwise `text` is "". */
 typedef void password_ended(void *owner, enum password_outcome outcome, const char *text);
 
 /* Creates the password queue and adds it to the event loop, which must not be running yet. */
@@ -36,7 +38,7 @@ bool passwords_recall(struct passwords *all, const struct login *login, struct u
 
 /* password_check starts a job that verifies a login, and password_hash starts one that hashes a
  * password, which must satisfy password_is_valid. Both functions copy their arguments, and call
- * `ended` in a later turn. */
+ * `ended` in a later iteration of the event loop. */
 struct password_job *password_check(struct passwords *all, const struct login *login, password_ended *ended,
                                     void *owner);
 struct password_job *password_hash(struct passwords *all, struct view password, const char *ip, password_ended *ended,

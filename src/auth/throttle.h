@@ -1,17 +1,18 @@
 /* throttle.h -- enforces each user's rate limits (struct rate_limits), separately on each member.
  *
  * A rate limit is a leaky bucket that holds one second's allowance. A request is admitted if the
- * bucket is not full, and is then added in full. A write of any size can therefore be admitted, and
- * later writes wait until it has drained.
+ * bucket is not full. Its whole size is then added, even if that overfills the bucket. A write of
+ * any size can therefore be admitted, and later writes are rejected until the excess has drained.
  *
- * The APIs respond to a rejected request at the event loop's next tick. With an immediate response,
- * a client that retries without a pause would keep the event loop as busy as it would without a
- * limit.
+ * The APIs delay the response to a rejected request until the event loop's next periodic check of
+ * timeouts (HTTP_TICK_MS). With an immediate response, a client that retries without a pause would
+ * keep the event loop as busy as it would without a limit.
  *
- * A release is admitted even beyond a limit, because other users would otherwise wait for a lock
- * that nobody needs. A request is a release if a read shows that it will delete one key with a TTL,
- * or one lease. The expiry would also cost a log entry, so releases give a user few additional
- * writes.
+ * A "release" is a request that deletes one key with a TTL, or one lease, as a client does to
+ * release a lock. The API recognizes a release by reading the key or lease first. A release is
+ * admitted even beyond a limit, because other users would otherwise wait for a lock that nobody
+ * needs. This exception adds little load, because the expiry of the key or lease would also have
+ * cost a log entry.
  *
  * Only the event loop may use these functions. All times come from clock_now_ms. */
 #ifndef AUTH_THROTTLE_H
@@ -51,7 +52,7 @@ struct throttle;
 struct throttle *throttle_new(void);
 void throttle_free(struct throttle *t); /* call it after all watches are closed */
 
-/* ---- admission: each function returns true, or sets *excess and returns false ---- */
+/* ---- admission: each function returns true, or sets *exceeded and returns false ---- */
 
 bool throttle_take_request(struct throttle *t, struct throttled_user user, uint64_t now_ms,
                            struct exceeded_limit *exceeded);
@@ -73,9 +74,10 @@ struct throttled_release {
     uint64_t revision; /* the key's revision, or the lease's ID */
     uint64_t bytes;    /* the size of the request */
 };
-/* Admits and counts a release that throttle_take_write has rejected. Returns false if the release
- * stays rejected because several copies of it have just been admitted. That can happen when all
- * copies read the key before the first one deletes it. */
+/* Admits and counts a release that throttle_take_write has rejected. Returns false if the same
+ * release has just been admitted THROTTLE_RELEASE_TRIES times, and therefore stays rejected.
+ * Several copies of a request can all appear to be releases, if they all read the key before the
+ * first one deletes it. */
 bool throttle_take_release(struct throttle *t, struct throttled_user user, struct throttled_release release,
                            uint64_t now_ms);
 /* Counts the part of a request body that has arrived after throttle_take_write. */

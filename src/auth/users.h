@@ -25,18 +25,19 @@
 #define NO_KEY   view_of("", 0) /* the key argument for a permission that needs no key */
 #define ALL_KEYS view_of("", 0) /* the prefix that matches all keys */
 
-/* A client's credentials. The struct holds no permissions, so it remains valid when users change:
- * each check looks up the current permissions of the token or, without a token, of the name in the
- * certificate. A verified password is represented by the user's login token. */
+/* A client's credentials. The struct holds no permissions, so it remains valid when users change.
+ * Each check looks up the current permissions: by the token or, if there is none, by the name in
+ * the certificate. Once a password has been verified, the struct holds the user's login token,
+ * which stands in for the password. */
 struct user {
     uint8_t token[USERS_HASH_SIZE]; /* the hash of the token, or all zeros if there is none */
     /* The user name of a known token, or the name in the certificate, or else "". */
     char name[CERTIFICATE_NAME_SIZE];
-    bool has_token; /* the client has sent a token, whether valid or not */
-    /* `token` comes from Basic credentials and may be the hash of a password, which must not leave
-     * this member. */
+    bool has_token; /* true if the client has sent a token, whether valid or not */
+    /* True if `token` comes from Basic credentials. It may then be the hash of a password, which
+     * must not leave this member. */
     bool may_have_password;
-    bool is_certified; /* the client is identified by a valid certificate, not by a token */
+    bool is_certified; /* true if the client is identified by a valid certificate, not by a token */
     /* The reason why the client's certificate was rejected. It is NULL if no certificate was
      * rejected, or if a token takes precedence over the certificate. */
     const char *certificate_error;
@@ -58,8 +59,9 @@ int users_load(struct users *users, const char *path, uint8_t hash[USERS_HASH_SI
 /* Returns a warning about the first permission in the users file that is probably a mistake, with
  * FILE:LINE, the cause and the remedy. The text is empty if there is no such permission. */
 struct why users_file_warning(struct users *users);
-/* Returns a warning that names the users imported from etcd that cannot log in because they are
- * inactive, with the remedy. The text is empty if there are no such users. */
+/* Returns a warning that names the inactive users, with the remedy. These users were imported from
+ * an etcd with authentication disabled, and cannot log in yet (accounts_is_inactive). The text is
+ * empty if there are no such users. */
 struct why users_lockout(struct users *users);
 /* Updates the table with the store's changes to users. Pass this callback to service_auth_follow,
  * with the table as its context. */
@@ -78,12 +80,13 @@ bool users_have_certificates(struct users *users);
 /* Returns whether authentication is disabled but clients need a certificate. In that mode, a token
  * cannot replace the certificate. */
 bool users_have_only_certificates(struct users *users);
-/* Returns the information about this member's options that the store needs in order to protect the
- * last administrator. Include it in each user change that this member proposes. */
+/* Returns how this member's options let clients log in: through a users file, or with certificates.
+ * The store needs this information to reject a change that would remove the last administrator.
+ * Include it in each user change that this member proposes. */
 struct auth_outside users_outside(struct users *users);
 /* Returns whether the change would leave only administrators that cannot log in, because the users
- * file shadows them or because they are inactive. The store's own check for the last administrator
- * would count such users. The result is false if this member has no users file. */
+ * file shadows them or because they are inactive. The store would accept such a change, because it
+ * counts those users as administrators. The result is false if this member has no users file. */
 bool users_leaves_only_shadowed_administrators(struct users *users, const struct auth_change *change);
 /* Returns a number that increases with each user change that the store applies. An access decision
  * that was made at an earlier version may be outdated. */
@@ -103,15 +106,16 @@ bool users_identify(struct users *users, struct view credentials, const struct c
 /* Records that a request of the user begins: sets u->name to the name that the token has on this
  * member, and updates the time of last use. Returns false if the user has no permissions at all. */
 bool users_record_use(struct users *users, struct user *u);
-/* Returns whether authentication is enabled and the credentials are valid. After a failed check,
- * use this function to choose the error. A check for PERMISSION_STATUS would not do, because every
- * client has that permission if authentication has just been disabled. */
+/* Returns whether authentication is enabled and the credentials are valid. After a failed
+ * permission check, use this function to choose between the errors "unauthenticated" and
+ * "permission denied". Do not test PERMISSION_STATUS instead: if authentication has just been
+ * disabled, every client has that permission. */
 bool users_is_authenticated(struct users *users, const struct user *u);
 /* Returns whether a client with these credentials and this certificate would be an administrator if
  * authentication were enabled. It considers tokens and certificates, but verifies no password. */
 bool users_would_administer(struct users *users, struct view credentials, const struct certificate *certificate);
-/* Appends the hash of the user's token, for a forwarded request. If the hash may be that of a
- * password, it appends an invalid hash instead. */
+/* Appends the hash of the user's token, for a request that is forwarded to the leader. If the hash
+ * may be that of a password, it appends an invalid hash instead. */
 void users_append_token_hash(struct users *users, const struct user *u, struct bytes *out);
 /* Returns the user's name. Returns "" if `u` is NULL, if the user is unknown, or if its certificate
  * was rejected, because anybody can put any name in such a certificate. */
@@ -127,7 +131,8 @@ struct user_password {
     char login_token[2 * USERS_HASH_SIZE + 1]; /* the token for a client that knows the password */
 };
 /* Looks up the password hash and login token of the user `name`. Returns false if there is no such
- * user, if the user has no password or is inactive, or if the store has no login key yet. */
+ * user, if the user has no password or is inactive, or if the store does not yet have the key from
+ * which login tokens are derived. */
 bool users_password_of(struct users *users, struct view name, struct user_password *out);
 
 /* ---- authorization. PERMISSION_WRITE does not imply PERMISSION_READ ---- */
@@ -158,7 +163,7 @@ bool users_explain_certificate(struct users *users, const struct user *u, struct
 void users_explain(struct users *users, const struct user *u, enum permission_type permission, struct view key,
                    struct bytes *out);
 /* Appends the reason why the user is denied a permission, without naming the affected keys. The
- * message describes them with the phrase `keys` instead. */
+ * argument `keys` is a phrase that the message uses in their place. */
 void users_explain_unnamed(struct users *users, const struct user *u, enum permission_type permission, const char *keys,
                            struct bytes *out);
 
@@ -174,18 +179,19 @@ enum user_source {
 struct user_info {
     struct view name;
     enum user_source source;
-    bool shadows_stored; /* the user is in the users file and shadows a stored user */
+    bool shadows_stored; /* true if the user is in the users file and shadows a stored user */
     /* The user's roles and permissions, as sorted lists (wire/auth/auth.h). For a user from the
      * users file, `admin` appears as the role root, and `write` appears as AUTH_READWRITE. */
     struct view roles, permissions;
     unsigned token_count; /* a stored user has 2 tokens during a token rotation */
     bool has_password;
-    bool is_inactive; /* the user was imported from etcd and is inactive (accounts_is_inactive) */
+    /* True if the user was imported from etcd and is inactive (accounts_is_inactive). */
+    bool is_inactive;
     struct rate_limits limits;
     /* The Unix time of the user's last request to this member, or 0 if there has been none since
      * the member started. */
     int64_t last_use_s;
-    bool is_rotating; /* the user is a stored user with both an old and a new token */
+    bool is_rotating; /* true if the user is a stored user with both an old and a new token */
     /* During a token rotation, the Unix time at which the old token was last used on this member,
      * or 0 if it has not been used. Unlike in `last_use_s`, an open watch also counts as use. */
     int64_t old_token_use_s;
