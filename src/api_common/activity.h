@@ -8,8 +8,9 @@
 #include "api_common/tally.h"
 #include "base/bytes.h"
 
-/* A prefix ends with a slash, or is the whole key. A leading slash does not end a prefix, so
- * /registry/pods/web is counted under /registry/ and under /registry/pods/. */
+/* The four ways of grouping requests. The first and second prefix of a key end at its first and
+ * second slash; if there is no such slash, the prefix is the whole key. A leading slash is not
+ * counted, so /registry/pods/web has the prefixes /registry/ and /registry/pods/. */
 enum activity_tally { BY_CLIENT, BY_USER, BY_FIRST_PREFIX, BY_SECOND_PREFIX };
 #define ACTIVITY_TALLIES (BY_SECOND_PREFIX + 1)
 

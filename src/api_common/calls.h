@@ -1,6 +1,6 @@
 /* calls.h -- manages the event loop's pending calls to the service (service.h), for both APIs.
  *
- * A call reads or writes without blocking. All calls from one turn of the event loop begin
+ * A call reads or writes without blocking. All calls from one iteration of the event loop begin
  * together, under a single acquisition of the node's mutex, so their writes share a batch. Only the
  * event loop's thread may use these functions. */
 #ifndef API_COMMON_CALLS_H
@@ -19,8 +19,8 @@ struct call {
     struct calls *all;
     /* The operation; set it up with service_call_get, service_call_write or a similar function. */
     struct service_call *service;
-    /* The completion callback. It finds the outcome in all->result, and a value that was read in
-     * *value. It may free the call, or begin it again. */
+    /* The completion callback. When it runs, the outcome is in all->result, and any value that was
+     * read is in *value. The callback may free the call, or begin it again. */
     void (*ended)(void *owner);
     void *owner;
     struct bytes *value;
@@ -32,11 +32,13 @@ struct call {
 struct calls {
     struct node *node;
     struct loop *loop;
-    /* The result buffer that all calls share. If a call succeeds at its first attempt, its stamp is
-     * the one that the service wrote here when calls last began, with the call's own index. */
+    /* The result buffer that all calls share. result->stamp, which names the member and its leader,
+     * is written when calls begin. A call that succeeds at its first attempt updates only
+     * stamp.index. */
     struct service_result *result;
     LIST_HEAD(call_list, call) open;
-    /* The open calls from call_begin_wait. There may be thousands, so only ticks check them. */
+    /* The open calls from call_begin_wait. There may be thousands, so their timeouts are checked
+     * only every HTTP_TICK_MS. */
     struct call_list waits;
     uint64_t due_us; /* the earliest time at which a call in `open` has work to do */
     unsigned unbegun_count;
@@ -44,7 +46,8 @@ struct calls {
     struct call_list spares; /* freed calls, kept for reuse because most requests need a call */
     unsigned spare_count;
 
-    bool has_read;          /* calls_record_read has been called in this turn */
+    /* True if calls_record_read has been called in this iteration of the event loop. */
+    bool has_read;
     long disk_faults;       /* the number of pages for which this thread has waited for the disk */
     uint64_t cold_until_ms; /* the time until which calls_store_is_cold is true */
 };
@@ -58,15 +61,15 @@ struct call *call_new(struct calls *all, void (*ended)(void *owner), void *owner
 void call_free(struct call *call); /* the call must not be open; `call` may be NULL */
 
 void call_begin(struct call *call);
-/* Begins a call that was set up with service_call_wait. It may time out up to one tick late. */
+/* Begins a call that was set up with service_call_wait. It may time out up to HTTP_TICK_MS late. */
 void call_begin_wait(struct call *call);
 /* Ends an open call without calling `ended`. A write may still be applied. */
 void call_abandon(struct call *call);
 
-/* Records that the event loop has read the store in this turn. A read that waits for the disk
- * delays all clients, so the event loop then checks whether it has waited. If so, the store is
- * larger than the memory, and calls_store_is_cold returns true for CALLS_COLD_MS. During that time,
- * reads should run in workers. */
+/* Records that the event loop has read the store in this iteration. A read that waits for the disk
+ * delays all clients, so the event loop then checks whether it has had a major page fault. Such a
+ * fault suggests that the store is larger than the memory. calls_store_is_cold then returns true
+ * for CALLS_COLD_MS, and reads should run in worker threads during that time. */
 void calls_record_read(struct calls *all);
 bool calls_store_is_cold(const struct calls *all);
 

@@ -21,7 +21,8 @@
 struct api_options {
     uint64_t max_value_size;
     unsigned max_txn_ops; /* the maximum number of items in each list of etcd's Txn */
-    /* The server serves only this machine, so browsers must use a local host name (screening.c). */
+    /* True if the server serves only this machine. Browsers must then use a local host name
+     * (screening.c). */
     bool local_only;
     const char *cors; /* comma-separated origins, as browsers send them, or NULL for none */
     struct etcd_conventions etcd;
@@ -49,7 +50,8 @@ struct api_context {
     struct passwords *passwords;
     struct inquiries *inquiries;
     struct inquiry_barrier *inquiry_barrier;
-    bool has_missed_leader; /* the last round of inquiries did not reach the leader */
+    /* True if the last attempt to fetch user changes for inquiries did not reach the leader. */
+    bool has_missed_leader;
     struct watches watches;
     struct counts *counts;
     struct samples samples;
@@ -61,7 +63,7 @@ struct api_context {
 };
 
 /* The buffers of one thread that runs handlers. The event loop uses its buffers for all requests,
- * so their content is valid only until a handler's step returns. */
+ * so their content is valid only until the handler's current function returns. */
 struct scratch {
     struct api_context *api;
     struct service_result result; /* the result of the last service call */
@@ -76,10 +78,10 @@ struct api_context *api_context_new(const struct api_options *o, struct node *no
                                     struct http *http);
 void api_context_free(struct api_context *api); /* call it after http_stop; `api` may be NULL */
 
-/* Returns the buffers of the thread that runs the request's current step. */
+/* Returns the buffers of the thread that is currently running the request's handler. */
 struct scratch *scratch_of(const struct http_request *request);
-/* Shrinks the thread's buffers if a large request has enlarged them. An HTTP/1.1 protocol uses this
- * function as its `responded` callback. */
+/* Shrinks the thread's buffers if a large request has enlarged them. Use this function as the
+ * `responded` callback of a struct http_protocol. */
 void scratch_trim(struct http_request *request);
 
 #endif

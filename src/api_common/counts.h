@@ -29,8 +29,8 @@ struct type_counts {
     struct histogram durations; /* uses histogram_own_scale */
     struct time_spent spent;
 
-    /* The fields of this group count as etcd does, and only for a type with a grpc_path. They
-     * include requests to the JSON gateway, and count a stream once. */
+    /* The fields of this group follow etcd's gRPC metrics, and are used only for a type with a
+     * grpc_path. They include requests to the JSON gateway, and count a stream once. */
     uint64_t started;
     uint64_t handled[GRPC_CODES];
     struct histogram handling; /* uses histogram_call_scale */
@@ -42,8 +42,8 @@ struct method_counts {
     struct histogram durations; /* uses histogram_own_scale */
 };
 
-/* Counters that exclude redirected and rejected requests, which take almost no time and would lower
- * the mean latency. */
+/* Counters for the requests that were actually served. Redirected and rejected requests are
+ * excluded, because they take almost no time and would lower the mean latency. */
 struct served_counts {
     uint64_t reads, writes, write_us;
 };
@@ -54,8 +54,8 @@ struct counts {
     struct type_counts by_type[REQUEST_TYPES_MAX];
     struct method_counts by_method[METHODS];
     struct served_counts served;
-    /* The total size of the etcd API's protobuf messages. A watch can last for days, so each
-     * message is added when it is received or sent. */
+    /* The total size of the etcd API's protobuf messages. Each message is added when it is received
+     * or sent, and not when its request ends, because a watch can last for days. */
     uint64_t message_bytes_in;
     _Atomic uint64_t message_bytes_out; /* atomic because pool threads also add to it */
 

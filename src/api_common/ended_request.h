@@ -20,8 +20,9 @@ enum request_kind {
     REQUEST_KIND_WAIT   /* lasts until an event occurs, or for as long as its client chooses */
 };
 
-/* A method of the etcd API, or a request family of the HTTP API. The log and /metrics show its name
- * as `call`, although in the code a call is always a service call (calls.h). */
+/* A method of the etcd API, or a group of similar requests in the HTTP API, such as listings. The
+ * log and /metrics show its name in a field named `call`. That field is unrelated to struct call
+ * (calls.h). */
 struct request_type {
     const char *api;
     const char *name; /* unique among all types */
@@ -29,7 +30,7 @@ struct request_type {
     /* /SERVICE/METHOD, or NULL if the type is not a method of the etcd API. */
     const char *grpc_path;
     const char *grpc_type; /* the kind of gRPC method, as etcd's metrics name it */
-    bool is_stream;        /* the method is a gRPC stream, in either direction */
+    bool is_stream;        /* true if the method is a gRPC stream, in either direction */
     unsigned row;          /* the type's row in the table of counters; counts_define sets it */
 };
 
@@ -59,9 +60,10 @@ enum outcome outcome_of_status(int http_status);
 #define NO_GRPC_CODE (-1)
 extern const char *const grpc_code_names[GRPC_CODES];
 
-/* The unit that has ended. Usually one HTTP or gRPC exchange, from its headers to its status, is
- * one request. A LeaseKeepAlive stream, however, carries many requests, which end separately, and
- * has a single status when the stream itself ends. */
+/* Says whether a request, a stream or both have ended. Usually one HTTP or gRPC exchange, from its
+ * headers to its status, is one request (ENDED_REQUEST). A LeaseKeepAlive stream, however, carries
+ * many requests, which end separately (ENDED_REQUEST_IN_STREAM). The stream gets a single status
+ * when it ends itself (ENDED_STREAM_OF_REQUESTS). */
 enum ended_unit { ENDED_REQUEST, ENDED_REQUEST_IN_STREAM, ENDED_STREAM_OF_REQUESTS };
 
 /* A finished request. Its pointers and views are valid only during request_ended. It never contains
@@ -96,8 +98,8 @@ static inline bool ended_request_is_timed(const struct ended_request *request)
     return request_type_is_timed(request->type) && request->outcome != OUTCOME_LIMITED;
 }
 
-/* Returns a description with everything that src/front knows about the request. An HTTP/1.1
- * protocol calls it from its `ended` callback. */
+/* Returns a description with everything that src/front knows about the request. Call it from the
+ * `ended` callback of a struct http_protocol. */
 struct ended_request ended_request_of_http1(const struct http_request *request, const struct request_type *type);
 
 /* A request's status for display: the name of its gRPC code, or else its HTTP status, or else

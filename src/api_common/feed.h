@@ -1,10 +1,13 @@
 /* feed.h -- delivers key changes to watches: each change exactly once, and in order.
  *
  * A watch is only a position in the sequence of all changes, so a slow watch costs no memory. A
- * watch that is up to date reads the member's change lists. The feed examines each list once, and
- * marks the watches whose prefixes match as due; the other watches cost nothing. In a long list, a
- * watch skips the changes to other keys (changes_skip). A watch whose next change is not in memory
- * waits for a catch-up batch from the store's history, which all waiting watches share.
+ * watch that is up to date reads the change lists that the member keeps in memory. The feed
+ * examines each list once, and marks the watches whose prefixes match as "due", which means that
+ * they have output to produce. The other watches cost nothing. In a long list, a watch skips the
+ * changes to other keys (changes_skip).
+ *
+ * If a watch's next change is not in memory, the watch waits for a "catch-up batch". That is a list
+ * of changes read from the store's history, which all waiting watches share.
  *
  * A single thread uses a feed and its watches. The feed has no clock and performs no I/O, so the
  * simulator can also run it. */
@@ -41,33 +44,38 @@ struct watch {
     /* Returns the watch's client. The pointer is NULL if the member itself has opened the watch. */
     struct watch_client (*client)(const struct watch *w);
     struct watched_keys keys;
-    bool wants_previous; /* every change for this watch must include the previous record */
+    bool wants_previous; /* true if every change for this watch must include the previous record */
     raft_index index;    /* the watch has received all changes up to this entry */
 
-    /* The watch has also received all changes before this position, which may be within a
-     * revision. */
+    /* The position of the next change to deliver. It is more precise than `index`, because it may
+     * be in the middle of a revision. */
     struct history_position next;
-    raft_index until; /* no change after this entry, up to feed.index, matches the watch */
-    raft_index open;  /* the entry whose changes the watch has received only in part, or 0 */
-    /* The last entry that the watch has read and that is larger than a catch-up batch. */
+    /* The last entry that may have a change for this watch, among those that the feed has
+     * examined. */
+    raft_index until;
+    raft_index open; /* the entry whose changes the watch has received only in part, or 0 */
+    /* The last entry from which the watch has read a value, if that entry is larger than a catch-up
+     * batch. If the entry leaves the cache, the watch reads the rest of it from the history. */
     raft_index large_entry;
-    raft_index list; /* the first entry of the member's change list to which `offset` refers */
-    /* The offset of the next change to examine, in that list or in the list of `hold`. */
+    /* Identifies the change list that the watch is reading, by the index of its first entry. */
+    raft_index list;
+    /* The offset of the next change to examine: in the list of `hold` if the watch reads from
+     * there, and otherwise in the list that `list` identifies. */
     size_t offset;
     struct prefix_item by_prefix;
     LIST_ENTRY(watch) link;
     bool is_due;
     TAILQ_ENTRY(watch) due;
 
-    /* Keeps a change list in memory for this watch (feed_private.h); may be NULL. */
+    /* A reference that keeps a partly read change list in memory (feed_private.h), or NULL. */
     struct hold *hold;
     /* `hold` has all of the watch's changes from this position onwards. */
     struct history_position held_from;
     LIST_ENTRY(watch) same_hold;
 
-    /* The watch reads from the store until a catch-up batch brings it up to date. */
+    /* True if the watch reads from the store, until a catch-up batch brings it up to date. */
     bool prefers_store;
-    bool is_waiting;        /* the watch is waiting for a catch-up batch */
+    bool is_waiting;        /* true if the watch is waiting for a catch-up batch */
     struct watch **ordered; /* the watch's slot in feed.order, or NULL if it has none */
     TAILQ_ENTRY(watch) waiting;
 };
@@ -76,9 +84,10 @@ TAILQ_HEAD(watch_queue, watch);
 
 /* feed_init sets these limits. Tests lower them. */
 struct feed_limits {
-    uint64_t held_bytes; /* the maximum size of all holds together */
+    /* The maximum total size of the change lists that are kept in memory for slow watches. */
+    uint64_t held_bytes;
     uint64_t batch_bytes, batch_rows;
-    /* A new watch that lags by more entries starts by reading the store. */
+    /* A new watch that is more than this many entries behind starts by reading the store. */
     raft_index entries_behind;
 };
 
@@ -93,8 +102,8 @@ struct feed {
     struct watch_queue due;
 
     /* A cache of the last change list and the last entries from `source`, because many watches need
-     * them in turn. The most recently used entry comes first. An entry also stays in memory while a
-     * hold refers to it, so that slow readers share one copy. */
+     * them one after another. The most recently used entry comes first. An entry also stays in
+     * memory while a watch.hold refers to it, so that slow readers share one copy. */
     struct changes *changes;
     struct entry *entries[FEED_ENTRIES];
     struct {
@@ -113,8 +122,8 @@ struct feed {
 
 /* Initializes a feed. A feed without watches holds no memory. */
 void feed_init(struct feed *f, struct feed_source source);
-/* Returns how far back a watch may currently start, and what to report to a watch whose position
- * has been compacted. */
+/* Returns the range of revisions at which a watch may currently start. The result also has the
+ * store's metadata, for the error that a watch gets if its position has been compacted. */
 struct feed_reach feed_reach(const struct feed *f);
 /* Returns whether a client may start a watch after the entry `index`. */
 bool feed_admits(const struct feed *f, raft_index index);
@@ -125,7 +134,8 @@ void feed_remove(struct feed *f, struct watch *w);
 bool feed_advance(struct feed *f);
 void feed_make_due(struct feed *f, struct watch *w);
 bool feed_has_due(const struct feed *f);
-/* Returns by how many entries the watch is behind the last entry that may have a change for it. */
+/* Returns the watch's lag, in entries: the distance from its position to the last entry that may
+ * have a change for it. */
 uint64_t watch_lag(const struct watch *w);
 struct watch *feed_take_due(struct feed *f); /* returns NULL if no watch is due */
 
@@ -145,15 +155,17 @@ enum feed_result feed_next(struct feed *f, struct watch *w, struct key_change *o
  * part of the value. Call it immediately after FEED_CHANGE. The change stays in memory if there is
  * space, and is otherwise read again. */
 void feed_put_back(struct feed *f, struct watch *w);
-/* Makes the watch receive the changes of its current revision again, starting with the change
- * `number`. Call it within a revision, or immediately after FEED_REVISION. */
+/* Makes the watch receive the changes of its current revision again, starting with the change at
+ * position `number` in that revision. Call it within a revision, or immediately after
+ * FEED_REVISION. */
 void feed_rewind(struct feed *f, struct watch *w, uint64_t number);
 
 /* ---- catch-up batches, one at a time ---- */
 
 bool feed_wants_batch(const struct feed *f);
 /* Returns an empty catch-up batch, which any thread may fill while the feed's thread continues.
- * Returns NULL if no batch is needed, or if the due watches must first consume earlier batches. */
+ * Returns NULL if no batch is needed, or if earlier batches still occupy the memory and the due
+ * watches must consume them first. */
 struct catch_up_batch *feed_order_batch(struct feed *f);
 /* Takes back the batch from feed_order_batch, whether filled or not, and marks the watches that can
  * continue as due. */

@@ -10,7 +10,8 @@
 struct history_position watch_position(const struct watch *w);
 /* Records that the watch has received all its changes before the given position. */
 void watch_move_to(struct watch *w, struct history_position position);
-/* Returns whether the watch has received all its changes that the feed has examined. */
+/* Returns whether the watch is up to date: it has received every matching change in the entries
+ * that the feed has examined. */
 bool watch_has_had_all(const struct watch *w);
 
 /* ---- feed_memory.c ---- */
@@ -20,7 +21,8 @@ bool watch_has_had_all(const struct watch *w);
  * again. */
 struct hold {
     struct changes *list; /* a catch-up batch, or one of the member's change lists */
-    /* The entry with the value that the watches have put back (feed_put_back), or NULL. */
+    /* The log entry that contains a value which the watches have to send again (feed_put_back), or
+     * NULL. */
     struct entry *entry;
     struct history_position end; /* the position at which `list` ends */
     uint64_t bytes;
@@ -43,8 +45,8 @@ bool feed_has_entry(const struct feed *f, raft_index index);
 void feed_hold(struct feed *f, struct watch *w, struct changes *list, struct entry *entry, struct history_position end);
 void feed_use_hold(struct feed *f, struct hold *h);
 void feed_release(struct feed *f, struct watch *w); /* Releases the watch's hold, if it has one. */
-/* Drops old holds until `bytes` more bytes fit. Returns false if a due watch is about to use the
- * oldest hold. */
+/* Drops the oldest holds until `bytes` more bytes fit. Returns false if it had to stop because a
+ * watch is about to read the oldest hold. */
 bool feed_make_space(struct feed *f, uint64_t bytes);
 
 /* ---- feed_store.c ---- */

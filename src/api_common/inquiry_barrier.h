@@ -1,4 +1,5 @@
-/* inquiry_barrier.h -- performs the rounds of inquiries (auth/inquiry.h) as service calls. */
+/* inquiry_barrier.h -- performs the round trips to the leader that inquiries (auth/inquiry.h) need.
+ * Each such "round" is a read barrier: a linearizable read of no key, made as a service call. */
 #ifndef API_COMMON_INQUIRY_BARRIER_H
 #define API_COMMON_INQUIRY_BARRIER_H
 
@@ -9,9 +10,9 @@ struct api_context;
 struct inquiry_barrier *inquiry_barrier_new(struct api_context *api);
 void inquiry_barrier_free(struct inquiry_barrier *b); /* call it before calls_free_spares */
 
-/* Returns whether credentials may be rejected as wrong only after a successful round. That is the
- * case once the store has had users, because a token or password may have been replaced. Users from
- * the users file do not depend on the leader. */
+/* Returns whether this member must reach the leader before it may reject credentials as wrong. It
+ * must once the store has had users, because this member may not know of a new token or password
+ * yet. Users from the users file do not depend on the leader. */
 bool inquiry_barrier_must_confirm(const struct api_context *api);
 
 /* Begins a round. Pass this callback to inquiries_new, with the barrier as its context. */

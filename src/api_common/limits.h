@@ -9,7 +9,8 @@
 
 /* Maximum new calls that start together and thus share a batch. */
 #define CALLS_BEGUN_TOGETHER 256
-/* Time for which the store counts as cold after the event loop has waited for a page from disk. */
+/* After the event loop has waited for a page of the store from disk, reads run in worker threads
+ * for this time. */
 #define CALLS_COLD_MS 1000
 /* Finished calls that are kept for reuse. */
 #define CALLS_SPARES_MAX 256
@@ -19,32 +20,32 @@
 #define SCRATCH_KEPT_MAX_BYTES 65536 /* largest buffer that a thread keeps between requests */
 #define RESPONSE_RETRY_AFTER_S 1     /* the value of Retry-After */
 
-/* ---- watches in one turn of the event loop ---- */
+/* ---- watches in one iteration of the event loop ---- */
 
-/* Time for watches per turn, and additional time for each event of the previous turn, so that
- * watches keep up with writers. */
+/* Time that one iteration spends on watches: WATCHES_TURN_US, plus WATCHES_EVENT_US for each socket
+ * event in the previous iteration. The second part lets watches keep up with many writers. */
 #define WATCHES_TURN_US  200
 #define WATCHES_EVENT_US 20
-/* Time by which the last watch of a turn may overrun. */
+/* Time by which the last watch of an iteration may exceed that limit. */
 #define WATCHES_OVERRUN_US 200
-/* Change lists that the feed examines per turn. */
+/* Change lists that the feed (feed.h) examines per iteration. */
 #define WATCHES_LISTS_MAX 16
 /* Changes to unwatched keys that one call of feed_next skips. */
 #define FEED_SKIPPED_MAX 256u
-/* Interval at which an idle watch repeats the revision. Tests shorten it. */
+/* Interval at which an idle watch is sent the current revision. Tests shorten it. */
 #define API_WATCH_PROGRESS_MS 10000
 
 /* ---- memory for watches ---- */
 
-/* Memory for all holds (feed_private.h) together. */
+/* Total memory for the change lists that slow watches have read only in part (struct hold). */
 #define FEED_HELD_BYTES (16u << 20)
-/* If holds have reached this size, the heap is trimmed afterwards, because its gaps would otherwise
- * stay resident. */
+/* If those lists have reached this size, free heap memory is returned to the system afterwards. The
+ * gaps in the heap would otherwise stay resident. */
 #define FEED_TRIMMED_MIN_BYTES (8u << 20)
-/* The heap is also trimmed after the number of watches has dropped by this amount. So many watches
- * occupy about 2 MB. */
+/* Free heap memory is also returned after the number of watches has dropped by this amount. So many
+ * watches occupy about 2 MB. */
 #define WATCHES_TRIMMED_MIN 4096u
-/* Log entries that watches share for their values, and their total size. */
+/* Number and total size of the log entries that are cached for watches to read values from. */
 #define FEED_ENTRIES          16u
 #define FEED_CACHED_MAX_BYTES (32u << 20)
 
@@ -54,7 +55,8 @@ _Static_assert(FEED_TRIMMED_MIN_BYTES <= FEED_HELD_BYTES, "holds can reach the s
 
 /* Lag, in entries, above which a new watch starts from the store. */
 #define FEED_ENTRIES_BEHIND 256
-/* Size of a catch-up batch, and the history rows that are read for it. */
+/* Watches that are behind share batches of changes from the history. These are the maximum size of
+ * such a catch-up batch, and the maximum number of history rows that are read for it. */
 #define CATCH_UP_BYTES (2u << 20)
 #define CATCH_UP_ROWS  250000
 /* Watches per catch-up batch, and the size of their keys, which the event loop copies. Watches
@@ -69,12 +71,13 @@ _Static_assert(FEED_TRIMMED_MIN_BYTES <= FEED_HELD_BYTES, "holds can reach the s
 /* Length of the window, and the number of time slices that it has besides the current slice. */
 #define ACTIVITY_WINDOW_MS 60000u
 #define TALLY_SLICES       6u
-/* Size of a tally (tally.h): log2 of the number of buckets, and rows per bucket. */
+/* Size of a table that counts the load by name (tally.h): log2 of the number of buckets, and rows
+ * per bucket. */
 #define TALLY_BUCKET_BITS 6
 #define TALLY_WAYS        4u
 /* Leading bytes of a name that are kept. */
 #define TALLY_NAME_BYTES 64u
-/* Maximum request types: etcd methods and HTTP request families together. */
+/* Maximum number of request types that are counted separately, in both APIs together. */
 #define REQUEST_TYPES_MAX 112
 /* Recent slow requests that are kept, and the bytes kept of each key. */
 #define SLOW_REQUESTS_KEPT 32

@@ -2,8 +2,9 @@
  * request begins here, in either API and on any transport. request_end.h is the counterpart.
  *
  * A request begins in the event loop, when its headers have arrived and its API has looked up the
- * handler, and once more after an inquiry. A stream of the etcd API is one request. Each API has
- * its own message for each reason to reject a request (api/dispatch.c, etcd/rpc/rpc_begin.c).
+ * handler. It begins a second time if it had to wait for an inquiry. A stream of the etcd API is
+ * one request. Each API has its own message for each reason to reject a request (api/dispatch.c,
+ * etcd/rpc/rpc_begin.c).
  *
  * Admission grants no permission for any key. Handlers check permissions (users.h), and check them
  * again after a wait, because a permission can be revoked at any time. */
@@ -39,14 +40,14 @@ struct new_request {
     struct view credentials;
     const struct certificate *certificate;
     const char *ip; /* the address from which the credentials were sent */
-    /* An already identified user, which replaces the credentials. It is set for a request that
-     * restarts, and for one that a member derives from a client's request that has already begun: a
-     * forwarded request, an internal request, or a renewal in a stream. */
+    /* A user that has already been identified, or NULL. If it is set, the credentials are ignored.
+     * It is set when a request restarts. It is also set for a request that stems from a client's
+     * earlier request: a forwarded request, an internal request, or a renewal in a stream. */
     const struct user *on_behalf_of;
 
     enum audience access; /* the clients that the request's handler admits */
     uint64_t deadline_us; /* by clock_now_us; 0 if the client has set no deadline */
-    bool needs_leader;    /* the client wants to be rejected if the member has no leader */
+    bool needs_leader;    /* true if the client wants to be rejected if the member has no leader */
 };
 
 /* If several reasons for rejection apply, the first one in this list is reported. */
@@ -70,8 +71,8 @@ enum admission request_begin(struct api_context *api, const struct new_request *
 struct inquiry *request_inquire(struct api_context *api, const struct new_request *request, const struct user *user,
                                 password_ended *ended, void *owner);
 /* Returns whether, after an inquiry, this member's users are current enough to reject credentials
- * as wrong. Clients give up after that error, whereas they try another member if this one reports
- * that it is unavailable. */
+ * as wrong. If not, the member should report that it is unavailable. The distinction matters
+ * because clients give up after "wrong credentials", but try another member after "unavailable". */
 bool request_may_reject_credentials(const struct api_context *api);
 
 #endif

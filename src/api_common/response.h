@@ -1,10 +1,10 @@
 /* response.h -- sends HTTP/1.1 responses for the HTTP API and for etcd's JSON gateway: the common
  * headers, JSON bodies and errors.
  *
- * The Raftd-* headers of every response name the responding member and its leader. They come from a
- * `stamp`; if that is NULL, the member's current state is used. Responses to GET and HEAD have
- * "Cache-Control: no-cache", because a cache would make reads stale. To add other headers, call
- * http_response_header first. */
+ * The Raftd-* headers of every response name the responding member and its leader. Their values
+ * come from the argument or field `stamp`; if that is NULL, the member's current state is used.
+ * Responses to GET and HEAD have "Cache-Control: no-cache", because a cache would make reads stale.
+ * To add other headers, call http_response_header first. */
 #ifndef API_COMMON_RESPONSE_H
 #define API_COMMON_RESPONSE_H
 
@@ -21,8 +21,9 @@
 #define TYPE_NDJSON "application/x-ndjson"
 #define TYPE_BYTES  "application/octet-stream"
 
-/* Returns whether the request has an Accept-Language header. Browsers send that header and a page
- * cannot suppress it, whereas few other programs send it. */
+/* Returns whether the client appears to be a browser, because the request has an Accept-Language
+ * header. Browsers send that header and a page cannot suppress it, whereas few other programs send
+ * it. */
 bool client_is_browser(const struct http_request *r);
 
 struct response {
@@ -47,16 +48,16 @@ bool client_prefers(const struct http_request *r, const char *type, const char *
 
 /* ---- errors: a line of text, or JSON if the client prefers that ---- */
 
-/* Adds a cause to an error response, so that programs can distinguish errors that have the same
- * code. Programs rely on codes, so a code must never change, whereas a message may change at any
- * time. List each cause in raftd-http(7), RESPONSES. */
+/* Adds a cause to an error response. A cause is a machine-readable word that distinguishes errors
+ * with the same code. Programs rely on codes, so a code must never change, whereas a message may
+ * change at any time. List each cause in raftd-http(7), RESPONSES. */
 void response_add_cause(struct http_request *r, const char *cause);
 
 struct error_response {
     int status;
     const char *code;   /* the machine-readable error code */
     const char *text;   /* the message: one sentence, without a newline */
-    bool may_retry;     /* the response has a Retry-After header */
+    bool may_retry;     /* true if the response has a Retry-After header */
     struct view fields; /* additional members of the JSON object, each preceded by a comma */
     const struct service_stamp *stamp;
 };

@@ -1,13 +1,16 @@
 /* tally.h -- counts the last minute's load by name, in fixed memory for any number of names.
  *
- * It uses the Space-Saving algorithm of Metwally, Agrawal and El Abbadi, in buckets of four rows. A
- * name without a row takes over the lightest row of its bucket, and inherits that row's weight but
- * not its counts. Counts are therefore never too high, and a name that has more than a quarter of
- * its bucket's weight keeps its row. If the other names are spread evenly, that is 0.4% of the
- * total weight. A request, a kilobyte and a millisecond weigh the same, so a name can be heavy by
- * any of the three measures.
+ * It uses the Space-Saving algorithm of Metwally, Agrawal and El Abbadi. Each name is hashed to a
+ * bucket of four rows. A row has counts, and a weight that sums them up. One request, one kilobyte
+ * and one millisecond weigh the same, so a name can be heavy by any of the three measures.
  *
- * Time is divided into slices. A tally has no clock, so its owner begins each slice. */
+ * A name without a row takes over the lightest row of its bucket. It inherits that row's weight but
+ * not its counts, so counts are never too high. A name keeps its row if it has more than a quarter
+ * of its bucket's weight. If the other names are spread evenly over the 64 buckets, that is 0.4% of
+ * the total weight.
+ *
+ * The last minute (the window) is divided into time slices. A tally has no clock, so its owner
+ * calls tally_advance to begin each slice. */
 #ifndef API_COMMON_TALLY_H
 #define API_COMMON_TALLY_H
 
@@ -57,7 +60,8 @@ struct load load_slices_sum(const struct load_slices *s, double oldest_share);
 struct tally_bucket {
     /* The hash of each row's untruncated name, or 0 if the row is free. */
     uint64_t hashes[TALLY_WAYS];
-    /* Each row's weight in the window, plus the weight that it inherited in this slice. */
+    /* Each row's weight in the window. It includes any weight that the row has inherited from an
+     * evicted name during the current slice. */
     uint64_t weights[TALLY_WAYS];
     struct tally_row {
         size_t name_size;
