@@ -16,18 +16,18 @@ struct api_port {
     const struct request_type *request_types[REQUEST_FAMILIES];
 };
 struct api_port api_client_port(struct api_context *api, enum profile profile);
-/* Return the contexts of the admin port and the metrics port. These ports serve no keys, and use
- * raftd's own profile. */
+/* These functions return the contexts of the admin port and the metrics port. Those ports serve no
+ * keys, and never emulate another system. */
 struct api_port api_admin_port(struct api_context *api);
 struct api_port api_metrics_port(struct api_context *api);
 
 extern const struct http_protocol api_protocol; /* accepts every path */
 
-/* Responds to the surveys that members send for /activity. activity_responder_new adds the
- * responder to the event loop, which must not be running yet. */
+/* The responder replies when a member asks for this member's recent client activity, for /activity.
+ * activity_responder_new adds it to the event loop, which must not be running yet. */
 struct activity_responder;
 struct activity_responder *activity_responder_new(struct api_context *api);
-/* Call it after http_stop; `r` may be NULL. */
+/* Frees the responder. Call it after http_stop; `r` may be NULL. */
 void activity_responder_free(struct activity_responder *r);
 
 #endif

@@ -1,4 +1,5 @@
-/* handlers.h -- declares the handlers that routes.c refers to. api_FILE_verb is in FILE.c. */
+/* handlers.h -- declares the handlers that routes.c refers to. A handler's name tells its source
+ * file: api_kv_get is in kv.c, for example. */
 #ifndef API_HANDLERS_H
 #define API_HANDLERS_H
 

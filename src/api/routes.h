@@ -29,12 +29,13 @@ enum handler_thread {
 struct action {
     unsigned methods;
     exchange_step *handle;
-    enum audience access; /* with FOR_ANYBODY x->user is not set */
+    /* The clients that may call the handler. With FOR_ANYBODY, x->user is not set. */
+    enum audience access;
     enum handler_thread thread;
     enum request_family type;
     /* The comma-separated query parameters that the action accepts. Any other parameter is
-     * rejected, because a client that sends another system's condition would believe that the
-     * condition was checked. If the field is NULL, unknown parameters are ignored. */
+     * rejected. Otherwise a client could send a condition in another system's syntax, and wrongly
+     * believe that it was checked. If the field is NULL, unknown parameters are ignored. */
     const char *parameters;
     const char *repeated; /* a parameter that may occur several times, or NULL */
     /* Selects the requests that the action handles. NULL selects all requests that match
@@ -47,7 +48,8 @@ enum path_match {
     PATH_AND_REST /* at least one more byte follows the route's path; the remainder is in x->rest */
 };
 
-/* The requests that the console of another member may send to a route (page.c). */
+/* The requests that a route accepts from a console that another member has served: none, GET or
+ * POST (page.c). */
 enum page_access { PAGE_NEVER, PAGE_READS, PAGE_WRITES };
 
 struct route {

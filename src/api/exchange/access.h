@@ -2,8 +2,9 @@
  * 401 or 403. If clients need no credentials, everything is allowed.
  *
  * A permission check that returns false has sent the error response and logged the rejection. In
- * the event loop it may instead have scheduled a restart of the request after an inquiry
- * (auth/inquiry.h). A handler must therefore check permissions before it does anything else. */
+ * the event loop, it may instead have deferred the request for an inquiry (auth/inquiry.h). The
+ * handler then runs again from its start. A handler must therefore check permissions before it does
+ * anything that must not happen twice. */
 #ifndef API_EXCHANGE_ACCESS_H
 #define API_EXCHANGE_ACCESS_H
 
@@ -16,7 +17,8 @@
 
 /* ---- for dispatch.c ---- */
 
-/* Returns the request's credentials and its route's audience, as input for request_begin. */
+/* Returns the input for request_begin: the request's credentials, and the clients that its route
+ * admits. */
 struct new_request access_describe(const struct exchange *x);
 /* Defers a request that is about to be rejected, and restarts it after an inquiry. Returns false,
  * without sending a response, if the request has already made its inquiry or if an inquiry could
@@ -27,34 +29,39 @@ void access_require_credentials(struct exchange *x);
 /* Returns whether the request has a MAC, and thus claims to come from a server. */
 bool access_has_mac(const struct exchange *x);
 /* access_has_secret checks that an unauthenticated client is a server that knows the cluster secret
- * (-secret), and otherwise sends an error response. It must run in a worker if access_awaits_body
- * returns true, which means that the signed body has not arrived yet. */
+ * (-secret), and otherwise sends an error response. The proof is a MAC that covers the request
+ * body. access_awaits_body returns true if that body has not arrived yet, in which case
+ * access_has_secret must run in a worker thread. */
 bool access_awaits_body(const struct exchange *x);
 bool access_has_secret(struct exchange *x);
-/* Sets x->privilege for a request that has been found to have the given permission. */
+/* Records that the request has the given permission. It sets x->privilege, so that
+ * access_log_privilege logs an administrator's request. */
 void access_record_permission(struct exchange *x, enum permission_type permission);
 /* Logs the request if it was admitted to administer the cluster. Call it after the handler. */
 void access_log_privilege(const struct exchange *x);
 
 /* ---- for handlers ---- */
 
-/* Check that the user has the permission for all keys that begin with `prefix`, or for one key. */
+/* These functions check that the user has the permission for all keys that begin with `prefix`, or
+ * for one key. */
 bool access_may(struct exchange *x, enum permission_type permission, struct view prefix);
 bool access_may_key(struct exchange *x, enum permission_type permission, struct view key);
-/* Checks that the user still has the last permission that was checked or, if there is none, the
- * permission that the route requires. Call it after a read, because the read barrier may have
- * applied a revocation. The key that was passed to the last check must still be valid. */
+/* Repeats the request's last permission check. If there was none, it checks the permission that the
+ * route requires. Call it after a read, because this member may have applied a revocation while the
+ * read was waiting. The key that was passed to the last check must still be valid. */
 bool access_still_holds(struct exchange *x);
-/* Catches up with the leader's user changes, as an inquiry does. It is for a handler whose response
- * depends on permissions that the request is not required to have. Call it only in a worker. */
+/* Waits until this member has the leader's user changes, as an inquiry does. A failed permission
+ * check does that by itself. Use this function if a missing permission would only reduce the
+ * response, and would not reject the request. Call it only in a worker thread. */
 void access_catch_up(struct exchange *x);
 /* Rejects the request as access_may would, for a handler that has called users_may itself. */
 void access_forbid(struct exchange *x, enum permission_type permission, struct view key);
 /* Rejects the request without naming the affected keys, which the user may not be allowed to know.
- * The message describes them with the phrase `keys` instead. */
+ * The argument `keys` is a phrase that the message uses in their place. */
 void access_forbid_unnamed(struct exchange *x, enum permission_type permission, const char *keys);
-/* Masks the store hash in *status unless this client may read all keys. If the hash cannot be
- * masked, it is reported as unknown. */
+/* Replaces the store hash in *status with an HMAC of it, unless this client may read all keys. The
+ * plain hash would let a client test guesses of values. If no HMAC can be computed, the hash is
+ * reported as unknown. */
 void access_mask_hash(const struct exchange *x, struct service_status *status);
 
 #endif

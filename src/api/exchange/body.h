@@ -28,7 +28,8 @@ bool body_receive_value(struct exchange *x);
 struct body_stream {
     struct exchange *x;
     struct body_limit limit;
-    /* Reserves request memory after each piece; may be NULL. */
+    /* Called after each piece, to reserve memory for the bytes received so far. It returns false if
+     * the memory is not granted. The pointer may be NULL. */
     bool (*claim)(struct exchange *x, uint64_t received_bytes);
     int err; /* the result of http_body_receive, or ERR_NO_RESOURCES if `claim` failed */
 };

@@ -1,9 +1,9 @@
 /* etag.h -- evaluates the conditions If-Match and If-None-Match [RFC 9110 13.1]. The entity tag of
  * a key is its revision, in quotes.
  *
- * A foreign tag, which raftd did not generate, is valid and matches nothing. A weak tag matches
- * like a strong one, because compressing proxies weaken tags, and a revision identifies exactly one
- * value.
+ * A "foreign" tag is one that raftd did not generate. It is valid, and matches nothing. A weak tag
+ * (W/"...") matches like a strong one. That is needed because compressing proxies weaken tags, and
+ * is safe because a revision identifies exactly one value.
  *
  * These functions have no state and allocate nothing; tests/fuzz calls them with any input. */
 #ifndef API_EXCHANGE_ETAG_H
@@ -22,10 +22,12 @@ enum tag_match etag_list_match(const char *list, uint64_t revision);
  * the header is malformed. */
 int etag_parse(const char *value, uint64_t *revision);
 
-/* Converts the headers, which are NULL if absent, into the condition of a write. A list may have
- * more tags than a condition can hold, so if the write fails at a revision for which
- * etag_conditions_hold is true, repeat it with that revision. Returns ERR_INVALID if both headers
- * are present, a list is malformed, or If-None-Match has a foreign tag. */
+/* Converts the headers, which are NULL if absent, into the condition of a write. Returns
+ * ERR_INVALID if both headers are present, a list is malformed, or If-None-Match has a foreign tag.
+ *
+ * A header may list several tags, but a condition holds only one revision. If the write fails, pass
+ * the key's actual revision to etag_conditions_hold. If that returns true, repeat the write with
+ * that revision as its condition. */
 int etag_write_condition(const char *if_match, const char *if_none_match, enum command_condition *condition,
                          uint64_t *expected);
 /* Returns whether a key at `revision` satisfies the headers. `revision` is 0 for a missing key. */

@@ -59,13 +59,15 @@ struct exchange {
     /* dispatch.c and access.c set the fields of this group before the handler runs. Later
      * permission checks update some of them. */
     const struct action *action;
-    /* The request's family. It is the action's family, unless the handler sets another. */
+    /* The group under which the request is counted and logged. It is that of `action`, unless the
+     * handler sets another. */
     enum request_family type;
     /* The part of the path that follows the route's path, as received (not percent-decoded). */
     struct view rest;
     struct user user;
     enum privilege privilege;
-    /* The step that restarts the request from its admission, for example after users changed. */
+    /* The step that restarts the request from its admission check, for example after the users have
+     * changed. */
     exchange_step *begin_again;
     /* The version of the user table when the request was admitted. */
     uint64_t users_version;
@@ -73,8 +75,9 @@ struct exchange {
     struct requested_permission last_permission;
     /* The inquiry (auth/inquiry.h) that the request is waiting for. */
     struct inquiry *inquiry;
-    bool has_inquired; /* the request has made its inquiry; it makes at most one */
-    /* Authentication was disabled when the request was admitted, so no password was verified. */
+    bool has_inquired; /* true if the request has made its inquiry; it makes at most one */
+    /* True if authentication was disabled when the request was admitted, so no password was
+     * verified. */
     bool began_without_auth;
 
     /* rate_limits.c maintains the fields of this group. */
@@ -82,8 +85,8 @@ struct exchange {
     struct exceeded_limit exceeded; /* the rate limit that the request has exceeded, if any */
     /* For a write, the number of bytes that had arrived when the rate limits were checked. */
     uint64_t throttled_bytes;
-    /* For a watch, the meter that counts it against the user's limit. The exchange owns the meter
-     * until the watch's stream takes it over. */
+    /* For a watch, the user's usage record (auth/throttle.h) in which the watch is counted. The
+     * exchange must release that count, unless the watch's stream has taken it over. */
     struct meter *watch_meter;
 
     /* The key or prefix that the request refers to. The handler sets it. */
@@ -92,13 +95,15 @@ struct exchange {
     /* Handlers keep the fields of this group between their steps. */
     /* The revision or time as of which keys are read (kv.c, listing.c). */
     struct service_as_of at;
-    /* The number of attempts at a conditional write that have found another revision (kv.c). */
+    /* The number of times that a conditional write has failed because the key had another revision
+     * (kv.c). */
     unsigned write_tries;
     /* The index up to which the client of a watch already has all changes (watch.c). */
     uint64_t watch_since;
     /* The query parameter `seen` of a transaction, or 0 if it is absent (txn.c). */
     uint64_t txn_seen;
-    /* The key in the first line of a transaction, as storage for the field `key` (txn.c). */
+    /* A copy of the key in the first line of a transaction. The field `key` points to it
+     * (txn.c). */
     struct bytes txn_key;
     /* The TXN_COMPARE steps for the conditions in a transaction's lines (txn.c). */
     struct bytes txn_conditions;
@@ -139,9 +144,9 @@ void exchange_in_worker_with_memory(struct exchange *x, uint64_t bytes, exchange
 bool exchange_claim_value(struct exchange *x);
 /* Returns how many bytes of a body or value a worker may hold without reserving request memory. */
 uint64_t exchange_worker_allowance(const struct exchange *x);
-/* Increases the memory reservation of a chunked transaction to cover `received_bytes`. Call it in
- * the request's worker, because it may block. Returns false, without sending a response, if the
- * memory is not granted. */
+/* Increases the memory reservation to cover `received_bytes`, for a transaction whose body has no
+ * Content-Length. Call it in the request's worker, because it may block. Returns false, without
+ * sending a response, if the memory is not granted. */
 bool exchange_claim_txn(struct exchange *x, uint64_t received_bytes);
 /* Responds with status 429, because the request memory budget is exhausted. */
 void exchange_refuse_for_memory(struct exchange *x);
@@ -172,16 +177,18 @@ bool exchange_decode_key(struct exchange *x, const char *name, struct view raw, 
 
 /* ---- key_calls.c ---- */
 
-/* Each of the following functions starts an operation, and runs the step `next` when it has ended.
- * That step finds the outcome in x->scratch->result, and a value that was read in
+/* Each of the following functions starts an operation, and runs the step `next` when the operation
+ * has ended. The outcome is then in x->scratch->result, and any value that was read is in
  * x->scratch->value. `next` does not run if the request is rejected or restarted in the meantime,
  * for example because its user has lost a permission. */
 
-/* Reads x->key as of x->at. In a worker the call blocks, whereas the event loop serves other
- * requests in the meantime. The read may move the request to a worker, where `next` then runs. */
+/* Reads x->key as of x->at. In a worker, the call blocks. In the event loop it returns at once, and
+ * other requests are served until the read ends. The read may move the request to a worker, where
+ * `next` then runs. */
 void exchange_get(struct exchange *x, enum service_consistency consistency, exchange_step *next);
-/* Performs the write `w`, with exchange_origin as its origin. In a worker the call blocks, whereas
- * the event loop serves other requests in the meantime. */
+/* Performs the write `w`, with the user and client from exchange_origin. In a worker, the call
+ * blocks. In the event loop it returns at once, and other requests are served until the write
+ * ends. */
 void exchange_write(struct exchange *x, const struct service_write *w, exchange_step *next);
 /* Reads `key` for the member's own use, without checking any permission. Call it only in the event
  * loop, where `next` also runs. */

@@ -1,5 +1,6 @@
-/* pieces.h -- sends a response with status 200 whose body is built in x->scratch->text while a scan
- * is open. Call these functions only in a worker, because they may wait for the client.
+/* pieces.h -- sends a response with status 200 in pieces, while the handler is still reading the
+ * store. The handler appends the body to x->scratch->text. Call these functions only in a worker
+ * thread, because they may wait for the client.
  *
  * A body of up to 64 KiB has a Content-Length, and a longer body is chunked. If a chunked body
  * cannot be completed, the connection is closed without the last chunk. */

@@ -7,9 +7,10 @@
 
 #include "api/exchange/exchange.h"
 
-/* Checks the rate limits before the handler runs. Returns false if it has deferred the request.
- * That request is rejected with status 429 at the next tick, or restarts if it turns out to release
- * a key or lease (auth/throttle.h). */
+/* Checks the rate limits before the handler runs. Returns true if the handler may run, and false if
+ * the request has been deferred. A deferred request is rejected with status 429 within
+ * HTTP_TICK_MS. It is restarted instead if it turns out to release a lock or lease, which may
+ * exceed the limits (auth/throttle.h). */
 bool rate_limits_admit(struct exchange *x);
 /* Counts the bytes of a write that arrived after its admission. Call it when the request has
  * ended. */

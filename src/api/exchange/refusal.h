@@ -8,8 +8,8 @@
 
 #include "api/exchange/exchange.h"
 
-/* The operation selects the message, because a client needs to know whether a write has
- * happened. */
+/* The kind of operation that failed. It selects the wording of the error message, because a client
+ * needs to know whether a write may have happened. */
 enum operation { OPERATION_READ, OPERATION_WRITE, OPERATION_MEMBERS };
 
 /* Returns the error code as it appears in the Raftd-Error header. */
@@ -28,7 +28,8 @@ void respond_with_result(struct exchange *x, enum operation operation, int statu
  * that reason. Other members redirect it to the leader, which may run a newer version. */
 void refuse_unknown(struct exchange *x, const char *error);
 
-/* Returns whether the member that produced the stamp is the leader. */
+/* Returns whether the member that produced a service result, as named in its `stamp`, is the
+ * leader. */
 bool stamp_is_leader(const struct service_stamp *stamp);
 
 #endif

@@ -1,5 +1,6 @@
-/* request_families.h -- the request families of the HTTP API, under which /metrics counts requests
- * and the log names them. Each action in a route table specifies the family of its requests. */
+/* request_families.h -- the request families of the HTTP API. A family is a group of similar
+ * requests, which /metrics counts together and the log shows under one name. Each action in a route
+ * table (api/routes.h) specifies the family of its requests. */
 #ifndef API_EXCHANGE_REQUEST_FAMILIES_H
 #define API_EXCHANGE_REQUEST_FAMILIES_H
 
@@ -21,8 +22,8 @@ enum request_family {
     FAMILY_RENEW,
     FAMILY_MEMBERS, /* membership changes and leadership transfers */
     FAMILY_USERS,   /* changes to users or to the authentication setting */
-    /* /activity. Its survey may wait for an unresponsive member, which does not mean that this
-     * member is slow. */
+    /* GET /activity. It has its own family because it queries all members, and may wait for one
+     * that does not respond. Such a wait does not mean that this member is slow. */
     FAMILY_ACTIVITY,
     FAMILY_WAIT,
     FAMILY_WATCH

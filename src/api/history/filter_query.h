@@ -13,7 +13,7 @@
 /* Zero the struct before use, and do not move or copy it. */
 struct filter_query {
     struct history_choice rows;
-    bool has_all_keys; /* one of the prefixes is empty, or no prefix was given */
+    bool has_all_keys; /* true if one of the prefixes is empty, or no prefix was given */
 
     struct bytes more_prefixes;
     uint8_t user[ORIGIN_TEXT_MAX];

@@ -15,11 +15,14 @@ enum listing_form { FORM_TEXT, FORM_JSON, FORM_JSON_LINES };
 
 struct listing_query {
     enum listing_form form;
-    uint64_t limit;    /* the maximum number of keys and folders together */
+    /* The maximum number of items, counting both keys and folders (see `has_folders`). */
+    uint64_t limit;
     struct view after; /* lists only the keys and folders after this one; empty lists all */
     /* Lists only the keys that contain this text after the prefix, ignoring ASCII case. */
     struct view contains;
-    bool has_folders; /* keys that have a slash after the prefix are collapsed into folders */
+    /* True if keys with a further slash after the prefix are listed only up to that slash, as one
+     * "folder". */
+    bool has_folders;
     /* With FORM_JSON, includes this many bytes of each value, and the value's size; 0 omits
      * both. */
     uint64_t preview_bytes;

@@ -1,6 +1,6 @@
-/* activity_rows.h -- builds and reads the lists in the JSON of /activity. One member's survey
- * response and the merged response use the same lists. A list is an array of objects, called
- * rows. */
+/* activity_rows.h -- builds and reads the lists in the JSON of /activity. Each member reports its
+ * own activity in a "survey response", and the member that serves the request merges those. Both
+ * forms use the same lists. A list is an array of objects, called rows. */
 #ifndef API_MONITORING_ACTIVITY_ROWS_H
 #define API_MONITORING_ACTIVITY_ROWS_H
 
@@ -14,8 +14,8 @@ struct service_response;
 /* Returns the JSON object in a member's survey response, or NULL if there is no valid object. */
 json_t *rows_of_response(const struct service_response *response);
 
-/* Add a field to a row. A key is percent-encoded. A name is cut where it stops being valid
- * UTF-8. */
+/* These functions add a field to a row. A key is percent-encoded. A name is cut where it stops
+ * being valid UTF-8. */
 void row_add_key(json_t *row, const char *field, struct view key);
 void row_add_name(json_t *row, const char *field, struct view name);
 void row_add_load(json_t *row, const struct load *load);

@@ -6,8 +6,8 @@
 
 #include "api_common/feed.h"
 
-/* Adds the fields "watch_count" and "watches", which lists the watches with the greatest lag. Call
- * it in the feed's thread. */
+/* Adds two fields to `response`: "watch_count", and "watches", which lists the watches with the
+ * greatest lag. Call it in the event loop, which owns the feed. */
 void activity_add_watches(json_t *response, const struct feed *feed);
 
 #endif

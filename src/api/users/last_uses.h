@@ -1,5 +1,6 @@
 /* last_uses.h -- determines when each user last sent a request to any member. Each member knows
- * only its own requests, and reports them in its survey response (activity_response.c). */
+ * only its own requests. It reports them when another member queries its activity, which is called
+ * a survey (activity_response.c). */
 #ifndef API_USERS_LAST_USES_H
 #define API_USERS_LAST_USES_H
 
@@ -10,12 +11,12 @@
 
 struct node;
 
-/* Adds the last uses on this member to its survey response. */
+/* Adds to this member's survey response when each user last sent a request to it. */
 void last_uses_add_to_response(struct users *users, json_t *response);
 
 struct last_uses {
-    /* The time since the last use of each user, and of its old token. Read them with
-     * last_uses_of. */
+    /* For each user, the time since its last request and, during a token rotation, since the last
+     * request with its old token. Read them with last_uses_of. */
     json_t *ages, *old_token_ages;
     /* The names of the members whose data is missing from `ages` and from `old_token_ages`. */
     json_t *unheard, *old_token_unheard;

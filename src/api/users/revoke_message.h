@@ -1,6 +1,6 @@
 /* revoke_message.h -- explains a revocation that has failed, or that has left the user with access
- * to some of the keys. The cause of both is another permission, which the user has directly or
- * through a role. */
+ * to some of the keys. In both cases, the user's access comes from another permission, which the
+ * user has directly or through a role. */
 #ifndef API_USERS_REVOKE_MESSAGE_H
 #define API_USERS_REVOKE_MESSAGE_H
 

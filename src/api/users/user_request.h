@@ -1,4 +1,5 @@
-/* user_request.h -- parses the body and the parameters of POST /users/VERB. */
+/* user_request.h -- parses the body and the parameters of a request that changes users, such as
+ * POST /users/add or POST /users/grant. */
 #ifndef API_USERS_USER_REQUEST_H
 #define API_USERS_USER_REQUEST_H
 
@@ -10,7 +11,7 @@
 #include "base/bytes.h"
 #include "wire/auth/auth.h"
 
-/* The fields that a verb takes. */
+/* The set of fields that the request's body takes, which depends on its path. */
 enum user_fields {
     FIELDS_OF_ADDITION,    /* a name, and any number of permissions */
     FIELDS_OF_PERMISSIONS, /* a name, and at least one permission */
