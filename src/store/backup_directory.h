@@ -24,8 +24,8 @@ struct kv_store;
 
 /* ---- the backups of all members ---- */
 
-/* Returns ERR_INVALID if `directory` is a URL, unless a directory of that name exists, because
- * release 0.4.0 created one. */
+/* Returns ERR_INVALID if `directory` is a URL instead of a path. Release 0.4.0 treated a URL as a
+ * path, and created a directory with that name. If such a directory exists, the URL is accepted. */
 int backup_directory_check_path(const char *directory, struct why *why);
 /* Lists the backups that are regular files, sorted by name. A missing directory has none. */
 int backup_directory_list(const char *directory, struct backup_files *out, struct why *why);
@@ -46,32 +46,35 @@ int backup_directory_prepare(const struct backup_directory *f, struct why *why);
 int backup_directory_list_own(const struct backup_directory *f, struct backup_files *out, struct why *why);
 /* Returns whether the backup contains keys or users. */
 bool backup_directory_has_data(const struct backup_directory *f, const struct backup_name *name);
-/* Returns whether the backup is intact, has the store's current content, and requires the same
- * credentials as the options do (`auth`). */
+/* Returns whether a new backup would be the same as the backup `name`. That backup must be intact,
+ * and must have the store's current content. It must also record that clients need the credentials
+ * that this member's options require (`auth`). */
 bool backup_directory_is_current(const struct backup_directory *f, const struct backup_name *name, struct kv_store *kv,
                                  enum auth_mode auth);
 
+/* The parameters for writing one backup. */
 struct backup_order {
     struct kv_store *kv;
     const char *datadir;
-    enum auth_mode auth; /* the mode according to the options */
+    enum auth_mode auth; /* the authentication mode that this member's options select */
     uint64_t to_grow;    /* bytes by which the options allow the log and the history to grow */
     uint64_t serial;
     uint64_t wall_ms;
     uint64_t written; /* set by backup_directory_add, even on failure: the bytes written */
 };
 /* Writes a backup as a draft, reads it back from the disk as raftd verify would, and only then
- * gives it its final name. On the disk of DATADIR, it returns ERR_NO_SPACE instead of using space
- * that the log and the store may need. ERR_CORRUPT means that the store is corrupt. An error leaves
- * no draft. */
+ * gives it its final name. If the directory is on the same disk as DATADIR, the function returns
+ * ERR_NO_SPACE instead of using space that the log and the store may need. ERR_CORRUPT means that
+ * the store is corrupt. An error leaves no draft. */
 int backup_directory_add(const struct backup_directory *f, struct backup_order *order, struct backup_name *out,
                          struct why *why);
 
 /* Removes the expired backups from the directory and from *own. */
 int backup_directory_prune(const struct backup_directory *f, const struct backup_retention *rules,
                            struct backup_files *own, struct why *why);
-/* Frees space for `order` after ERR_NO_SPACE, by removing backups from the directory and from *own,
- * by rank and then by age. It removes as many as needed, or none if that cannot free enough. It
+/* Frees space for the backup `order`, after backup_directory_add has returned ERR_NO_SPACE. Removes
+ * backups from the directory and from *own: the lowest enum backup_rank first, and within a rank
+ * the oldest first. It removes as many as needed, or none if it cannot free enough space. It always
  * keeps the newest valid backup, and the newest valid backup with keys. Returns the number of
  * removed files. */
 size_t backup_directory_free_space(const struct backup_directory *f, const struct backup_order *order,

@@ -9,8 +9,8 @@
 
 struct backup_retention {
     uint64_t recent; /* the number of newest backups to keep; at least 1 */
-    /* The numbers of days and weeks, in UTC, whose first backup is kept. Only periods that have a
-     * backup with keys are counted. */
+    /* The first backup of a day is kept for `days` days, and the first backup of a week for `weeks`
+     * weeks. Days and weeks are in UTC, and count only if they have a backup that contains keys. */
     uint64_t days, weeks;
     uint64_t every_ms; /* -backup-every */
     /* The store's revision. Backups with a higher revision exist if all members were rolled back to
@@ -20,19 +20,20 @@ struct backup_retention {
     uint64_t in_use; /* the serial number of the file that is being uploaded; 0: none */
 };
 
-/* The ranks, in the order in which backups are removed from a full disk. */
+/* How important a backup is. On a full disk, backups are removed in this order. */
 enum backup_rank {
     BACKUP_EXPIRED,
     BACKUP_RECENT,
-    /* The first backup of a day or week, or the one before a preceding idle period. */
+    /* The first backup of a day or week. An idle store writes no backups, so if an idle period
+     * precedes that first backup, the last backup before the idle period also has this rank. */
     BACKUP_LONG_TERM,
     BACKUP_PINNED /* never removed */
 };
 
 /* Sorts the files by the age of their data, oldest first. The other functions need this order. */
 void backup_retention_sort(struct backup_files *files);
-/* Returns the number of backups whose revision is not above the store's `revision`. The last of
- * them counts as the newest backup. */
+/* Returns the number of backups whose revision is at most `revision`, the store's revision. The
+ * retention rules treat the last of these backups as the newest one. */
 size_t backup_retention_end(const struct backup_files *files, uint64_t revision);
 /* Returns an array with the rank of each file, which the caller frees. While the newest backup has
  * no keys, no backup with keys expires. */

@@ -19,7 +19,7 @@ struct verify {
 void verify_error(struct verify *v, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 struct verify_store {
-    bool is_valid; /* the fields below are valid */
+    bool is_valid; /* true if the fields below are set */
     struct raft_pos applied;
     uint64_t keys, hash;
     bool installed;

@@ -1,15 +1,17 @@
 /* ballast.h -- a file that reserves disk space for use when the disk is full.
  *
- * LMDB writes each change to different pages, which may be holes (env_space.c), so even a deletion
- * needs new blocks. Free space is not dependable: another program may take all of it at any time,
- * even between the response to a write and its LMDB commit. A write of the log or store that finds
- * the disk full therefore takes its blocks from the ballast (whole_write.c). Conversely, the
- * ballast is the first to get the blocks of new holes. In both directions, the blocks are free only
- * between two system calls.
+ * LMDB writes each changed page to a new location in its file. That location may be a hole
+ * (env_space.c), so even a deletion needs new disk blocks. Free space is not dependable: another
+ * program may take all of it at any time, even between the response to a write and its LMDB commit.
  *
- * The file outlives the process, for the next start. Any thread may call these functions, and the
- * ballast's lock is a leaf lock. A ballast argument may be NULL, which behaves like a ballast that
- * has no space to release and never needs refilling. */
+ * When a write to the log or the store finds the disk full, it therefore shrinks the ballast and
+ * uses the released blocks (whole_write.c). Conversely, when raftd punches a hole, the released
+ * blocks refill the ballast first. In both cases, another program can take the blocks only in the
+ * short time between two system calls.
+ *
+ * The file is kept at exit, so that the next start has the space. Any thread may call these
+ * functions, and they take no other lock while they hold the ballast's lock. A ballast argument may
+ * be NULL, which behaves like a ballast that has no space to release and never needs refilling. */
 #ifndef STORE_DISK_BALLAST_H
 #define STORE_DISK_BALLAST_H
 
@@ -32,12 +34,12 @@ void ballast_fill(struct ballast *b);
 bool ballast_release(struct ballast *b, uint64_t bytes);
 
 enum ballast_level {
-    BALLAST_SPENT, /* too small for the entries that may be on their way to the store */
+    BALLAST_SPENT, /* too small for the entries that the store may still have to apply */
     BALLAST_LOW,   /* less than half of the full size */
     BALLAST_AMPLE
 };
-/* These functions count only the bytes that this process would get back by releasing them. They may
- * query the file system. */
+/* These functions return the ballast's size in bytes, and classify that size. They count only the
+ * bytes that this process could use again after releasing them. They may query the file system. */
 uint64_t ballast_left(struct ballast *b);
 enum ballast_level ballast_level(struct ballast *b);
 

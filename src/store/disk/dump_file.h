@@ -45,9 +45,9 @@ void dump_file_set_reserve(struct dump_file *f, uint64_t bytes);
  * removes. */
 int dump_file_create_nameless(struct dump_file *f);
 /* Opens the file if needed, and writes `bytes` at `offset`. On return the data has been sent to the
- * disk, so that a later sync is short and delays no other sync, but it is not durable. Returns
- * ERR_NO_SPACE, which can be retried, instead of using the few megabytes reserved for the log and
- * the store. It may also return ERR_IO. */
+ * disk, so that a later sync is short and delays no other sync, but it is not durable. The last few
+ * megabytes of the disk are reserved for the log and the store. If the write would need them, it
+ * returns ERR_NO_SPACE, and can be retried. It may also return ERR_IO. */
 int dump_file_write(struct dump_file *f, uint64_t offset, struct view bytes);
 /* Writes *bytes at the end of the file like dump_file_write, and empties *bytes. Returns
  * ERR_STOPPED if *cancel is true. */
@@ -62,9 +62,10 @@ int dump_file_remove(const char *path); /* returns 0 if the file does not exist 
 
 /* Reads the header only. Errors as for dump_file_open. */
 int dump_file_peek(const char *path, uint64_t *cluster, struct raft_pos *pos);
-/* Reads the whole file, and sets *whole to the length of its valid part: the header, the complete
- * records that are in order, and the trailer if it is correct. Returns ERR_STOPPED if *cancel
- * becomes true. The other errors are ERR_NOT_FOUND, ERR_FORMAT and ERR_IO. */
+/* Reads the whole file, and sets *whole to the length of its valid beginning. That part consists of
+ * the header and the records, as far as they are complete and in order. It includes the trailer if
+ * the trailer is correct. Returns ERR_STOPPED if *cancel becomes true. The other errors are
+ * ERR_NOT_FOUND, ERR_FORMAT and ERR_IO. */
 int dump_file_valid_size(const char *path, const atomic_bool *cancel, uint64_t *whole);
 
 #endif

@@ -55,7 +55,8 @@ int file_load(const char *path, void *out, size_t size);
 int file_save(const char *path, const void *data, size_t size);
 /* Syncs a file or directory that another process may have written. */
 int file_sync(const char *path);
-/* Syncs a file that was written with the result `err`, and closes it in any case. */
+/* Finishes writing a file. `err` is the result of the preceding writes. Syncs the file if `err` is
+ * 0, and closes it in any case. Returns the first error. */
 int file_finish(int fd, int err);
 
 /* Reads exactly `size` bytes. Returns ERR_CORRUPT if the file ends earlier. */
@@ -68,12 +69,14 @@ int file_write(int fd, uint64_t offset, const void *data, size_t size);
  * Returns 0, ERR_NO_SPACE or ERR_IO. */
 int file_write_out(int fd, uint64_t offset, uint64_t size);
 
-/* raftd has an fdatasync of its own (flush.c), which LMDB calls too. A thread sets its file_flush
- * before a commit, and clears it afterwards: its calls of fdatasync then first write the file out
- * up to `size`, `piece` bytes at a time. A piece should have about FILE_FLUSH_BYTES of changed
- * pages if they are scattered. */
+/* Splits a large flush into pieces, so that writes to the log can reach the disk between them.
+ *
+ * raftd replaces libc's fdatasync with its own (flush.c), which LMDB also calls. A thread sets its
+ * file_flush before an LMDB commit, and clears it afterwards. In between, fdatasync first calls
+ * file_write_out for the first `size` bytes of the file, `piece` bytes at a time. If the changed
+ * pages are scattered, choose `piece` so that it contains about FILE_FLUSH_BYTES of them. */
 extern _Thread_local struct file_flush {
-    uint64_t size; /* 0: fdatasync only calls libc's fdatasync */
+    uint64_t size; /* if 0, fdatasync only calls libc's fdatasync */
     uint64_t piece;
     atomic_ullong *steps;         /* counts the pieces that are written; may be NULL */
     const atomic_bool *is_urgent; /* once this flag is true, the pieces are large; may be NULL */

@@ -1,6 +1,7 @@
-/* auth_mirror.h -- an in-memory copy of the users, roles, rate limits and authentication setting,
- * as of the last entry whose result was returned. Changes are visible here immediately, whereas the
- * store shows them only after its commit, and they are not rolled back if that commit fails.
+/* auth_mirror.h -- the "mirror": an in-memory copy of the users, roles, rate limits and
+ * authentication setting. The mirror shows a change as soon as its entry has been applied, before
+ * the result is returned. The store shows the change only after its LMDB commit. If that commit
+ * fails, the mirror is not rolled back.
  *
  * The applier writes the mirror, without holding the member's mutex, and any thread may read it.
  * The mirror has its own lock, which it holds while it calls its subscriber (auth_follower). */
@@ -17,7 +18,7 @@
 struct auth_mirror;
 struct kv_store;
 
-/* Returns an empty mirror, whose status is not known yet. */
+/* Returns an empty mirror. Its auth_status.is_known is false until the mirror is loaded. */
 struct auth_mirror *auth_mirror_new(void);
 void auth_mirror_free(struct auth_mirror *m); /* `m` may be NULL */
 
@@ -26,8 +27,8 @@ void auth_mirror_free(struct auth_mirror *m); /* `m` may be NULL */
 
 /* Replaces the mirror's content with the store's. */
 int auth_mirror_load(struct auth_mirror *m, struct kv_store *kv);
-/* Updates the mirror from a change list whose entries the store has just applied for the first
- * time. It empties changes->auth. */
+/* Updates the mirror from changes->auth, and empties that buffer. Call it when the store has just
+ * applied the entries of `changes` for the first time. */
 int auth_mirror_apply(struct auth_mirror *m, struct kv_store *kv, struct changes *changes);
 
 /* ---- reading; server/service/service_auth.h describes the corresponding functions ---- */

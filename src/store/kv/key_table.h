@@ -1,11 +1,13 @@
 /* key_table.h -- an LMDB table in memcmp order, whose keys may exceed LMDB's key size limit.
  * Private to store/. The records and the lease index are such tables.
  *
- * A short key is a single row in the table of heads, as in formats 3 and 4, with no extra cost. A
- * long key is split into segments, and has further rows in a table of tails, which exists from
- * format 5 on. Each segment but the last is a link: a row whose id leads to the next segment
- * (key_table.c). Format 4 keeps leases among the heads (wire/old/old_lease.h). They are counted,
- * but lookups never find them.
+ * Each such table consists of two LMDB tables, called "heads" and "tails". A short key, of at most
+ * 480 bytes, is a single row in the heads. A long key is split into segments, with one row for
+ * each. The first segment is in the heads, and the others are in the tails. Each row but the last
+ * is a "link": it holds an id under which the next segment is stored (key_table.c).
+ *
+ * The tails exist from store format 5 on. Format 4 keeps leases among the heads
+ * (wire/old/old_lease.h). key_table_count includes those leases, but lookups never find them.
  *
  * Besides the errors named below, functions return those of env_error, and ERR_CORRUPT for a
  * corrupt row. Values are not verified here. They are valid until the next write or the end of the
@@ -20,9 +22,9 @@
 struct key_table {
     struct env *env;
     MDB_txn *txn;
-    unsigned heads, tails; /* table numbers in the environment */
-    /* Bytes that precede the client's key in each key; they do not count towards making a key
-     * long. */
+    unsigned heads, tails; /* the numbers of the two LMDB tables (env_table) */
+    /* The number of bytes that precede the client's key in each key of this table, such as a lease
+     * id. They do not count towards the length at which a key is split. */
     unsigned prefix_size;
 };
 
@@ -82,14 +84,15 @@ int key_cursor_delete(struct key_cursor *c);
 
 void key_cursor_close(struct key_cursor *c); /* the cursor can be used again */
 
-/* ---- single rows of a table without a prefix, for a salvage. They may be corrupt ---- */
+/* ---- single rows, for copying from a corrupt store (kv_salvage.h). The rows may be corrupt, and
+ * their table must have a prefix_size of 0 ---- */
 
 struct key_row {
     uint64_t parent;     /* the id of the link that leads to this row; 0: the row is a head */
     struct view segment; /* the row's part of the key */
     uint64_t link;       /* the row's own id; 0: the row is not a link, and holds the key's value */
     struct view value;
-    bool is_intact; /* the checksum of the row's key is valid */
+    bool is_intact; /* true if the checksum of the row's key is valid */
 };
 /* Decodes a row of the heads. Returns false if the row is not a link. */
 bool key_row_decode_head_link(struct view key, struct view value, struct key_row *out);

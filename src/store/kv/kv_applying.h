@@ -17,14 +17,16 @@ struct kv_applying {
     const struct kv_tables *tables;
     struct metadata *metadata; /* includes the changes so far */
     struct command_result *result;
-    /* A transaction's output (wire/txn_output.h); NULL: no client waits for it. */
+    /* Receives a transaction's output (wire/txn_output.h). NULL if no client waits for the
+     * output. */
     struct bytes *output;
 
     /* A read-only transaction has no entry, and does not use the following fields. */
     const struct entry *entry;
     /* The entry's index, which becomes the revision of the keys that it changes. */
     raft_index index;
-    enum key_event deletion; /* KEY_DELETED, or KEY_EXPIRED */
+    /* How this entry's deletions are reported: KEY_DELETED or KEY_EXPIRED. */
+    enum key_event deletion;
     struct changes *changes;
     uint64_t changed_keys; /* keys that this entry has changed so far, excluding leases */
     struct origin origin;
@@ -38,9 +40,9 @@ int kv_applying_lacks(struct kv_applying *a, enum command_absence what);
 /* Looks up a key like `find` of struct kv_tables, but an absent key is not an error. *out is all
  * zeros if the key is absent, and after an error. */
 int kv_applying_find(struct kv_applying *a, struct view key, unsigned flags, struct record *out);
-/* These functions change the key of the last kv_applying_find, whose result was `old`, and add the
- * change to the change list. `next` needs only key, value, lease and TTL. They return the tables'
- * errors. */
+/* These functions set or delete the key of the last kv_applying_find, and add the change to the
+ * change list. `old` is the record that kv_applying_find returned. In `next`, the new record, the
+ * caller sets only key, value, lease and TTL. The functions pass on any error from a->tables. */
 int kv_applying_set(struct kv_applying *a, const struct record *old, struct record next);
 int kv_applying_erase(struct kv_applying *a, struct view key, const struct record *old);
 /* Restarts the key's TTL. This is not a change, so it appears in neither the change list nor the

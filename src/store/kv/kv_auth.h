@@ -7,8 +7,8 @@
 #include "store/kv/kv_applying.h"
 
 /* Applies the change in `encoded` (wire/auth/auth_change.h). Sets a->result->auth, and adds the
- * records that it writes to a->changes->auth. Returns the tables' errors, or ERR_CORRUPT if the
- * change cannot be decoded. */
+ * records that it writes to a->changes->auth. Returns ERR_CORRUPT if the change cannot be decoded,
+ * and passes on any error from a->tables. */
 int kv_auth_apply(struct kv_applying *a, struct view encoded);
 
 #endif

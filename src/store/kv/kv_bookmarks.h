@@ -1,11 +1,14 @@
 /* kv_bookmarks.h -- a cache of the state that a paginated read leaves for its next page. Private to
  * store/.
  *
- * A range bookmark (kv_range.h) records how many keys the range had at a revision, or which of its
- * keys later history rows have changed, or both. It depends on neither the user nor a filter. A
- * history bookmark (kv_pages.h) holds a cursor, or the result of a search by time. None of this
- * becomes false later, so writes need not invalidate bookmarks. New bookmarks evict the oldest
- * ones. Any thread may call these functions, and their lock is a leaf lock. */
+ * A bookmark is one item in the cache. There are two kinds:
+ * - A range bookmark (kv_range.h) describes a key range as of one revision. It holds the number of
+ *   keys, or a cursor that knows which keys have changed since that revision, or both. It does not
+ *   depend on the user or on a filter.
+ * - A history bookmark (kv_pages.h) holds a cursor over changes, or the result of a search by time.
+ *
+ * Bookmarks describe the past, so writes need not invalidate them. New bookmarks evict the oldest
+ * ones. Any thread may call these functions, which take no other lock while they hold their own. */
 #ifndef STORE_KV_KV_BOOKMARKS_H
 #define STORE_KV_KV_BOOKMARKS_H
 
@@ -22,16 +25,16 @@ struct kv_version {
     raft_index store_revision;
 };
 struct kv_version kv_version_of(const struct kv_read_txn *t);
-/* Returns whether a cursor's knowledge of the history rows in the state `before` is still valid in
- * the state `after`. */
+/* Returns whether the history rows that a cursor has read in the state `before` are the same in the
+ * state `after`, so that the cursor can continue there. */
 bool kv_version_has_same_rows(struct kv_version before, struct kv_version after);
 
 struct bookmark {
     struct key_count count;
-    bool is_counted; /* false: only count.revision is set */
+    bool is_counted; /* false if count.keys is unknown, so that only count.revision is set */
     struct kv_version made_in;
-    /* If the range is the remainder of a listing: the cursor that reads it, as of
-     * count.revision. */
+    /* The cursor that reads the range as of count.revision. It is set only if the range is the
+     * unread remainder of a listing. */
     struct kv_past *cursor;
     bool descends;
 
@@ -44,12 +47,13 @@ struct kv_bookmarks;
 struct kv_bookmarks *kv_bookmarks_new(void);
 void kv_bookmarks_free(struct kv_bookmarks *all); /* `all` may be NULL */
 
-/* Adds a range bookmark, and takes ownership of its cursor. A bookmark without a cursor replaces
- * other such bookmarks for the same keys. */
+/* Adds a range bookmark, and takes ownership of its cursor. If the bookmark has no cursor, it
+ * replaces any other bookmark without a cursor for the same keys. */
 void kv_bookmarks_add(struct kv_bookmarks *all, struct key_span keys, struct bookmark b);
-/* Finds the bookmark for exactly these keys whose revision is nearest to `revision`, among those
- * that can be read with this `file` and `metadata`. If it has a cursor, the bookmark is removed,
- * and the caller owns the cursor. */
+/* Finds a range bookmark for exactly these keys. The bookmark must be usable in the store that
+ * `file` (as in struct kv_version) and `metadata` describe. If there are several, the one whose
+ * revision is nearest to `revision` is chosen. If the bookmark has a cursor, the bookmark is
+ * removed, and the caller owns the cursor. */
 bool kv_bookmarks_take(struct kv_bookmarks *all, struct key_span keys, raft_index revision, unsigned file,
                        const struct metadata *metadata, struct bookmark *out);
 

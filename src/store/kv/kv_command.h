@@ -10,11 +10,12 @@
 #include "wire/entry.h"
 
 /* Applies the command `c` of the entry `e`, which must not be part of a restore. Adds its changes
- * to `changes`, and updates *metadata. Returns the tables' errors, or ERR_CORRUPT for a command
- * that cannot be decoded. After an error, some keys may have been written.
+ * to `changes`, and updates *metadata. Returns ERR_CORRUPT for a command that cannot be decoded,
+ * and passes on any error from `tables`. After an error, some keys may have been written.
  *
- * A transaction appends to *output. If no client waits for the result, `output` is NULL. The effect
- * is then the same, but the READ steps and the skipped comparisons are not evaluated. */
+ * A transaction appends the records that it reads to *output. If no client waits for the result,
+ * `output` is NULL. The effect is then the same, but the READ steps and the skipped comparisons are
+ * not evaluated. */
 int kv_command_apply(const struct kv_tables *tables, const struct entry *e, const struct command *c,
                      struct metadata *metadata, struct changes *changes, struct bytes *output,
                      struct command_result *result);

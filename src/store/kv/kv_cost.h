@@ -8,9 +8,9 @@
 
 #include "store/kv/kv_store.h"
 
-/* Completes e->cost for a command that is about to be proposed. It reads keys only if the
- * worst-case estimate of the copies exceeds `negligible` bytes, and stops reading at
- * KV_COST_WORK_MAX. */
+/* Completes e->cost, the disk space that a command needs, before the command is proposed. It first
+ * assumes the worst case for the copied pages. Only if that estimate exceeds `negligible` bytes
+ * does it look up the command's keys in the store, with at most KV_COST_WORK_MAX of work. */
 void kv_cost_complete(struct kv_store *s, struct entry *e, uint64_t negligible);
 
 /* Estimates the copied pages key by key, for a command that does not list its keys. */

@@ -1,5 +1,6 @@
-/* kv_count.h -- counts the keys of a range (not a single key) without reading their values, on any
- * tables (kv_tables.h). Errors are those of the tables. */
+/* kv_count.h -- counts the keys of a range without reading their values. The range must not be a
+ * single key. The functions work on any implementation of struct kv_tables, and pass on its
+ * errors. */
 #ifndef STORE_KV_KV_COUNT_H
 #define STORE_KV_KV_COUNT_H
 

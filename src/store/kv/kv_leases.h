@@ -8,24 +8,27 @@
 #include "wire/changes.h"
 #include "wire/record.h"
 
-/* The leases that belong to one table of keys, as one transaction sees them. */
+/* The leases of a store, as one LMDB transaction sees them. A store has two tables of keys, the
+ * live one and one that a restore fills, and each has its own leases. */
 struct kv_leases {
     struct env *env;
     MDB_txn *txn;
-    struct env_reader *reader; /* the reader that owns `txn`; NULL for a write transaction */
-    unsigned table;            /* TABLE_1 or TABLE_2 */
+    struct env_reader *reader; /* the read transaction that owns `txn`; NULL if `txn` writes */
+    unsigned table;            /* the table of keys: TABLE_1 or TABLE_2 (kv_private.h) */
     unsigned format;           /* the store's format */
 };
 
-/* Looks up a lease like `find` of struct kv_tables, with the same flags. With KV_FIND_FROM, `key`
- * may have any size. After ERR_CORRUPT, out->key is set if it could be read. */
+/* Looks up the lease whose record has this `key` (record_lease_key). `flags` are the KV_FIND_ flags
+ * of kv_tables.h. With KV_FIND_FROM, `key` is only a lower bound, and may have any size. After
+ * ERR_CORRUPT, out->key is the key of the corrupt lease, if that key could be read. */
 int kv_leases_find(const struct kv_leases *l, struct view key, unsigned flags, struct record *out);
-/* Sets or deletes a lease, and updates *sum, the sum of the record hashes. */
+/* Sets or deletes a lease, and updates *sum, the sum of the hashes of all records. */
 int kv_leases_write(const struct kv_leases *l, const struct key_change *change, uint64_t *sum);
-/* Adds a lease. Returns ERR_EXISTS unless its key is greater than all existing keys. */
+/* Adds a lease at the end of the table, and adds its hash to *sum. Returns ERR_EXISTS unless the
+ * lease's key is greater than the keys of all existing leases. */
 int kv_leases_append(const struct kv_leases *l, const struct record *r, uint64_t *sum);
-/* These functions apply only to the separate table of leases. Before format 5 they do nothing, and
- * the count is 0. */
+/* These functions delete all leases, and count the leases. They work only from format 5 on, where
+ * leases have their own table. In earlier formats they do nothing, and the count is 0. */
 int kv_leases_clear(const struct kv_leases *l);
 int kv_leases_count(const struct kv_leases *l, uint64_t *count);
 

@@ -11,10 +11,13 @@
 #include "store/lmdb/env.h"
 #include "wire/content.h"
 
-/* The table numbers. There are two tables of keys, and struct kv_restoring says which is live.
- * Table T has the lease index LEASES + T (kv_record.c). Each of these four tables keeps the tails
- * of its long keys in the table TAILS + its own number. From format 5 on, the leases of table T are
- * in LEASE_RECORDS + T (kv_leases.c). */
+/* The numbers of the LMDB tables. There are two tables of keys, TABLE_1 and TABLE_2. One is live,
+ * and a restore fills the other (struct kv_restoring). For each table of keys T:
+ * - LEASES + T is its lease index, which lists the keys that expire (kv_record.c).
+ * - LEASE_RECORDS + T holds its leases, from format 5 on (kv_leases.c).
+ *
+ * A table of keys or a lease index with the number N keeps the further segments of its long keys in
+ * the table TAILS + N (key_table.h). */
 enum { TABLE_1, TABLE_2, LEASES, TAILS = LEASES + 2, HISTORY_ROWS = TAILS + 4, HISTORY_RECORDS, LEASE_RECORDS };
 enum { AUTH_RECORDS = LEASE_RECORDS + 2 };      /* from format 6 on (kv_auth_table.c) */
 extern const struct env_options kv_env_options; /* all options except the sizes */
@@ -37,7 +40,9 @@ struct kv_state {
     uint64_t records, config;
     struct metadata metadata;
     struct kv_restoring restoring;
-    uint64_t stream_end; /* the end of the stream of old records in the history (kv_rows.c) */
+    /* The history stores the replaced records one after another, as a stream of bytes that is cut
+     * into pieces of one page (kv_rows.c). This is the offset of the end of that stream. */
+    uint64_t stream_end;
 };
 
 static inline uint64_t kv_state_hash(const struct kv_state *state)
@@ -54,9 +59,9 @@ struct kv_row_reader {
 
 /* Appends history rows in a write transaction. It is initially all zeros. */
 struct kv_row_writer {
-    uint64_t rows, pieces; /* the numbers of rows and stream pieces added to the tables */
-    /* The buffered rows that are not in the tables yet, and the end of the stream with their old
-     * records. */
+    uint64_t rows, pieces; /* rows, and pieces of the stream of old records, added so far */
+    /* The rows that are buffered and not in the tables yet, and the buffered end of the stream,
+     * which contains their old records. */
     struct bytes held_rows, held_stream;
     raft_index first_held; /* the revision of the first buffered row */
 };
@@ -80,7 +85,7 @@ struct kv_read_txn {
     uint64_t state_number; /* the reader's state_number when `state` was read */
     unsigned file;         /* as in struct kv_version (kv_bookmarks.h) */
     unsigned table;        /* the table of keys that this transaction reads */
-    bool waiting;          /* the cursor is at the pair that kv_read_txn_next returns next */
+    bool waiting;          /* true if kv_read_txn_next returns the cursor's key without advancing */
     bool at_end;
 
     /* These fields are for kv_read_txn_tables. */
@@ -93,11 +98,12 @@ struct kv_read_txn {
 struct kv_store {
     struct env *env;
     struct path quarantine_path; /* the path of the quarantine marker file */
-    atomic_bool quarantined;     /* the quarantine is recorded on the disk (kv_quarantine.c) */
+    /* True if the quarantine is recorded on the disk (kv_quarantine.c). */
+    atomic_bool quarantined;
     uint64_t max_size, reserve;
     struct kv_state state; /* as of the last commit; for the applier only */
     struct {
-        MDB_txn *txn; /* NULL: everything applied is committed */
+        MDB_txn *txn; /* NULL if everything that was applied is committed to LMDB */
         struct kv_cursors cursors;
         struct kv_state state; /* after the last entry applied */
         struct record found;   /* the record at the cursor, for a write of that key */
@@ -115,25 +121,31 @@ struct kv_store {
     atomic_bool is_urgent;    /* kv_store_set_urgent */
     atomic_ullong used;       /* bytes in use, including the open transaction */
     uint64_t committed;       /* bytes in use as of the last commit; for the applier only */
-    /* The counterparts of `used` and `committed` for the history, which those two exclude. */
+    /* Bytes that the history uses: including the open transaction, and as of the last commit.
+     * `used` and `committed` do not include the history. */
     atomic_ullong history_used;
     uint64_t history_committed;
-    bool needs_trim;       /* rows below the compact revision are left */
-    unsigned returns_left; /* the number of further commits that may release free pages */
+    /* True if history rows below the compact revision remain to be deleted. */
+    bool needs_trim;
+    unsigned returns_left; /* how many more commits try to release free pages to the file system */
     /* The highest compact revision that an applied entry has set, for struct kv_as_of. */
     atomic_ullong compact_revision;
     /* Free bytes on the disk, measured at disk_checked_at (clock_now_ms). */
     atomic_ullong disk_free;
     atomic_ullong disk_checked_at;
-    /* As of the last commit: the bytes of the file that LMDB uses; the bytes by which the file may
-     * still grow under the file size limit (UINT64_MAX: no limit); and, if little growth is left,
-     * the file's longest run of free pages. */
+    /* These three sizes are in bytes, as of the last commit.
+     * - `file_size` is the part of the file that LMDB uses.
+     * - `file_growth` is how much the file may still grow under ulimit -f, or UINT64_MAX for no
+     *   limit.
+     * - `file_run` is the longest run of adjacent free pages if kv_file_is_near_limit, and
+     *   otherwise 0. */
     atomic_ullong file_size, file_growth, file_run;
     atomic_ullong file_limit;      /* the file size limit (ulimit -f) */
     atomic_ullong pending;         /* bytes that the open transaction may add to the file */
-    struct kv_read_txn *read_txns; /* one for each reader of the environment */
+    struct kv_read_txn *read_txns; /* one for each struct env_reader of `env` */
     struct kv_bookmarks *bookmarks;
-    /* Kept separately, so that they do not evict range bookmarks. */
+    /* The history bookmarks (kv_bookmarks.h). They are kept separately, so that they do not evict
+     * the range bookmarks in `bookmarks`. */
     struct kv_bookmarks *history_bookmarks;
 };
 
@@ -212,7 +224,8 @@ struct kv_tables kv_write_txn_tables(struct kv_store *s);
 /* These functions return the history rows of the open transaction, or of a read transaction. */
 struct kv_rows kv_rows_of_store(struct kv_store *s);
 struct kv_rows kv_rows_of_read_txn(struct kv_read_txn *t);
-/* A write transaction that appends rows, of the store or of its shadow. */
+/* A write transaction that appends history rows. It belongs to the store, or to the new file into
+ * which a snapshot is being loaded. */
 struct kv_row_sink {
     struct env *env;
     MDB_txn *txn;
@@ -286,18 +299,21 @@ bool kv_file_is_near_limit(const struct kv_store *s);
 
 /* ---- kv_quarantine.c ---- */
 
+/* The content of the quarantine marker file. `there` is true if the file exists, and `unreadable`
+ * is true if LMDB must not open the store again. */
 struct kv_quarantine {
     bool there, unreadable;
     char reason[KV_REASON_MAX];
 };
 #define KV_QUARANTINE_SUFFIX ".doubt" /* the suffix of the quarantine marker file */
 int kv_quarantine_read(const char *path, struct kv_quarantine *out);
-/* Returns the current path of the store that was at `path`, which may have been set aside. */
+/* Returns the current path of the store that was at `path`. The two differ if kv_store_set_aside
+ * has renamed the store. */
 struct path kv_quarantine_original(const char *path);
 
 /* ---- kv_state.c: the records other than keys and leases, as of a transaction ---- */
 
-/* Does not set `config`. */
+/* Reads the store's state, except for out->config. */
 int kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out);
 int kv_read_position(struct kv_store *s, MDB_txn *txn, struct kv_position *out);
 int kv_put_state(struct kv_store *s, MDB_txn *txn, const struct kv_state *state);

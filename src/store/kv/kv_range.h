@@ -1,10 +1,10 @@
 /* kv_range.h -- reads the keys of a range as of one revision, in either order, and can count them.
  * A range can continue in a later read transaction, so a slow reader does not pin old pages.
  *
- * A range with `is_in_parts` that is closed before its end leaves a bookmark in the store. If a
- * later range requests the remainder, as the next page of a listing does, it need not count the
- * keys or scan the same history rows again. A whole listing therefore takes time in proportion to
- * its length.
+ * A range with `is_in_parts` that is closed before its end leaves its count and its cursor in a
+ * cache, as a "bookmark" (kv_bookmarks.h). If a later range requests the remainder, as the next
+ * page of a listing does, it need not count the keys or scan the same history rows again. A whole
+ * listing therefore takes time in proportion to its length.
  *
  * The errors are ERR_CORRUPT, and ERR_TIMEOUT if the budget is exhausted. After ERR_TIMEOUT the
  * range can continue with another budget. Only one thread at a time may use a range, and nothing
@@ -23,10 +23,11 @@ struct kv_range_query {
     struct key_span keys; /* may be a single key only if the three flags below are false */
     raft_index revision;  /* must satisfy metadata_can_show in the transaction */
     bool descends;
-    /* Count the keys on opening, which scans all of them unless there is a bookmark. */
+    /* True to count the keys when the range is opened. That scans all of them, unless a bookmark
+     * has the count. */
     bool is_counted;
-    /* The range is a page of a listing, or may wait for a client. It then uses little memory, and
-     * uses bookmarks. */
+    /* True if the range is one page of a listing, or if its reader may pause to wait for a client.
+     * The range then uses little memory, and uses bookmarks. */
     bool is_in_parts;
 };
 
@@ -51,7 +52,7 @@ void kv_range_mark(struct kv_range *r);
 int kv_range_skim(struct kv_range *r, struct record *out);
 void kv_range_return(struct kv_range *r);
 
-/* Returns whether the range can continue in `t`, which must not be older than its own
+/* Returns whether the range can continue in `t`, which must not be older than the range's current
  * transaction. */
 bool kv_range_can_move(const struct kv_range *r, const struct kv_read_txn *t);
 /* Makes the range continue with `budget` in `t`, which may be its current transaction. The previous

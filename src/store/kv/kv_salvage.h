@@ -1,5 +1,5 @@
-/* kv_salvage.h -- copies the records that verify from a corrupt store into a new one, and reports
- * what is lost. The corrupt store is only read. */
+/* kv_salvage.h -- copies the intact records of a corrupt store into a new store, and reports what
+ * is lost. The corrupt store is only read. */
 #ifndef STORE_KV_KV_SALVAGE_H
 #define STORE_KV_KV_SALVAGE_H
 
@@ -11,8 +11,8 @@ enum kv_loss_kind {
     KV_LOSS_LONG_KEY, /* keys of more than 480 bytes may be missing */
     KV_LOSS_LEASES,   /* leases may be missing */
     KV_LOSS_EXPIRY,   /* `key` was copied without its lease, which is missing */
-    /* The record whose auth_key is `key` is corrupt. If `key` is empty, some records may be
-     * missing. */
+    /* The user, role or rate limit whose struct auth_key is `key` is corrupt. If `key` is empty, an
+     * unknown number of such records may be missing. */
     KV_LOSS_AUTH,
     KV_LOSS_RESTORE, /* records of a restore in progress may be missing */
     KV_LOSS_HISTORY  /* the history was not copied */
@@ -27,7 +27,9 @@ typedef void kv_loss_visitor(void *context, const struct kv_loss *loss);
 #define KV_SALVAGE_UNKNOWN UINT64_MAX
 
 struct kv_salvage_counts {
-    uint64_t keys, original_keys; /* KV_SALVAGE_UNKNOWN: the original count is corrupt */
+    /* The numbers of keys that were copied, and that the corrupt store had. An original count is
+     * KV_SALVAGE_UNKNOWN if it is corrupt itself. */
+    uint64_t keys, original_keys;
     uint64_t leases, original_leases;
 };
 
@@ -43,8 +45,8 @@ void kv_salvage_close(struct kv_salvage *s); /* `s` may be NULL */
  * kv_store_apply. */
 int kv_salvage_copy(struct kv_salvage *s, struct kv_store *to, kv_loss_visitor *on_loss, void *context,
                     struct kv_salvage_counts *counts);
-/* Call it after the remaining entries, which may read the history, have been applied. Deletes the
- * history, sets the other metadata to `metadata`, and flushes the store. */
+/* Deletes the history of the new store, sets its other metadata to `metadata`, and flushes it.
+ * Apply any remaining log entries to the new store first, because they may read the history. */
 int kv_salvage_finish(struct kv_store *to, struct metadata metadata);
 
 #endif

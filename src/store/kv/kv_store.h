@@ -1,10 +1,11 @@
 /* kv_store.h -- the replicated key-value store on disk, with the log position that it has reached.
  *
- * One thread (the applier) calls the functions that change it; any thread may read. Close a
- * read transaction before waiting for anything: an open one keeps old pages from being reused.
- * Position and configuration are written in the transaction of the data, so each entry is applied
- * exactly once. With MDB_NOMETASYNC a power cut may undo the last transactions, each as a whole;
- * the log is then applied again. So a prefix of the log may be deleted only after kv_store_sync. */
+ * One thread (the applier) calls the functions that change it; any thread may read. Close a read
+ * transaction before waiting for anything: an open one keeps old pages from being reused. The log
+ * position and the configuration are written in the same LMDB transaction as the data, so each
+ * entry is applied exactly once. The store uses MDB_NOMETASYNC, so a power cut may undo the last
+ * transactions, each as a whole; the log is then applied again. So a prefix of the log may be
+ * deleted only after kv_store_sync. */
 #ifndef STORE_KV_KV_STORE_H
 #define STORE_KV_KV_STORE_H
 
@@ -31,9 +32,10 @@ struct kv_store;
 struct dump_file;
 struct reader;
 
-/* Opens or creates the store. `max_size` is -max-db-size, and limits only the space that
- * kv_store_space reports. `readers` is the maximum number of open read transactions. The errors are
- * as for log_store_open. ERR_CORRUPT means that the store is unusable (see kv_store_set_aside). */
+/* Opens or creates the store. `max_size` is -max-db-size, which only lowers the free space that
+ * kv_store_space reports: a committed entry is applied even if it exceeds the limit. `readers` is
+ * the maximum number of open read transactions. The errors are as for log_store_open. ERR_CORRUPT
+ * means that the store is unusable (see kv_store_set_aside). */
 int kv_store_open(const char *path, uint64_t max_size, unsigned readers, struct kv_store **out, struct why *why);
 void kv_store_close(struct kv_store *s); /* `s` may be NULL; nothing may be open or uncommitted */
 /* Removes a closed store and all files that belong to it. Returns 0 if there is none. */
@@ -45,10 +47,10 @@ struct kv_position {
     struct members members;
     struct metadata metadata;
     raft_index restoring; /* index at which a restore in progress began; 0: none */
-    /* The store was loaded from a snapshot, and has applied nothing since. The log may not include
-     * this position yet. */
+    /* True if the store was loaded from a snapshot, and has applied nothing since. The log may not
+     * include this position yet. */
     bool installed;
-    /* The store must not be read (see kv_store_quarantine). */
+    /* True if the store must not be read (see kv_store_quarantine). */
     bool quarantined;
     char quarantine_reason[KV_REASON_MAX];
     /* The hash of all content that must be equal on all members at this position. */
@@ -59,18 +61,21 @@ int kv_store_position(struct kv_store *s, struct kv_position *out);
 /* Applies entries in the open transaction, and begins one if there is none. The entries must be
  * consecutive, and follow the last applied entry.
  *
- * results[i] is set only for commands, and is final: after a crash, the log gives the same result
- * again. kv_store_get sees a change immediately, and read transactions see it only after
- * kv_store_commit. Unless `hashes` is NULL, hashes[i] receives the store's hash (kv_position) after
- * entry i. Unless `changes` is NULL, *changes receives a reference to the change list. awaited[i]
- * is false if no client of this member waits for entry i, in which case reads that only its
- * response needs are skipped (kv_command.h). The function stops early if the outputs are full, and
- * (*changes)->last is the last entry that it has applied.
+ * - results[i] is set only for commands. It is final: after a crash, the log gives the same result
+ *   again.
+ * - awaited[i] is false if no client of this member waits for entry i. The reads that serve only to
+ *   build its response are then skipped (kv_command.h).
+ * - Unless `hashes` is NULL, hashes[i] receives the store's hash (kv_position) after entry i.
+ * - Unless `changes` is NULL, *changes receives a reference to the change list.
+ *
+ * kv_store_get sees a change immediately, and read transactions see it only after kv_store_commit.
+ * The function stops early once the entries have read too much data for their responses
+ * (changes_outputs_are_full). (*changes)->last is the last entry that it has applied.
  *
  * Any error rolls back everything uncommitted, including earlier calls, and those entries must be
  * applied again: immediately after ERR_AGAIN, and once the disk has space after ERR_NO_SPACE. After
- * any other error, such as ERR_IO or ERR_CORRUPT, the store cannot continue. A condition that
- * depends on a corrupt record also causes ERR_CORRUPT. */
+ * any other error, such as ERR_IO or ERR_CORRUPT, the store cannot continue. A command whose
+ * condition depends on a corrupt record also causes ERR_CORRUPT. */
 int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count, const bool *awaited,
                        struct command_result *results, uint64_t *hashes, struct changes **changes);
 /* Works like kv_store_apply_for, as if clients waited for all entries, but does not stop early. */
@@ -81,8 +86,8 @@ static inline int kv_store_apply(struct kv_store *s, struct entry *const *entrie
 }
 /* Returns the metadata after the last applied entry. Only the applier may call it. */
 struct metadata kv_store_metadata(const struct kv_store *s);
-/* Appends all users, roles and rate limits with auth_update_add. Only the applier may call it.
- * Returns ERR_CORRUPT if it has omitted corrupt records, and ERR_NO_RESOURCES as for
+/* Appends all users, roles and rate limits to *records, with auth_update_add. Only the applier may
+ * call it. Returns ERR_CORRUPT if it has omitted corrupt records, and ERR_NO_RESOURCES as for
  * kv_read_txn_open. */
 int kv_store_read_auth(struct kv_store *s, struct bytes *records);
 /* Commits the applied entries, with the position and configuration, so that read transactions show
@@ -94,24 +99,26 @@ int kv_store_commit(struct kv_store *s);
  * failed entry and with LMDB's or the system's own message. Returns `err`. Only the applier may
  * call it. */
 int kv_store_explain(const struct kv_store *s, int err, struct why *why);
-/* Returns whether rows below the compact revision remain, or free pages that the disk needs. Only
- * the applier may call it. */
+/* Returns whether a commit has cleanup to do: deleting history rows below the compact revision, or
+ * releasing free pages because the disk needs the space. Only the applier may call it. */
 bool kv_store_needs_trim(const struct kv_store *s);
 /* Returns the bytes of the pages that the open transaction has added to the history. Only the
  * applier may call it. */
 uint64_t kv_store_history_pending(const struct kv_store *s);
-/* Computes the results and changes that kv_store_apply will produce in a store of this `format`,
- * and makes them visible to kv_store_get. Another thread calls it while the applier is in
- * kv_store_commit, or is applying entries that readers already see. Returns the number of entries
- * decided. It stops at the first entry that is not about single keys, at any error, and when the
- * outputs are full. */
+/* Computes in advance the results and changes that kv_store_apply will produce in a store of this
+ * `format`, and makes the changes visible to kv_store_get. Clients then need not wait for the
+ * applier. The decider task calls it while the applier is in kv_store_commit, or is applying
+ * entries whose changes kv_store_get already shows.
+ *
+ * Returns the number of entries decided. It stops at the first entry that affects more than single
+ * keys, at any error, and when changes_outputs_are_full. */
 unsigned kv_store_decide(struct kv_store *s, unsigned format, struct entry *const *entries, unsigned count,
                          struct command_result *results, struct changes **changes);
 
 struct kv_as_of {
     raft_index applied;        /* the entry as of which a read is valid */
     raft_index store_revision; /* the store's revision after that entry */
-    /* As of that entry or slightly later; 0: the store has no history. */
+    /* The compact revision as of that entry or a slightly later one; 0 if there is no history. */
     raft_index compact_revision;
 };
 
@@ -130,8 +137,9 @@ int kv_store_as_of(struct kv_store *s, struct kv_as_of *as_of);
  * kv_store_commit. */
 raft_index kv_store_readable(const struct kv_store *s);
 
-/* While the urgent flag is set, a commit, even one in progress, does not yield the disk to the log.
- * Any thread may call this function, which only sets the flag. */
+/* Sets or clears the urgent flag. Normally a commit flushes in small pieces, so that writes to the
+ * log can reach the disk in between. While the flag is set, a commit flushes at full speed, even if
+ * it is already in progress. Any thread may call this function. */
 void kv_store_set_urgent(struct kv_store *s, bool is_urgent);
 
 /* Returns a progress counter, which increases with each record that the applier looks up, and with
@@ -148,10 +156,10 @@ bool kv_store_is_replaced(struct kv_store *s);
 
 /* ---- snapshots (kv_dump.c; format: wire/dump.h) ---- */
 
-/* Writes a snapshot of the current state to `fresh`, and renames it to `path` once it is durable.
- * Any thread may call it. It pauses often, because the log also needs the disk. Returns ERR_STOPPED
- * if *cancel becomes true, and may return ERR_IO or ERR_CORRUPT. On ERR_NO_SPACE, it sets out->size
- * if the size is known. An error leaves no file. */
+/* Writes a snapshot of the current state to the temporary path `fresh`, and renames that file to
+ * `path` once it is durable. Any thread may call it. It pauses often, because the log also needs
+ * the disk. Returns ERR_STOPPED if *cancel becomes true, and may return ERR_IO or ERR_CORRUPT. On
+ * ERR_NO_SPACE, it sets out->size if the size is known. An error leaves no file. */
 int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const char *path, const atomic_bool *cancel,
                   struct dump_id *out);
 /* Writes a backup, which is a snapshot without a restore in progress, to `file`, which must be
@@ -161,17 +169,18 @@ int kv_store_backup(struct kv_store *s, uint64_t cluster, enum backup_scope scop
                     struct dump_file *file, const atomic_bool *cancel, struct dump_id *out);
 /* Replaces the whole store by a snapshot, atomically: open read transactions keep their state, a
  * crash leaves the old store or the new one, and on return the new one is durable. The snapshot is
- * loaded into a shadow environment (env.h), which is swapped in once all of it was verified, so
- * after ERR_CORRUPT, ERR_FORMAT or ERR_INVALID (another cluster's snapshot) the old store is
- * unchanged. Loading needs little memory, but needs disk space for both stores, and pauses like
- * kv_store_dump. The old store is not read, and any quarantine ends.
+ * loaded into a second LMDB file, which replaces the old file only when all of the snapshot has
+ * been verified. So after ERR_CORRUPT, ERR_FORMAT or ERR_INVALID (another cluster's snapshot) the
+ * old store is unchanged. Loading needs little memory, but needs disk space for both stores, and
+ * pauses like kv_store_dump. The old store is not read, and any quarantine ends.
  *
  * Only the applier may call it, with nothing uncommitted. Returns ERR_STOPPED if *cancel becomes
  * true. The other errors are as for kv_store_apply. */
 int kv_store_load(struct kv_store *s, uint64_t cluster, const char *path, const atomic_bool *cancel);
 /* Fills a new store durably with the records of a backup whose header has been read. The position,
- * members and metadata come from *as. The backup's users are included if as->metadata.auth equals
- * the backup's. After an error, which may be backup->err, the store stays empty. */
+ * members and metadata come from *as. The backup's users are restored only if as->metadata.auth
+ * equals metadata.auth in the backup's header. After an error, which may be backup->err, the store
+ * stays empty. */
 int kv_store_restore(struct kv_store *s, struct reader *backup, const struct kv_position *as);
 
 /* Moves the store ahead to the position and members of *as, durably, as if it had been loaded from
@@ -202,15 +211,19 @@ int kv_store_end_quarantine(struct kv_store *s);
  * an empty store that is quarantined with `reason`. A call interrupted by a crash can be
  * repeated. */
 int kv_store_set_aside(const char *path, const char *reason, struct why *why);
-/* Reverses kv_store_set_aside for a store that was set aside, or would be, because an entry crashed
- * the process. The store stays quarantined. Returns 0 if there is no such store. */
+/* Reverses kv_store_set_aside, so that the next kv_store_open uses the original store again. For
+ * example, an intact store may have been marked as unreadable because a log entry crashed the
+ * process. The function also works if the store has been marked but not yet renamed. The store
+ * stays quarantined. Returns 0 if there is nothing to reverse. */
 int kv_store_take_back(const char *path, struct why *why);
-/* Checks the structure of all pages, unless the store uses more than max_bytes. If it returns
- * true, *page is invalid or unreadable. Call it before any other thread uses the store. */
+/* Checks the structure of all pages, unless the store uses more than max_bytes. Returns true if a
+ * page is invalid or unreadable, and sets *page to its number. Call it before any other thread uses
+ * the store. */
 bool kv_store_find_corrupt_page(struct kv_store *s, uint64_t max_bytes, uint64_t *page);
-/* kv_store_scrub_pages performs one step of the check of kv_store_find_corrupt_page, for a store of
- * any size and on any thread. A pass begins with a zeroed struct. It ends with ERR_NOT_FOUND, or
- * with ERR_CORRUPT for pass->page. After any other error, retry later. */
+/* kv_store_scrub_pages checks pages like kv_store_find_corrupt_page, but only one part of the file
+ * in each call. It works for a store of any size, and on any thread. Begin with a zeroed struct,
+ * and repeat the call until it returns ERR_NOT_FOUND, at the end of the file. ERR_CORRUPT means
+ * that the page pass->page is corrupt. After any other error, retry later. */
 struct kv_page_pass {
     uint64_t offset, page;
 };
@@ -239,9 +252,9 @@ int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, uns
 
 struct kv_stats {
     uint64_t keys, leases; /* before format 5 the leases count as keys */
-    bool has_users;        /* auth_metadata_is_used */
+    bool has_users;        /* the result of auth_metadata_is_used */
     uint64_t bytes_used, bytes_file, bytes_max;
-    uint64_t bytes_for_sets; /* bytes_max without the reserve */
+    uint64_t bytes_for_sets; /* bytes_max without the reserve that only deletes may use */
     unsigned readers;        /* open read transactions */
 };
 int kv_store_stats(struct kv_store *s, struct kv_stats *out);
@@ -256,26 +269,29 @@ uint64_t kv_store_max_size(const struct kv_store *s); /* returns kv_stats.bytes_
 bool kv_store_has_client_data(struct kv_store *s);
 /* The space that is left for the store, in bytes. server/state/space.h uses it to admit entries. */
 struct kv_space {
-    /* The space for writes: bytes of pages that fit within -max-db-size, and that fit twice on the
-     * disk. It excludes the reserve for deletes and entries in flight. */
+    /* The space for commands that set keys. It is limited by -max-db-size, and by half of the
+     * disk's free space, because a value is written to both the log and the store. It excludes a
+     * reserve for deletes and for entries that are proposed but not yet applied. */
     uint64_t for_set;
     uint64_t on_disk; /* the value that `for_set` would have without -max-db-size */
-    /* The space for deletes, in log and store together, including the reserve and the ballast. */
+    /* The space for deletes, in the log and the store together. It includes that reserve, and the
+     * ballast (a file that holds disk space for this purpose, see disk/ballast.h). */
     uint64_t for_delete;
     uint64_t for_all_sets; /* -max-db-size minus the reserve */
-    /* The number of writes that fit in one entry, wherever their keys are, ignoring values. */
+    /* The number of keys that one entry can set within `for_set`, even if each key is in a
+     * different page. Their values are not counted. */
     uint64_t sets;
     uint64_t beside_data; /* the part of -max-db-size that is left for the history */
     /* The space for other files, mainly the log, within quotas and file size limits. */
     uint64_t disk_left;
     uint64_t used; /* kv_store_used at the time of the measurement */
-    /* The open transaction takes much of the space that is left, and should be committed. Only a
-     * commit shows how much it really takes, and lets later transactions use the pages that were
-     * freed. */
+    /* True if the open transaction takes much of the remaining space, and should be committed. Only
+     * a commit shows how much space the transaction really takes, and makes the pages that it has
+     * freed reusable. */
     bool txn_is_large;
-    /* The disk is full and the ballast spent, so even a deletion might not be applied. */
+    /* True if the disk is full and the ballast is used up, so that even a deletion might fail. */
     bool lacks_ballast;
-    bool keeps_free_pages; /* the file system cannot punch holes */
+    bool keeps_free_pages; /* true if the file system cannot punch holes to release free pages */
 };
 struct ballast;
 /* Sets the ballast, which must outlive `s`. Call it before other threads use `s`. */
@@ -313,11 +329,11 @@ int kv_read_txn_next_lease(struct kv_read_txn *t, struct view after, struct reco
 /* Finds the first key from `from` on that has a TTL. The errors are as for kv_read_txn_next.
  * out->key is valid until the next call. */
 int kv_read_txn_find_ttl(struct kv_read_txn *t, struct view from, struct record *out);
-/* The following functions scan the lease index without reading records. The keys with their own TTL
- * come first, under the lease id 0, followed by the keys of each lease, from KV_FIRST_LEASE on. The
- * seek finds the first item that is not less than `from`. The errors are as for kv_read_txn_next. A
- * key is valid until the next call. */
-#define KV_FIRST_LEASE (UINT64_C(1) << 56) /* ids are in the order of their little-endian bytes */
+/* The following functions scan the lease index, which lists all keys that expire, without reading
+ * records. The keys with their own TTL come first, under the lease id 0. They are followed by the
+ * keys of each lease, from KV_FIRST_LEASE on. The seek finds the first item that is not less than
+ * `from`. The errors are as for kv_read_txn_next. A key is valid until the next call. */
+#define KV_FIRST_LEASE (UINT64_C(1) << 56) /* sorts first: ids compare as little-endian bytes */
 struct leased_key {
     uint64_t lease;
     struct view key;

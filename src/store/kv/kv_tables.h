@@ -19,15 +19,17 @@
 #define KV_FIND_FROM 1u /* find the first record whose key is >= `key` */
 /* Verify the record, because a decision depends on it; may return ERR_CORRUPT. */
 #define KV_FIND_VERIFIED 2u
-#define KV_FIND_NEXT     4u /* a hint with FROM: the record directly follows the last one found */
-#define KV_FIND_LEASE    8u /* search the leases instead of the clients' keys */
-/* Replaces FROM, only in a read transaction: find the last record whose key is less than `key`, or
- * the last of all if `key` is empty. NEXT then means that the record directly precedes the last one
- * found. */
+/* A hint with KV_FIND_FROM: the wanted record directly follows the last one found. */
+#define KV_FIND_NEXT  4u
+#define KV_FIND_LEASE 8u /* search the leases instead of the clients' keys */
+/* Used instead of KV_FIND_FROM, and only in a read transaction: find the last record whose key is
+ * less than `key`, or the last of all if `key` is empty. KV_FIND_NEXT then means that the wanted
+ * record directly precedes the last one found. */
 #define KV_FIND_BEFORE 16u
-/* Hints for use with FROM, BEFORE or LEASE, instead of VERIFIED. With KEY the caller needs only the
- * key, and with HEAD everything except the bytes of the value. Without these hints, a read
- * transaction verifies each record. */
+/* Hints that the caller needs only part of the record. With KV_FIND_KEY it needs only the key, and
+ * with KV_FIND_HEAD everything except the bytes of the value. Without these hints, a read
+ * transaction verifies each record. Combine them with KV_FIND_FROM, KV_FIND_BEFORE or
+ * KV_FIND_LEASE, but not with KV_FIND_VERIFIED. */
 #define KV_FIND_KEY  32u
 #define KV_FIND_HEAD 64u
 
@@ -43,9 +45,9 @@ struct kv_rows {
     int (*find)(void *context, struct history_position position, enum row_side side, struct history_row *out);
     /* Reads the old record of a row with this key into *buffer, replacing its content. */
     int (*read_old)(void *context, struct view key, struct history_old old, struct bytes *buffer, struct record *out);
-    /* Adds the row for the next `write`. `old` is the record of the last `find`, or all zeros if
-     * there was none. In row->old, only the revision has to be set. This callback is NULL in
-     * read-only tables. */
+    /* Adds the history row for the change that the next kv_tables.write will make. `old` is the
+     * record that the last kv_tables.find returned, or all zeros if it found none. In row->old,
+     * only the revision has to be set. This callback is NULL in read-only tables. */
     int (*append)(void *context, const struct history_row *row, const struct record *old);
     /* Makes appended rows visible to `find`, which may miss them until then. It invalidates all
      * views, including those of records. This callback is NULL if `find` never misses rows. */
@@ -100,8 +102,8 @@ struct kv_tables {
     /* Replaces the record of the last `find` with one that differs only in started_ms. This
      * callback is NULL if `write` is. */
     int (*renew)(void *context, const struct record *r);
-    struct kv_rows rows;       /* all zero: these tables have no history */
-    struct kv_auth_table auth; /* all zero: no COMMAND_AUTH is applied to them */
+    struct kv_rows rows;       /* all zeros if these tables have no history */
+    struct kv_auth_table auth; /* all zeros if these tables never apply a COMMAND_AUTH */
 };
 
 /* Finds the record after `key`, which must be the key that was found last. `flags` must include

@@ -10,10 +10,11 @@
 struct kv_applying;
 
 /* Runs the steps of an entry, and appends their output to a->output, completely or not at all. The
- * outcome in a->result must be COMMAND_DONE on entry. It changes only if an executed comparison
- * fails, or if a step needs a key, lease or revision that does not exist. Returns the tables'
- * errors, ERR_CORRUPT if the steps cannot be decoded, or ERR_INVALID if a READ needs a change or a
- * past revision that these tables cannot show. */
+ * caller must have set a->result->outcome to COMMAND_DONE. The outcome changes only if an executed
+ * comparison fails, or if a step needs a key, lease or revision that does not exist. Passes on any
+ * error from a->tables. Returns ERR_CORRUPT if the steps cannot be decoded. Returns ERR_INVALID if
+ * a READ needs data that these tables cannot provide: the effect of an earlier step, or a past
+ * revision. */
 int kv_txn_apply(struct kv_applying *a, struct view steps);
 
 /* Works like kv_txn_apply, for steps without PUT and DELETE, which need no entry. `metadata` is

@@ -1,7 +1,7 @@
-/* env.h -- creates, opens, reads and writes one LMDB environment, and translates its errors.
- * Private to store/. env_open.c creates and opens the environment, env.c runs transactions,
- * env_space.c manages disk space, env_spill.c and env_split.c make every valid change succeed, and
- * env_shadow.c replaces the whole environment.
+/* env.h -- creates, opens, reads and writes one LMDB environment (a directory with a data file that
+ * holds several tables), and translates its errors. Private to store/. env_open.c creates and opens
+ * the environment, env.c runs transactions, env_space.c manages disk space, env_spill.c and
+ * env_split.c prevent the errors listed below, and env_shadow.c replaces the whole environment.
  *
  * Properties of LMDB 0.9.24 (measured) that this module deals with:
  * - The size of the memory map is fixed at open: mdb_env_set_mapsize crashes if a reader is open or
@@ -33,8 +33,8 @@
  * little-endian. Only the keys of MDB_INTEGERKEY tables are in the machine's byte order, like
  * LMDB's own pages.
  *
- * One thread writes, and any thread may read. The list of readers has a leaf lock: nothing is
- * locked or waited for while it is held. store/README lists the other locks. */
+ * One thread writes, and any thread may read. The list of readers has its own lock, and nothing
+ * else is locked or waited for while that is held. store/README lists the other locks. */
 #ifndef STORE_LMDB_ENV_H
 #define STORE_LMDB_ENV_H
 
@@ -50,7 +50,8 @@
 
 #define ENV_FREE_PAGES ENV_TABLES_MAX /* the table number of LMDB's free list */
 #define ENV_DATA       "/data.mdb"
-#define ENV_SHADOW     ".next" /* the suffix of a shadow's directory, which a crash may leave */
+/* The suffix of the directory of env_open_shadow. A crash may leave that directory behind. */
+#define ENV_SHADOW ".next"
 
 struct env_table {
     const char *name;
@@ -65,11 +66,11 @@ struct env_options {
     uint64_t map_size;       /* bytes of address space, rounded up to pages */
     /* The smallest acceptable map, if map_size cannot be reserved; 0: only map_size. */
     uint64_t map_size_min;
-    /* The map extends at least this far beyond the file's current size. */
+    /* The map extends at least this many bytes beyond the file's current size. */
     uint64_t headroom;
     /* Flags for mdb_env_open, in addition to MDB_NOTLS; with MDB_RDONLY no file is created. */
     unsigned flags;
-    unsigned readers;          /* the maximum number of open env_readers */
+    unsigned readers;          /* the maximum number of open read transactions */
     struct guarded_file guard; /* the caller sets `marker_path`, `text` and `advice` */
     /* A NULL-terminated list of all names for env_meta_put. env_open treats any other name as
      * corruption, so a new record needs a new format. If the list is NULL, names are not
@@ -86,7 +87,8 @@ struct env_reader {
     MDB_cursor *cursor;    /* see env_reader_cursor */
     unsigned id;           /* its index in env.readers */
     struct env_file *file; /* NULL: the reader is not open */
-    /* The reader sees the state of this LMDB transaction or of a later one. Guarded by env.lock. */
+    /* The id of an LMDB transaction. The reader sees the state of that transaction or of a later
+     * one. Guarded by env.lock. */
     uint64_t since;
     /* Changes whenever the reader may see a different state than the last time that it was open. It
      * is never 0. */
@@ -106,13 +108,15 @@ struct env_file {
     /* The page header size that the layout of the file's values assumes. */
     uint64_t page_header;
     atomic_ullong end; /* a lower bound for the file's size */
-    /* A reference count: the environment, readers and syncs; the last one closes the file. */
+    /* A reference count. The environment, each reader and each env_sync in progress hold one
+     * reference. Releasing the last reference closes the file. */
     atomic_uint users;
 };
 
-/* The writer's precautions after failed page splits (env_split.c). */
+/* The state that the writer keeps after LMDB has failed to split a page (env_split.c). */
 struct env_splits {
-    /* Changes with numbers in this range are first tried in a nested transaction. */
+    /* A range of change numbers (see env.committed_changes). Each change in this range is first
+     * tried in a nested transaction, where a failed split does no harm. */
     uint64_t trials_begin, trials_end;
     unsigned failed_commits; /* consecutive failures */
 };
@@ -122,19 +126,20 @@ struct env {
     /* The writer changes this field under the lock, and may therefore read it without the lock. */
     struct env_file *file;
     char *path;
-    /* options.guard identifies the environment in the threads that work on it (env_work_begin). */
+    /* While a thread reads this environment, its guard_at_work points to options.guard
+     * (env_work_begin). */
     struct env_options options;
     uint64_t format; /* the file's format when it was opened */
     /* env_swap changes the page size if the previous file came from a host with a different one. */
     _Atomic uint64_t page_size;
     /* Bytes of the file that are allocated and written, possibly with zeros. Writer only. */
     uint64_t ready;
-    /* Where env_trim continues: a record of the free list, and the position within that record. 0
-     * means the start. Writer only. */
+    /* Where the next env_trim continues in LMDB's list of free pages: a record of that list, and
+     * the position within the record. 0 means the start. Writer only. */
     size_t trim_next, trim_at;
-    atomic_bool no_holes;    /* the file system cannot punch holes */
-    struct ballast *ballast; /* the ballast for write transactions; NULL: none */
-    /* The last attempt to extend the file failed, because of a quota or a full disk. */
+    atomic_bool no_holes;    /* true if the file system cannot punch holes */
+    struct ballast *ballast; /* supplies disk space to writes on a full disk; may be NULL */
+    /* True if the last attempt to extend the file failed, because of a quota or a full disk. */
     atomic_bool cannot_grow;
     atomic_uint moves; /* odd during env_swap */
     /* `format_changes` is odd from env_put_format to the end of its transaction, whose id is
@@ -150,11 +155,11 @@ struct env {
     struct {
         uint64_t changes;
         uint64_t long_bytes; /* bytes of multi-page values in memory */
-        bool spilled_long;   /* multi-page values have been spilled */
+        bool spilled_long;   /* true if such values were written out early (env_spill.c) */
     } writing;               /* the open write transaction */
     struct env_splits splits;
 
-    pthread_mutex_t lock; /* a leaf lock that guards the readers below */
+    pthread_mutex_t lock; /* guards the readers below */
     struct env_reader *idle;
     atomic_uint open; /* the number of open readers; may be read without the lock */
     struct env_reader readers[];
@@ -170,20 +175,21 @@ int env_open(const char *path, const struct env_options *options, struct env **o
 int env_check_pages(struct env *e, struct why *why);
 /* env_check_page_range checks pages like env_check_pages, but in a short read transaction, on any
  * thread, and while the file changes. It checks all branch pages and the free list, but only the
- * leaf pages that begin in the range. Retry later after ERR_NO_RESOURCES, and after ERR_AGAIN,
- * which means a concurrent commit or a cancellation. */
+ * leaf pages that begin in the range begin..end. ERR_AGAIN means that a concurrent commit or
+ * `cancel` has interrupted the check. Retry later after ERR_AGAIN or ERR_NO_RESOURCES. */
 struct env_page_check {
     uint64_t begin, end;       /* offsets in the file */
     const atomic_bool *cancel; /* may be NULL */
 };
 int env_check_page_range(struct env *e, const struct env_page_check *check, uint64_t *failed_page);
 void env_close(struct env *e); /* `e` may be NULL; no reader may be open */
-/* These two calls enclose code in which this thread reads pages of `e`, so that a signal there is
- * attributed to the file (guard.h). They do not nest: the first env_work_end ends the section. */
+/* These two calls enclose code in which this thread reads pages of `e`, so that a crash (SIGSEGV,
+ * SIGFPE) in that code is reported as corruption of the file (guard.h). They do not nest: the first
+ * env_work_end ends the section. */
 void env_work_begin(struct env *e);
 void env_work_end(struct env *e);
-/* Returns whether the `size` bytes at `data` lie within the file that `r` reads. A corrupt page may
- * give LMDB lengths that extend beyond the file. */
+/* Returns whether the `size` bytes at `data` lie within the file that `r` reads. If a page is
+ * corrupt, LMDB may return a key or value that extends beyond the file. */
 bool env_holds(struct env_reader *r, const void *data, size_t size);
 /* Removes a closed environment, and returns 0 if there is none. An interrupted removal can be
  * repeated. */
@@ -263,19 +269,20 @@ void env_use_ballast(struct env *e, struct ballast *b);
 /* Flushes the data that MDB_NOMETASYNC has left unsynced. Returns 0 or ERR_IO. Any thread may call
  * it. */
 int env_sync(struct env *e);
+/* The result of env_trim: no space had to be released, some was released, or the attempt failed. */
 enum env_trimmed {
     ENV_TRIM_NEEDLESS,
     ENV_TRIM_GAINED,
     ENV_TRIM_IN_VAIN /* the space is needed, but almost none could be released */
 };
-/* Releases the disk space of free pages (env_space.c) if it is large compared with the disk's free
- * space, or if the file occupies much more than `max` bytes. `used` is the size of the pages in
- * use. With MDB_NOMETASYNC, the pages that the last transaction freed are kept. Only the writer may
- * call it, between transactions. */
+/* Releases the disk space of free pages (env_space.c) by punching holes. It does so if the free
+ * pages are large compared with the disk's free space, or if the file occupies much more than `max`
+ * bytes. `used` is the size of the pages in use. With MDB_NOMETASYNC, the pages that the last
+ * transaction freed are kept. Only the writer may call it, between transactions. */
 enum env_trimmed env_trim(struct env *e, uint64_t used, uint64_t max);
-/* Repeats env_trim, one call of which may find only pages that are already holes, until no more
- * space is needed or all free pages have been tried. Its running time is also limited, and the next
- * call continues where it stopped. */
+/* Calls env_trim repeatedly, because a single call may find only pages that are already holes. It
+ * stops when no more space is needed, when all free pages have been tried, or after ENV_TRIM_MS.
+ * The next call continues where this one stopped. */
 void env_trim_all(struct env *e, uint64_t used, uint64_t max);
 #define ENV_ANY_SIZE (UINT64_MAX - ENV_TRIM_SLACK_BYTES) /* as `max`: no limit */
 /* Releases the space that a failed transaction has written beyond the last page. No write
@@ -286,7 +293,7 @@ void env_trim_end(struct env *e);
  * Any thread may call it. */
 bool env_is_replaced(struct env *e);
 
-/* ---- shadow environment: filled separately, then swapped in ---- */
+/* ---- a shadow: a second environment that is filled, and then replaces the first ---- */
 
 /* Creates an empty shadow environment with the same tables as `e`. Its commits are not synced until
  * env_swap, and its writes never return ERR_AGAIN. Only the writer of `e` may call the functions in
@@ -294,9 +301,9 @@ bool env_is_replaced(struct env *e);
 int env_open_shadow(struct env *e, struct env **out);
 /* Syncs the shadow and replaces the file of `e` with it, by a single rename. Open readers keep
  * their state, new readers see the new file, and a crash leaves one file or the other. Afterwards
- * `shadow` is empty, and is passed to env_discard_shadow. An error leaves `e` unchanged, except
- * that it causes a permanent ERR_IO (see env_write_begin) if it is unknown which file the disk
- * has. */
+ * `shadow` is empty, and is passed to env_discard_shadow. An error normally leaves `e` unchanged.
+ * But if it is unknown whether the rename has reached the disk, all later writes fail with ERR_IO
+ * (see env_write_begin). */
 int env_swap(struct env *e, struct env *shadow);
 /* Closes the shadow, which may be NULL, and removes its remaining files. */
 void env_discard_shadow(struct env *e, struct env *shadow);

@@ -10,13 +10,14 @@
 #define ENV_LOCK   "/lock.mdb"
 #define ENV_REPEAT (MDB_KEYEXIST - 1) /* an addition to LMDB's codes; it means ERR_AGAIN */
 
-/* The name of the record that holds the page header size. If it is missing, the size of LMDB 0.9 is
- * assumed. */
+/* The name of the record that holds the size of LMDB's page header. If the record is missing,
+ * LMDB_0_9_PAGE_HEADER is assumed. */
 #define ENV_PAGE_HEADER "page.header"
 
 /* env.c */
 int env_error_of(int rc); /* env_error without an environment */
-/* Returns `err`, and stores it in e->failed if it is permanent. */
+/* Returns `err`, the result of a write. ERR_IO and ERR_CORRUPT are permanent, so it also stores
+ * those in e->failed. */
 int env_write_failed(struct env *e, int err);
 /* Returns whether the writer's open transaction changes the format. */
 bool env_format_is_changing(struct env *e);
@@ -31,8 +32,8 @@ int env_reader_renew(struct env *e, struct env_reader *r);
 int env_put_meta(MDB_txn *txn, const char *name, struct view value);
 
 /* env_check.c */
-/* Checks the names and meta pages, once the format is known and the tables are open in `txn`.
- * Returns 0 or ERR_CORRUPT. */
+/* Checks the record names in the unnamed database, and LMDB's meta pages. Call it once the format
+ * is known and the tables are open in `txn`. Returns 0 or ERR_CORRUPT. */
 int env_check(const struct env *e, const struct env_file *f, MDB_txn *txn, struct why *why);
 
 /* env_open.c */
@@ -40,7 +41,8 @@ int env_check(const struct env *e, const struct env_file *f, MDB_txn *txn, struc
 struct env_file *env_file_new(void);
 /* Opens the existing file of `e` and its tables in `f`. Release `f` even after an error. */
 int env_file_open(struct env *e, struct env_file *f, struct why *why);
-/* Registers `f` with the guard (guard.h) as the file of `e`, and reads its size. */
+/* Registers `f` as the file of `e` with guard.h, which reports crashes on corrupt files. Also reads
+ * the file's size. */
 void env_adopt(struct env *e, struct env_file *f);
 
 /* env_space.c */
@@ -51,20 +53,23 @@ void env_probe_holes(struct env *e);
 int env_stay_ahead(struct env *e);
 
 /* env_spill.c */
-/* Spills dirty pages if necessary, and returns LMDB's code. Call it before each change. It
- * invalidates views into the transaction's pages. */
+/* Spills dirty pages if they take too much memory: writes them to the file before the commit, and
+ * frees their memory. Returns LMDB's code. Call it before each change. It invalidates views into
+ * the transaction's pages. */
 int env_spill(struct env *e, MDB_txn *txn, size_t next_value_size);
-/* Spills all pages that no cursor is at, if more than `allowed` are dirty. `table` is the name of
- * any table. Returns LMDB's code. */
+/* If more than `allowed` pages are dirty, spills all of them except those that a cursor is at.
+ * `table` is the name of any existing table. Returns LMDB's code. */
 int env_spill_beyond(MDB_txn *txn, const char *table, uint64_t allowed);
 void env_spill_end(MDB_txn *txn); /* call it before the commit or abort */
 
-/* env_split.c: these functions work like LMDB's own, but return ENV_REPEAT if repeating the
- * transaction can avoid MDB_PAGE_FULL. */
+/* env_split.c: these functions work like mdb_cursor_put, mdb_cursor_del and mdb_txn_commit. If LMDB
+ * fails to split a page (MDB_PAGE_FULL), and repeating the transaction can avoid that, they return
+ * ENV_REPEAT. */
 int env_split_put(struct env *e, MDB_cursor *c, MDB_val *key, MDB_val *value, unsigned flags);
 int env_split_delete(struct env *e, MDB_cursor *c);
 int env_split_commit(struct env *e, MDB_txn *txn);
-/* Makes every change use trials, so that no transaction has to be repeated. */
+/* Makes the writer try every change in a nested transaction first, so that a failed page split
+ * never forces it to repeat a transaction. */
 void env_split_never_repeat(struct env *e);
 
 #endif

@@ -19,8 +19,8 @@ struct guarded_file {
     size_t size;
 };
 
-/* Installs handlers for SIGBUS, and for SIGSEGV and SIGFPE caused by work on a guarded file. They
- * are installed once per process. */
+/* Installs signal handlers, once per process. They handle SIGBUS, and also SIGSEGV and SIGFPE in a
+ * thread that is reading a guarded file (guard_at_work). */
 void guard_install(void);
 /* Stops guarding `old` and starts guarding `fresh`. Either may be NULL. Any thread may call it.
  * Files beyond the first GUARDS_MAX are ignored. */

@@ -1,4 +1,4 @@
-/* limits.h -- limits and tuning of an LMDB environment. */
+/* limits.h -- limits and tuning of an LMDB environment: one data file with its tables (env.h). */
 #ifndef STORE_LMDB_LIMITS_H
 #define STORE_LMDB_LIMITS_H
 
@@ -17,11 +17,11 @@
 /* Mapped files that guard.c watches. */
 #define GUARDS_MAX 8
 
-/* ---- growing and trimming the file ---- */
+/* ---- growing the file, and trimming it (releasing its free pages to the file system) ---- */
 
-/* Step by which the file is zero-filled ahead of LMDB: 1/N of its size, within these byte limits,
- * in multiples of the minimum. Appending would make each flush wait for the file system's
- * journal. */
+/* The file is extended with zeros before LMDB needs the space. If LMDB itself extended the file,
+ * each flush would have to wait for the file system's journal. Each extension is 1/ENV_AHEAD_PART
+ * of the file's size, as a multiple of ENV_AHEAD_MIN bytes, and at most ENV_AHEAD_MAX bytes. */
 #define ENV_AHEAD_MIN  (64u << 10)
 #define ENV_AHEAD_MAX  (1u << 20)
 #define ENV_AHEAD_PART 8
@@ -29,31 +29,38 @@
 _Static_assert(ENV_AHEAD_MAX >= ENV_AHEAD_MIN && ENV_AHEAD_MAX % ENV_AHEAD_MIN == 0, "the file grows in whole steps");
 
 #define ENV_TRIM_MIN_BYTES (1u << 20) /* smallest amount worth trimming */
-/* Time limit per call, because the writer has other work. */
+/* Time limit for one call that trims the file, because the writer has other work. */
 #define ENV_TRIM_MS 20u
-/* Bytes by which a file may exceed its size limit before it is trimmed, because moved pages stay
- * free for a while. */
+/* Bytes by which a file may exceed its size limit before it is trimmed. Some excess is normal: LMDB
+ * copies each page that it changes, and can reuse the original only later. */
 #define ENV_TRIM_SLACK_BYTES (32u << 20)
 
 /* ---- dirty pages in memory (env_spill.c) ---- */
 
-/* Memory for single dirty pages. LMDB would hold 512 MB; the applier commits typical writes
- * earlier. */
+/* Memory for the dirty pages of a transaction, excluding multi-page values. Beyond this limit they
+ * are written out before the commit, whereas LMDB itself would hold 512 MB. With typical writes,
+ * the applier commits before the limit is reached. */
 #define ENV_DIRTY_BYTES_MAX (16u << 20)
-/* Memory for multi-page values, each of which LMDB counts as one page. */
+/* Memory for multi-page values. They need their own limit, because LMDB counts each as one page. */
 #define ENV_LONG_BYTES_MAX (8u << 20)
-/* Changes between checks of these limits. Each change may add a path of pages. */
+/* Changes between checks of these two limits. Each change may dirty one page on each level of the
+ * B-tree. */
 #define ENV_SPILL_CHECK_CHANGES 64u
 
-/* ---- splitting a page that LMDB cannot split (env_split.c) ---- */
+/* ---- splitting a page that LMDB cannot split (env_split.c). raftd inserts temporary rows, the
+ * "filler", so that the page splits elsewhere. Each "trial" tests one position and size of the
+ * filler ---- */
 
-#define SPLIT_FILLER_BYTES_MAX (16u << 20) /* size of the filler's pages */
+#define SPLIT_FILLER_BYTES_MAX (16u << 20) /* bytes of the filler's pages */
 #define SPLIT_TRIALS_MAX       65536u      /* trials per change */
-#define SPLIT_TRIALS_A_SCALE   4u          /* trials until the filler's reach and size double */
-#define SPLIT_COMMIT_TRIES_MAX 3u          /* attempts of a commit that fails in the same way */
+/* After this many trials, the filler may lie twice as far from the changed key. Its size limit
+ * doubles half as often. */
+#define SPLIT_TRIALS_A_SCALE 4u
+/* Times that a transaction is repeated because a page split has failed during its commit. */
+#define SPLIT_COMMIT_TRIES_MAX 3u
 
-/* Largest value in a salvage. A larger size is treated as corrupt, and is not allocated. No entry
- * is that large. */
+/* Largest value that is read from a corrupt file (env_salvage.h). No log entry is that large, so a
+ * larger size must be corrupt, and no memory is allocated for it. */
 #define ENV_SALVAGE_VALUE_MAX_BYTES (128u << 20)
 
 #endif

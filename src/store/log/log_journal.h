@@ -30,9 +30,10 @@
  * corruption, and so is an invalid record before a valid one. Corruption is an error, because a
  * member that has lost entries or votes that it acknowledged must not vote.
  *
- * A write that failed for lack of space may still be in the file, in part or completely. A crash
- * may bring it back as long as it is the last one; the next append or a checkpoint of the
- * generation removes it (`unsure`). Not thread-safe. */
+ * A write that failed for lack of space may still be in the file, in part or completely. If the
+ * process then crashes, the replay may find that write and apply it. The next append, or a
+ * checkpoint of the generation, removes that possibility (see `unsure`). The module is not
+ * thread-safe. */
 #ifndef STORE_LOG_LOG_JOURNAL_H
 #define STORE_LOG_LOG_JOURNAL_H
 
@@ -44,21 +45,23 @@ struct log_journal {
     uint64_t generation, sequence; /* the values for the next record */
     /* The end of the current generation's records, within its half. */
     uint32_t end;
-    /* Set by ERR_IO, after which no later write may become durable. */
+    /* True after ERR_IO. No later write may become durable then. */
     bool failed;
-    /* The last append ended in ERR_NO_SPACE, so a crash may bring it back. The generation must be
-     * checkpointed, unless the next write is appended to it. */
+    /* True if the last append ended in ERR_NO_SPACE, so that a replay after a crash may still find
+     * that write. The generation must then be checkpointed, unless the next write is appended to
+     * it. */
     bool unsure;
     int fd;
     uint8_t *block; /* an aligned buffer that holds a whole record for writing; NULL: not open */
 };
 
-/* Creates the journal file in the environment's directory, preallocated and durable, and replaces
- * any existing file. Returns 0, ERR_NO_SPACE, ERR_IO or ERR_PERMISSION. */
+/* Creates the journal file in `directory`, next to the log's LMDB files, preallocated and durable,
+ * and replaces any existing file. Returns 0, ERR_NO_SPACE, ERR_IO or ERR_PERMISSION. */
 int log_journal_make(const char *directory, struct why *why);
-/* Ensures that a replay finds only durable records. A member acknowledges the entries that it has
- * replayed, but its previous process may have been killed between a write and its flush. A missing
- * file is left for the replay to report. */
+/* Flushes the journal file. Call it before a replay, so that the replay finds only durable records.
+ * A member acknowledges the entries that it has replayed, but its previous process may have been
+ * killed between a write and its flush. A missing file is not an error here, because the replay
+ * reports it. */
 int log_journal_flush(const char *directory, struct why *why);
 /* The state of the journal as recorded in the LMDB tables. */
 struct log_journal_id {
@@ -67,9 +70,10 @@ struct log_journal_id {
 };
 
 /* log_journal_replay initializes *j, and calls `take` for each record that is not checkpointed, in
- * order. It passes the record as a write with keep_from 0, together with its base and its
- * generation. The entries are valid only during the call, unless `take` adds references. It returns
- * the first error of `take`, or ERR_CORRUPT if the file is missing or corrupt. */
+ * order. `take` receives the record's generation, its content as a struct log_write with keep_from
+ * 0, and the log's base (the position before the first entry) after that write. The entries are
+ * valid only during the call, unless `take` adds references. log_journal_replay returns the first
+ * error of `take`, or ERR_CORRUPT if the file is missing or corrupt. */
 typedef int log_journal_take(void *context, uint64_t generation, const struct log_write *w, struct raft_pos base);
 int log_journal_replay(struct log_journal *j, const char *directory, struct log_journal_id id, log_journal_take *take,
                        void *context, struct why *why);

@@ -6,7 +6,7 @@
 #include "store/log/log_store.h"
 
 void log_state_clear(struct log_state *s); /* frees the arrays */
-/* Records an entry in the arrays, if it begins a term or is a configuration. */
+/* Adds an entry to s->runs if it begins a term, and to s->configs if it is a configuration. */
 void log_state_add(struct log_state *s, struct raft_pos pos, enum raft_entry_type type);
 /* Forgets all entries except those after `base`, up to and including `last`. */
 void log_state_keep(struct log_state *s, struct raft_pos base, raft_index last);

@@ -1,5 +1,4 @@
-/* log_store.h -- hard state and log entries on disk: an LMDB environment with a write-ahead
- * journal.
+/* log_store.h -- hard state and log entries on disk: an LMDB database with a write-ahead journal.
  *
  * A write for which log_store_write returned 0 survives a power cut. It is in the journal
  * (log_journal.h: one flush for each write) or, if it bypasses the journal, in LMDB (log_table.h).
@@ -8,9 +7,9 @@
  * configuration entries, so that startup reads only a few records and the journal, however long the
  * log is.
  *
- * The writer calls log_store_write, the checkpointer calls log_store_checkpoint, and any thread may
- * read. There are two locks: memory_lock, a leaf lock for the in-memory state, and table_lock,
- * which is held while LMDB is written. */
+ * The writer task calls log_store_write, the checkpointer task calls log_store_checkpoint, and any
+ * thread may read. There are two locks: table_lock is held while LMDB is written, and memory_lock
+ * guards the in-memory state. No other lock is taken while memory_lock is held. */
 #ifndef STORE_LOG_LOG_STORE_H
 #define STORE_LOG_LOG_STORE_H
 
@@ -22,7 +21,8 @@
 #include "wire/entry.h"
 #include "wire/members.h"
 
-/* A log's format is the highest that any command written to it has required (command_format). */
+/* The oldest and newest format of a log. A log's format rises when a command that needs a higher
+ * format (command_format) is written to it. */
 #define LOG_STORE_FIRST  3
 #define LOG_STORE_FORMAT 6
 
@@ -38,7 +38,8 @@ int log_store_open(const char *path, uint64_t max_size, struct log_store **out, 
  * it. */
 int log_store_open_read_only(const char *path, uint64_t max_size, struct log_store **out, struct why *why);
 void log_store_close(struct log_store *s); /* `s` may be NULL */
-/* Sets the ballast, which must outlive `s`. Call it before other threads use `s`. */
+/* Sets the ballast (disk/ballast.h), which supplies space to writes on a full disk, and must
+ * outlive `s`. Call it before other threads use `s`. */
 void log_store_use_ballast(struct log_store *s, struct ballast *b);
 /* Makes the log release its free pages to the file system whenever its file occupies much more than
  * `bytes`. Call it before other threads use `s`. */
@@ -73,9 +74,10 @@ static inline bool log_holds(const struct log_state *log, struct raft_pos pos)
     return pos.index >= log->base.index && pos.index <= log->last && log_term(log, pos.index) == pos.term;
 }
 
-/* Returns whether the log must be reset in order to follow a snapshot that was installed at the
- * entry `snapshot`. It is false for an entry before the log, because that reset would discard
- * acknowledged entries. */
+/* Returns whether the log must be reset to continue after a snapshot that ends at the entry
+ * `snapshot`. That is the case if the log does not contain that entry. However, the result is false
+ * if the snapshot ends before the log begins, because a reset would then discard acknowledged
+ * entries. */
 static inline bool log_is_superseded(const struct log_state *log, struct raft_pos snapshot)
 {
     return snapshot.index >= log->base.index && !log_holds(log, snapshot);
@@ -95,9 +97,10 @@ struct log_write {
     bool reset;
     struct raft_pos base; /* used with reset */
     raft_index first, last, keep_from;
-    /* Deletions bypass the journal, so that LMDB frees their pages at once. */
+    /* True if the deletions must bypass the journal, so that LMDB frees their pages at once. */
     bool frees_space;
-    /* Space is ample, so the write deletes little more than it adds, to keep checkpoints short. */
+    /* True if disk space is ample. The write then deletes only slightly more entries than it adds,
+     * which keeps checkpoints short. */
     bool paced;
     struct entry *const *entries; /* entries[0] has index `first` */
 };

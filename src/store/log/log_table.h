@@ -24,7 +24,8 @@ raft_term log_term_of(const MDB_val *data);
  * it. */
 struct log_table {
     struct env *env;
-    struct log_journal_id journal; /* as of opening; salt 0: there is no journal yet */
+    /* As read when the log was opened; its salt is 0 if there was no journal. */
+    struct log_journal_id journal;
     struct log_use {
         uint64_t base, entries, bytes;
     } use;
@@ -32,7 +33,8 @@ struct log_table {
     uint64_t disk_max; /* set by log_store_limit_disk */
 };
 
-/* Reads the hard state, the base and t->journal. On failure, *why names the invalid record. */
+/* Reads the hard state and the base (the position before the first entry) into *s, and reads
+ * t->journal. On failure, *why names the invalid record. */
 int log_table_read_records(struct log_table *t, MDB_txn *txn, struct log_state *s, struct why *why);
 /* Opens the tables, and fills *t and *s, which must be zeroed. The caller closes t->env and clears
  * *s, even after an error. The errors are as for log_store_open. */
@@ -45,7 +47,8 @@ int log_table_raise_format(struct log_table *t, unsigned format);
  * `base`, and records that the journal is checkpointed up to the generation `checkpointed`. If
  * w->reset is set, `base` is w->base. The errors are as for log_store_write. */
 int log_table_write(struct log_table *t, const struct log_write *w, struct raft_pos base, uint64_t checkpointed);
-/* Releases all but a few free pages if the disk needs the space. Each write also does this. */
+/* Releases all but a few of LMDB's free pages to the file system, if the disk needs the space. Each
+ * log_table_write also does this. */
 void log_table_return_pages(struct log_table *t);
 
 /* Reads like log_store_read, but only entries that have been committed to LMDB. */

@@ -6,8 +6,9 @@
 #include "store/kv/kv_store.h"
 #include "wire/catch_up.h"
 
-/* Fills in the result of a catch-up batch. The caller owns e->list afterwards. The transaction must
- * include the entry e->needed. The errors are those of kv_history.h, and leave no list. */
+/* Fills in the result fields of the catch-up batch `e` (wire/catch_up.h). The caller owns e->list
+ * afterwards. The read transaction must show the store as of the entry e->needed or later. The
+ * errors are those of kv_history.h. After an error, e->list is NULL. */
 int kv_catch_up_read(struct kv_read_txn *t, struct budget *budget, struct catch_up_batch *e);
 
 #endif

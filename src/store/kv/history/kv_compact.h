@@ -1,6 +1,6 @@
 /* kv_compact.h -- the two commands that raise the compact revision (wire/command.h). They only
- * update the metadata, and each member trims the rows later, independently. The functions return
- * the tables' errors. */
+ * update the metadata, and each member deletes the compacted history rows later, independently. The
+ * functions pass on any error from the store's tables (kv_tables.h). */
 #ifndef STORE_KV_HISTORY_KV_COMPACT_H
 #define STORE_KV_HISTORY_KV_COMPACT_H
 

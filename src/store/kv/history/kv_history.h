@@ -1,11 +1,11 @@
 /* kv_history.h -- queries of the history in a read transaction (kv_store.h). To read keys as of a
  * revision, see kv_range.h.
  *
- * Rows are indexed by revision, not by key. Most of these functions therefore scan all rows after
- * some revision, at about 50 ns per row, so call them outside the event loop. They return
- * ERR_TIMEOUT when their budget is exhausted, and may return ERR_CORRUPT. They need a store of
- * FORMAT_HISTORY or later. A read transaction can have one open cursor at a time, which must be
- * closed before the transaction. */
+ * The history has one row for each change of a key. Rows are indexed by revision, not by key. Most
+ * of these functions therefore scan all rows after some revision, at about 50 ns per row, so call
+ * them outside the event loop. They return ERR_TIMEOUT when their budget is exhausted, and may
+ * return ERR_CORRUPT. They need a store of FORMAT_HISTORY or later. A read transaction can have one
+ * open cursor at a time, which must be closed before the transaction. */
 #ifndef STORE_KV_HISTORY_KV_HISTORY_H
 #define STORE_KV_HISTORY_KV_HISTORY_H
 
@@ -19,12 +19,12 @@
 #include "wire/history.h"
 #include "wire/history_filter.h"
 
-/* ---- times (kv_times.c), which need not ascend with revisions ---- */
+/* ---- times (kv_times.c). If a clock was wrong, a later revision may have an earlier time ---- */
 
-/* Finds the last revision that was created by the time `time_ms`, or the store's revision if no
- * change came later. Revisions from a short period in which the clock was behind are not judged by
- * their own times. Returns ERR_NOT_FOUND if the time precedes the history. The result is cached in
- * a bookmark (kv_pages.c). */
+/* Finds the last revision that was created at or before `time_ms`. If no key has changed after that
+ * time, the result is the store's revision. If the clock was briefly set back, the search
+ * disregards the times of the revisions from that period. Returns ERR_NOT_FOUND if the time
+ * precedes the history. The result is cached for later calls (kv_pages.c). */
 int kv_history_revision_at(struct kv_read_txn *t, struct budget *budget, uint64_t time_ms, raft_index *out);
 
 /* The result of a search for one time among the revisions first..last. All zeros means that no
@@ -33,17 +33,18 @@ struct time_search {
     raft_index first, last;
     raft_index found; /* 0: all these revisions were created later */
 };
-/* Searches like kv_history_revision_at, but with *known instead of a bookmark. It scans only the
- * revisions that *known does not cover, and updates *known. */
+/* Searches like kv_history_revision_at, but uses *known, the result of an earlier search for the
+ * same time, as its cache. It scans only the revisions that *known does not cover, and updates
+ * *known. */
 int kv_history_search_time(struct kv_read_txn *t, struct budget *budget, uint64_t time_ms, struct time_search *known,
                            raft_index *out);
 
 struct history_age {
     uint64_t now_ms, max_ms;
 };
-/* Finds the highest compact revision that keeps the first change younger than age.max_ms, and
- * still allows reading the state before that change. A change whose time is in the future is
- * dropped together with the next change that is too old.
+/* Finds the compact revision that drops the changes older than age.max_ms. The oldest change that
+ * is younger than that is kept, and the state before that change remains readable. A change whose
+ * time is in the future is dropped as soon as a later change is too old.
  *
  * This function and kv_history_compact_revision_for_size may yield the store's revision plus 1,
  * which COMMAND_AUTO_COMPACT accepts. If there is nothing to drop, they yield
@@ -67,41 +68,43 @@ int kv_history_describe(struct kv_read_txn *t, raft_index revision, struct histo
  * ERR_NOT_FOUND if all revisions fit. */
 int kv_history_overhang(struct kv_read_txn *t, uint64_t bytes, struct history_revision *out);
 
-/* Finds the user whose changes occupy the most bytes, or the client if there are no users. Returns
- * ERR_NOT_FOUND if the history is empty. */
+/* Finds the user whose changes occupy the most bytes, or the client address if the cluster has no
+ * users. Returns ERR_NOT_FOUND if the history is empty. */
 int kv_history_find_top_writer(struct kv_read_txn *t, struct history_top_writer *out);
 
 /* ---- the changes (kv_replay.c) ---- */
 
 struct history_query {
     struct key_span keys; /* its bytes must outlive the cursor */
-    /* Selects the changes at the positions begin..end, as far as the history still has them. The
-     * caller checks that with metadata_can_follow. */
+    /* Selects the changes at the positions begin..end. Changes that have been compacted are omitted
+     * without an error, so the caller must check for that with metadata_can_follow. */
     struct history_position begin, end;
     /* An optional predicate that selects among the changes of `keys`. It is called once for each
-     * change, in order, but ahead of kv_replay_next, so it may see changes that this cursor never
-     * returns. */
+     * change, in order. The cursor reads ahead, so the predicate may see changes that
+     * kv_replay_next never returns. */
     bool (*wants)(void *context, struct history_position position, struct view key);
     void *context;
     /* An optional filter, which is applied before `wants`. It must outlive the cursor. */
     const struct history_filter *filter;
     bool newest_first;
-    /* Also read the new record. Finding it may require a scan far beyond `end`. */
+    /* True to also read the record that each change has set. Finding that record may require a scan
+     * far beyond `end`. */
     bool with_values;
-    bool with_previous; /* also read the old record */
-    /* The number of rows, of any key, after which the cursor ends early, or 0 for no limit. With
-     * newest_first, the cursor still continues to the beginning of the current revision. */
+    bool with_previous; /* true to also read the record that each change has replaced */
+    /* The cursor ends early after it has scanned this many rows, selected or not. 0 means no limit.
+     * With newest_first, the cursor first finishes the revision that it is reading. */
     uint64_t rows_max;
 };
 #define HISTORY_END ((struct history_position){UINT64_MAX, 0})
 
+/* A cursor over the changes that a query selects. */
 struct kv_replay;
 struct kv_replay *kv_replay_open(struct kv_read_txn *t, struct budget *budget, const struct history_query *query);
 /* Reads the next change, which is valid until the next call. Returns ERR_NOT_FOUND at the end, or
  * after rows_max. */
 int kv_replay_next(struct kv_replay *r, struct history_change *out);
-/* Returns whether there may be changes that the cursor has not returned. If so, *rest is the
- * `begin` of a query for them, or with newest_first its `end`. */
+/* Returns whether there may be changes that the cursor has not returned. If so, a new query can
+ * read them by using *rest as its `begin`, or as its `end` if the query is newest_first. */
 bool kv_replay_rest(const struct kv_replay *r, struct history_position *rest);
 void kv_replay_close(struct kv_replay *r); /* `r` may be NULL */
 
@@ -110,19 +113,21 @@ void kv_replay_close(struct kv_replay *r); /* `r` may be NULL */
 void kv_replay_suspend(struct kv_replay *r);
 /* Returns the memory that a suspended cursor uses. */
 size_t kv_replay_bytes(const struct kv_replay *r);
-/* Resumes a suspended cursor in a transaction with the same rows, for a query with the same keys
- * and filter. Returns false if the cursor holds changes that are outside the query or have been
- * compacted. */
+/* Resumes a suspended cursor in the transaction `t`, which must have the same history rows
+ * (kv_version_has_same_rows). `query` must have the same keys and filter as before. Returns false
+ * if the cursor has buffered changes that are outside `query` or have been compacted. */
 bool kv_replay_resume(struct kv_replay *r, struct kv_read_txn *t, struct budget *budget,
                       const struct history_query *query);
 
 /* ---- undo (kv_undo.c) ---- */
 
 /* Computes what a COMMAND_UNDO would do, and passes each key to `visit`, which may be NULL. `undo`
- * must not have a plan yet, and its bytes_max is ignored. *runs receives the rows of a plan, whose
- * `planned` is the store's revision. Pass NULL for `runs` if the entry will have no plan. Returns
- * ERR_NOT_FOUND if the revision has been compacted, and ERR_INVALID if `undo` names a revision
- * above the store's. */
+ * must not have a plan yet (see struct undo), and its bytes_max is ignored.
+ *
+ * *runs receives the list of history rows to undo. To give the command a plan, set undo.runs to
+ * that list, and undo.planned to the store's revision. Pass NULL for `runs` if the command will
+ * have no plan. Returns ERR_NOT_FOUND if undo->revision has been compacted, and ERR_INVALID if
+ * `undo` names a revision above the store's. */
 int kv_history_plan_undo(struct kv_read_txn *t, struct budget *budget, const struct undo *undo, undo_visitor *visit,
                          void *context, struct bytes *runs, struct undo_plan *out);
 

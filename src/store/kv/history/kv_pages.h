@@ -1,8 +1,9 @@
 /* kv_pages.h -- paginates the changes in the history, newest first.
  *
- * Each page leaves its cursor in a bookmark (kv_bookmarks.h), so all pages together cost as much as
- * one long read. A page that finds no bookmark returns the same changes, but first has to scan
- * those that it skips. The rules of kv_history.h apply. */
+ * Each page leaves its cursor for the next page in a cache entry, called a bookmark
+ * (kv_bookmarks.h). So all pages together cost as much as one long read. A page that finds no
+ * bookmark returns the same changes, but first has to scan the changes that precede its start. The
+ * rules of kv_history.h apply. */
 #ifndef STORE_KV_HISTORY_KV_PAGES_H
 #define STORE_KV_HISTORY_KV_PAGES_H
 
@@ -11,7 +12,8 @@
 
 #include "store/kv/history/kv_history.h"
 
-/* The start of a page: in `revision`, after `passed` of the changes that the query selects. */
+/* The start of a page. The page begins within `revision`, and skips the first `passed` selected
+ * changes of that revision. */
 struct page_start {
     raft_index revision; /* 0: start with the newest change */
     uint64_t passed;
@@ -23,8 +25,8 @@ struct page_query {
     /* An optional predicate that selects among the keys. */
     bool (*selects)(void *context, struct view key);
     void *context;
-    /* Identifies `selects`. It may be equal only in queries whose predicates select the same
-     * keys. */
+    /* Bytes that identify the predicate `selects` in bookmarks. Two queries may have the same bytes
+     * only if their predicates select the same keys. */
     struct view selects_id;
     struct page_start start;
 };

@@ -9,16 +9,17 @@
 #include "store/kv/kv_tables.h"
 #include "wire/history.h"
 
-/* The tables must have the history rows after the cursor's revision. Nothing else may call their
- * `find` until the cursor is closed or moved. The cursor uses at most 16 MB for the keys that those
- * rows have changed. */
+/* The cursor combines the current records with the history rows after its revision, so the tables
+ * must have those rows. Nothing else may call the tables' `find` until the cursor is closed or
+ * moved. The cursor remembers which keys those rows have changed, and uses at most 16 MB for
+ * that. */
 struct kv_past;
 struct kv_past *kv_past_new(const struct kv_tables *tables, raft_index revision, struct key_span keys);
 /* Returns a cursor that reads a range in descending order. The tables must support
  * KV_FIND_BEFORE. */
 struct kv_past *kv_past_new_descending(const struct kv_tables *tables, raft_index revision, struct key_span keys);
-/* Limits the memory for changed keys to KV_PAST_SMALL_BYTES from now on. The cursor then scans the
- * rows more often. */
+/* Limits the memory in which the cursor remembers changed keys to KV_PAST_SMALL_BYTES from now on.
+ * The cursor then scans the history rows more often. */
 void kv_past_keep_small(struct kv_past *p);
 void kv_past_close(struct kv_past *p); /* `p` may be NULL */
 
@@ -26,8 +27,8 @@ void kv_past_close(struct kv_past *p); /* `p` may be NULL */
  * After an error, out->key is the key of the corrupt record if that key is known and in the range,
  * and is otherwise empty. */
 int kv_past_next(struct kv_past *p, struct record *out);
-/* Works like kv_past_next, but avoids reading the value if possible, so the record may be
- * corrupt. */
+/* Works like kv_past_next, but avoids reading the value if possible. The record is then not
+ * verified, so it may be corrupt. */
 int kv_past_skim(struct kv_past *p, struct record *out);
 
 /* Returns the boundary between the keys already returned and the remaining keys. In ascending order
@@ -38,12 +39,13 @@ struct view kv_past_edge(const struct kv_past *p);
  * within the range or at its end. */
 void kv_past_seek(struct kv_past *p, struct view edge);
 
-/* Makes the cursor continue in other tables, which have reached `store_revision` and can be read as
- * of the cursor's revision. If they are a later state of the same file, it scans only the new
- * rows. */
+/* Makes the cursor continue in other tables, usually those of a newer read transaction.
+ * `store_revision` is the store's revision in those tables, and the cursor's revision must not be
+ * compacted there. If they are a later state of the same file, the cursor scans only the new
+ * history rows. */
 void kv_past_move(struct kv_past *p, const struct kv_tables *tables, raft_index store_revision);
-/* Discards the results of the rows scanned so far. Call it before a move to tables that are not a
- * later state of the same file. */
+/* Discards what the cursor has learned from history rows. Call it before kv_past_move if the new
+ * tables are not a later state of the same file. */
 void kv_past_forget(struct kv_past *p);
 /* Returns the memory that the cursor uses. */
 size_t kv_past_bytes(const struct kv_past *p);

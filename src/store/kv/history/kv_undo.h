@@ -5,8 +5,8 @@
 #include "store/kv/kv_applying.h"
 #include "wire/command.h"
 
-/* Applies the undo. The outcome in a->result must be COMMAND_DONE on entry. Returns the tables'
- * errors. */
+/* Applies the undo. The caller must have set a->result->outcome to COMMAND_DONE. Passes on any
+ * error from a->tables. */
 int kv_undo_apply(struct kv_applying *a, const struct undo *undo);
 
 #endif

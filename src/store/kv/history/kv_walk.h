@@ -29,16 +29,21 @@ struct kv_walk {
 
     /* The following fields are initially zero. */
     struct row_run run; /* the current run; its count is the number of rows left in it */
-    uint64_t ordinal;   /* the number of rows read so far, of any key */
-    bool is_of_user;    /* the filter's user wrote the last row read; not set in a WALK_OF_RUNS */
+    uint64_t ordinal;   /* rows read so far, selected or not */
+    /* True if the filter's user wrote the last row read. A WALK_OF_RUNS does not set it. */
+    bool is_of_user;
 };
 
 /* Reads the next selected row. Returns ERR_NOT_FOUND at the end. */
 int kv_walk_take(struct kv_walk *w, struct history_row *out);
 
-/* Computes a note (key_notes.h) for each key of a scan, from the rows of a second scan, `evidence`.
- * The keys may not fit in memory, so the lookup holds notes only for a window of them, and repeats
- * the second scan for each window. It does no work until the first kv_lookup_get. */
+/* Answers a question about each key that a main scan returns, for example whether another user has
+ * changed the key. The result for a key is a struct key_note (key_notes.h), which is computed from
+ * the rows of a second scan, `evidence`.
+ *
+ * The notes of all keys may not fit in memory. The lookup therefore holds notes only for a
+ * "window", the next KV_LOOKUP_KEYS_MAX keys of the main scan, and repeats the second scan for each
+ * window. It does no work until the first kv_lookup_get. */
 struct kv_lookup {
     struct kv_walk evidence;
     /* Called for each row of `evidence`, to update the note of that row's key. */
@@ -49,9 +54,10 @@ struct kv_lookup {
     struct history_position window_end; /* initially zero */
 };
 
-/* Sets *out to the note for the next row of *from, which has the position `position` and the key
- * `key`. Later calls must be for the same row or later rows. The call invalidates the views of
- * rows. */
+/* Sets *out to the note for the key of one row of the main scan. *from is the state of that scan
+ * just before the row, and `position` and `key` are those of the row. Later calls must be for the
+ * same row or for later rows. The call may read other rows, which invalidates the views in any row
+ * that was read before. */
 int kv_lookup_get(struct kv_lookup *q, const struct kv_walk *from, struct history_position position, struct view key,
                   struct key_note *out);
 void kv_lookup_clear(struct kv_lookup *q);
