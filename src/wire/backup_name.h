@@ -15,7 +15,8 @@
 #include "wire/limits.h"
 
 struct backup_name {
-    uint64_t time_ms; /* Unix time, in whole seconds; the backup contains no later change */
+    /* Unix time in milliseconds, rounded to whole seconds. The backup contains no later change. */
+    uint64_t time_ms;
     uint64_t cluster;
     uint64_t serial;   /* from 1 */
     uint64_t revision; /* the store's revision */

@@ -1,9 +1,9 @@
 /* catch_up.h -- a catch-up batch: the part of the store's history that some lagging watches need
  * next.
  *
- * One scan of the history rows serves all readers of a batch, regardless of their number. The feed
- * requests the batch (api_common/feed.h), and another thread fills it
- * (store/kv/history/kv_catch_up.h). */
+ * Each of these watches is a "reader" of the batch. One scan of the history rows serves all
+ * readers, regardless of their number. The event loop requests the batch (api_common/feed.h), and
+ * another thread fills it (store/kv/history/kv_catch_up.h). */
 #ifndef WIRE_CATCH_UP_H
 #define WIRE_CATCH_UP_H
 
@@ -38,19 +38,21 @@ struct catch_up_batch {
     /* The request. */
     struct catch_up_reader *readers;
     size_t reader_count;
-    /* The start of the scan; a reader that is further behind gets nothing. */
+    /* The position at which the scan starts. A reader whose `from` is earlier gets nothing. */
     struct history_position begin;
     raft_index needed; /* the store must have published this entry */
+    /* True to also read the record that each change has replaced. */
     bool with_previous;
     uint64_t rows_max, bytes_max; /* the scan ends when it reaches either limit */
 
     /* The result. */
-    /* metadata.first; if `begin` precedes that revision, there is no list. */
+    /* The oldest revision whose changes are still in the history (metadata.first). If `begin`
+     * precedes that revision, `list` is NULL. */
     raft_index first;
     struct changes *list; /* the changes, with complete values; NULL: nothing was read */
     /* The list has every change that the readers need before this position. */
     struct history_position end;
-    bool is_at_end; /* the store has no row at or after `end` */
+    bool is_at_end; /* true if the store has no row at or after `end` */
 };
 
 #endif

@@ -1,9 +1,11 @@
-/* changes.h -- a change list: the keys that consecutive entries have set or deleted, in order.
- * Reads of unpublished keys, waiting requests, watches and TTL countdowns all use these lists.
+/* changes.h -- a change list: the keys that consecutive entries have set or deleted, in order. The
+ * applier produces a list for each batch of entries. The lists serve watches, requests that wait
+ * for a key to change, TTL expiry, and reads of changes that are not published yet.
  *
- * A change occupies its key, the previous value and about 20 bytes, because the new value stays in
- * the log entry. One thread fills a list. After that, only two fields change: the atomic reference
- * count, and `search`, which belongs to one thread. */
+ * The list stores the key of each change, the previous value, and about 20 further bytes. It does
+ * not copy the new value, but refers to it in the log entry. One thread fills a list. After that,
+ * only two fields change: the atomic reference count, and `search`, which only one thread may
+ * use. */
 #ifndef WIRE_CHANGES_H
 #define WIRE_CHANGES_H
 
@@ -19,52 +21,68 @@ enum key_event { KEY_SET, KEY_DELETED, KEY_EXPIRED };
 
 struct key_change {
     enum key_event kind;
-    bool had_ttl;        /* the key had a TTL before the change */
-    bool keeps_revision; /* the change is to a lease, and does not advance the store's revision */
-    /* The new record. A deletion has only key and revision. In a change from changes_next, `value`
-     * has only its size (see changes_find_value). */
+    bool had_ttl; /* true if the key had a TTL before the change */
+    /* True if the change does not advance the store's revision. This applies only to changes of
+     * leases. */
+    bool keeps_revision;
+    /* The new record. For a deletion, only its key and revision are set. changes_next sets the size
+     * of record.value, but the data is valid only after changes_find_value. */
     struct record record;
-    /* The value's offset in the entry; 0: it is not in the entry, and record.value is complete. */
+    /* The offset of the new value within the log entry. It is 0 if the entry does not contain the
+     * value, in which case the list holds a copy and record.value is already valid. */
     uint64_t value_at;
-    /* The ordinal among its revision's key changes, from 0; leases are not counted. */
+    /* The position of this change among the changes of its revision, counted from 0. Changes of
+     * leases are not counted. */
     uint64_t number;
-    /* The record before the change. Its revision is 0 if there was none, or if it is omitted. */
+    /* The record before the change. Its revision is 0 if the key did not exist, or if
+     * `lacks_previous` is true. */
     struct record previous;
-    bool lacks_previous; /* there was a previous record, but it is omitted */
+    bool lacks_previous; /* true if a previous record existed, but the list omits it */
 };
 
-/* An index for finding the changes of a few keys in a long list (changes_skip). */
+/* An index of a long change list by key. It lets a reader that wants only a few keys skip the other
+ * changes (changes_skip). */
 struct changes_search {
-    uint64_t skipped_bytes; /* bytes of the list that all its readers together have skipped */
-    /* The offsets of the changes, as uint32_t, in runs of consecutive changes. Each run is sorted
-     * by key. */
+    /* The bytes of the list that readers have scanned without finding their keys, in total. The
+     * index is built only once this shows that it is worthwhile. */
+    uint64_t skipped_bytes;
+    /* The offsets of the changes in the list, as uint32_t. The list is indexed in groups of
+     * CHANGES_INDEX_RUN consecutive changes, and the offsets of each group are sorted by key. */
     struct bytes index;
-    size_t indexed_bytes; /* bytes of the list that the index covers; it grows run by run */
+    size_t indexed_bytes; /* bytes at the start of the list that are indexed so far */
 };
 
 struct changes {
     atomic_uint refs;
-    bool has_ttl;              /* some key had or has a TTL */
+    bool has_ttl;              /* true if any changed key had or has a TTL */
     raft_index first, last;    /* the indexes of the entries that the list covers */
     raft_index store_revision; /* the store's revision after these entries; 0: unknown */
-    /* The index of the last entry whose changes are not all listed, or 0. Such an entry ends a
-     * restore, or has changed too many keys. */
+    /* The index of the last entry whose changes are missing from the list, in whole or in part, or
+     * 0 if the list is complete. Changes are missing if an entry completes a restore, or if the
+     * list has reached CHANGES_BYTES_MAX. */
     raft_index unlisted;
+    /* The encoded changes, to be read with changes_next. */
     struct bytes list;
-    /* Transaction outputs (txn_output.h), kept until the applier has delivered the results. */
+    /* The records that the transactions among these entries have read (txn_output.h). They are kept
+     * until the applier has delivered the results to the waiting requests. */
     struct bytes outputs;
-    /* The users, roles and rate limits that the entries have changed (auth_update.h), kept until
-     * the applier has passed them on. This buffer may overflow. */
+    /* The users, roles and rate limits that the entries have changed (auth_update.h). They are kept
+     * until the applier has copied them to the member's in-memory users (store/kv/auth_mirror.h).
+     * If they exceed CHANGES_AUTH_MAX, auth.overflow is set, and the applier reloads all users
+     * instead. */
     struct bytes auth;
     struct changes_search search;
 };
 
-/* Returns an empty list with one reference. */
+/* Returns an empty list with one reference, for the entries from the index `first` on. */
 struct changes *changes_new(raft_index first);
-/* Appends a change. Its value is copied unless it points into the entry `e`, which may be NULL. */
+/* Appends a change that the entry `e` has made. The new value is copied only if it does not point
+ * into `e`. `e` may be NULL. */
 void changes_add(struct changes *c, const struct key_change *change, const struct entry *e);
-/* Returns the buffer for the next entry's output. It has space for TXN_WRITE_OUTPUT_MAX more bytes
- * unless changes_outputs_are_full, so a batch with waiting clients must end at that point. */
+/* changes_begin_output returns c->outputs, with a limit that lets the next entry append
+ * TXN_WRITE_OUTPUT_MAX bytes. That much space is guaranteed only while changes_outputs_are_full
+ * returns false. If clients wait for the outputs, the caller must therefore end the batch as soon
+ * as it returns true. */
 struct bytes *changes_begin_output(struct changes *c);
 bool changes_outputs_are_full(const struct changes *c);
 struct changes *changes_finish(struct changes *c); /* frees unused memory; returns c */
@@ -73,20 +91,22 @@ void changes_unref(struct changes *c); /* `c` may be NULL */
 
 /* Decodes the change at *offset in the list, and advances *offset. Returns false at the end. */
 bool changes_next(const struct changes *c, size_t *offset, struct key_change *out);
-/* Makes the change's value point into `e`, the entry that made the change. */
+/* Completes a change from changes_next: makes its new value point into `e`, which must be the entry
+ * that made the change. */
 void changes_find_value(struct key_change *change, const struct entry *e);
 
 /* A contiguous range of keys, such as all keys with a prefix. */
 struct key_interval {
-    /* A lower bound of the interval. No key outside the interval lies between this bound and the
-     * interval's keys. */
+    /* The start of the interval, such as the prefix. `has` must be true for all keys from this
+     * bound up to the end of the interval. */
     struct view lower_bound;
+    /* Returns whether `key` is in the interval. */
     bool (*has)(const void *context, struct view key);
     const void *context;
 };
-/* Records that a reader has scanned the changes at the offsets begin..end without finding any of
- * its keys. Returns the offset at which to continue: no change from `end` up to that offset affects
- * one of the keys. */
+/* Lets a reader skip changes that do not affect `keys`. Call it after scanning the changes at the
+ * offsets begin..end without finding any of those keys. Returns the offset at which to continue,
+ * which is `end` or later. No change between `end` and that offset affects one of the keys. */
 size_t changes_skip(struct changes *c, size_t begin, size_t end, const struct key_interval *keys);
 
 #endif

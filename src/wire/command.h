@@ -33,30 +33,32 @@ enum command_op {
     /* Sets the records in `value` (command_part_append) atomically. If a key occurs more than once,
      * its last record wins. */
     COMMAND_SET_MANY = 7,
-    /* Upgrades the store to the format `format`. Before the first upgrade, the commands below have
-     * no effect, and records have no attributes. */
+    /* Upgrades the store to the format `format`. Before the first upgrade, the ops with higher
+     * numbers have no effect, and records have no attributes. */
     COMMAND_FORMAT = 8,
     COMMAND_SET_TTL = 9, /* a SET with the TTL `ttl_ms` */
     COMMAND_TXN = 10,    /* `value` holds the steps (txn.h) */
     COMMAND_EXPIRE = 11, /* a TXN with which the leader deletes expired keys */
 
-    /* The following commands need FORMAT_HISTORY, and always have an envelope. */
+    /* The following commands need FORMAT_HISTORY, and always have a struct envelope. */
     /* The leader raises the compact revision to `compact_revision`, at most to the store's revision
-     * plus 1. If that drops the changes of the store's revision, the entry becomes an empty
-     * revision (metadata.h), so that a watch can begin at the revision of a read. */
+     * plus 1. If that drops even the changes of the store's current revision, this entry's index
+     * becomes the store's revision, although no key changes. A watch can then still begin at the
+     * revision that a read returns. */
     COMMAND_AUTO_COMPACT = 12,
     /* A client raises the compact revision. The outcome is ABSENT if `compact_revision` is above
      * the store's revision, or is not above the revision of an earlier COMPACT. */
     COMMAND_COMPACT = 13,
-    /* Performs `undo`. The outcome is FAILED_CONDITION if a key has changed since. For the outcome
-     * ABSENT, see enum command_absence. */
+    /* Performs `undo`. The outcome is FAILED_CONDITION if one of the keys was changed again after
+     * the revision that is undone, or after undo.seen. For the outcome ABSENT, see enum
+     * command_absence. */
     COMMAND_UNDO = 14,
     /* Restarts the key's TTL (record.started_ms) if the condition holds. This does not count as a
      * change of the key. The outcome is ABSENT if the key does not exist or has no TTL of its
      * own. */
     COMMAND_RENEW = 15,
     COMMAND_RENEW_LEASE = 16, /* restarts the TTL of the lease that `key` identifies */
-    COMMAND_ELAPSED = 17,     /* only delivers its envelope to the store */
+    COMMAND_ELAPSED = 17,     /* has no effect except to record the times in its envelope */
 
     /* A revision bump: the store and the log continue after the index `bump`
      * (server/state/revision_bump.h). Needs FORMAT_USERS. */
@@ -72,11 +74,11 @@ enum command_op {
  * cluster has none either. */
 struct envelope {
     struct origin origin;
-    /* The history size limit. If one of the entry's changes would raise metadata.kept.bytes above
-     * it, the entry keeps no history and becomes the compact revision. This lets a deletion succeed
-     * on a full disk. */
+    /* The history size limit, in bytes. If the entry's changes would make the history
+     * (metadata.kept.bytes) larger, the store keeps no history for the entry, and the entry's index
+     * becomes the compact revision. This lets a deletion succeed on a full disk. */
     uint64_t history_limit;
-    uint64_t elapsed_ms; /* the leaders' elapsed-time counter (metadata.h); 0: unknown */
+    uint64_t elapsed_ms; /* the time that counts against TTLs (metadata.elapsed_ms); 0 if unknown */
 };
 
 enum undo_scope {
@@ -92,11 +94,12 @@ struct undo {
     raft_index seen;
     uint64_t bytes_max; /* the undo fails if it needs more store space (struct undo_plan) */
 
-    /* The plan, which needs FORMAT_USERS. Without a plan, the fields below are empty, and the
-     * applier reads all history rows from `revision` on. */
+    /* The fields below are the "plan": the history rows to undo, which were found before the
+     * command was proposed. A plan needs FORMAT_USERS. Without a plan, these fields are empty, and
+     * the applier reads all history rows from `revision` on. */
     raft_index planned;        /* the store's revision when the plan was made; 0: no plan */
     struct view runs;          /* the history rows whose old records are restored (row_runs.h) */
-    struct view more_prefixes; /* UNDO_PREFIX: as in struct history_choice */
+    struct view more_prefixes; /* UNDO_PREFIX: further prefixes (history_prefixes_append) */
     struct view user;          /* UNDO_PREFIX: only this user's changes are undone; empty: all */
 };
 
@@ -153,9 +156,11 @@ enum command_absence {
     COMMAND_NO_SPACE /* an UNDO needs more than its bytes_max */
 };
 
-/* The comparisons of a transaction that do not hold, including skipped ones. Comparisons are
- * numbered from 0 in step order, and must be added in that order. They form blocks of
- * COMMAND_COMPARES_REPORTED, and only the first block that contains a failure is recorded. */
+/* Records which comparisons of a transaction do not hold, including comparisons that were skipped.
+ * Comparisons are numbered from 0 in step order, and must be added in that order. The struct has
+ * bits for only one block of COMMAND_COMPARES_REPORTED comparisons: the first block that contains a
+ * failure. For example, with blocks of 128, if comparison 130 is the first to fail, `block` is 1
+ * and `bits` covers the comparisons 128 to 255. */
 struct command_failures {
     uint64_t bits[COMMAND_COMPARES_REPORTED / 64];
     unsigned block;
@@ -180,9 +185,9 @@ struct command_result {
     /* The result of a transaction. */
     struct command_failures failed;
     enum command_absence absent;
-    /* The location of its output (txn_output.h) in changes.outputs. */
+    /* The location of the transaction's output (txn_output.h) in changes.outputs. */
     size_t output_at, output_size;
-    bool output_too_long; /* the steps have run, but their output was dropped */
+    bool output_too_long; /* true if the steps have run, but their output was dropped */
 };
 
 /* Returns the command as a finished entry (entry_finish) of type RAFT_COMMAND. It makes one
@@ -197,7 +202,7 @@ int command_verify(struct view payload);
  * as command_entry does. */
 int command_accept(struct entry *e);
 
-/* Bytes that precede a record's key. */
+/* Bytes that precede each record's key in the value of a RESTORE_PART or SET_MANY. */
 #define COMMAND_PART_OVERHEAD 6u
 /* Maximum size of an encoded record, excluding its key and value. */
 #define COMMAND_PART_OVERHEAD_MAX (COMMAND_PART_OVERHEAD + 17u + 16u)
@@ -239,9 +244,10 @@ void command_record_time(const struct command *c, struct metadata *metadata);
  * key's revision, or 0 if the key does not exist. Returns whether the command changes the key. */
 bool command_decide(const struct command *c, raft_index index, raft_index current, struct command_result *out);
 /* Computes the result of a restore command that is applied as the entry `index`. `begin` is the
- * index of the unfinished restore, or 0, and `staged` is its number of records. The outcome
- * FAILED_CONDITION means that `c` belongs to another restore and changes nothing. ABANDONED means
- * that the staged records are deleted. */
+ * index of the RESTORE_BEGIN of the restore in progress, or 0 if there is none. `staged` is the
+ * number of records that this restore has received so far. The outcome FAILED_CONDITION means that
+ * `c` belongs to another restore and changes nothing. ABANDONED means that the staged records are
+ * deleted. */
 void command_decide_restore(const struct command *c, raft_index index, raft_index begin, uint64_t staged,
                             struct command_result *out);
 

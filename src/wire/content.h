@@ -10,9 +10,9 @@
 #include "wire/metadata.h"
 #include "wire/record.h"
 
-/* Returns the XXH3 of the record's value, seeded with the XXH3 of its key. The key's hash is seeded
- * with the record's revision or, if the record has an extension (record.h), with the XXH3 of the
- * extension, which is in turn seeded with the revision. */
+/* Returns the hash of a record. It is a chain of XXH3 hashes, in which each result is the seed of
+ * the next. The first seed is the record's revision. The chain covers the record's encoded
+ * attributes if it has any (the extension, see record.h), then its key, and then its value. */
 uint64_t content_record_hash(const struct record *r);
 /* Returns the XXH3 of the configuration, seeded with its index, or 0 if there is none (index 0). */
 uint64_t content_config_hash(raft_index index, const struct members *members);
@@ -24,11 +24,14 @@ uint64_t content_row_hash(const struct history_row *row, const struct record *ol
  * rows. It is 0 before FORMAT_HISTORY. */
 uint64_t content_metadata_hash(const struct metadata *m);
 
-/* The hashes above are sums, so the difference of two reveals the hash of one record, against which
- * a client could test guesses of the value. content_hmac returns an HMAC-SHA256 under the cluster's
- * key, which reveals only whether members agree. The HMAC also covers the kind of hash and its
- * index or revision. Otherwise a client could write a record that cancels out its guess, and see an
- * earlier hash reappear. */
+/* Clients must not see the store's hashes directly. They are sums, so subtracting the hash before a
+ * write from the hash after it yields the hash of one record. A client could test guesses of that
+ * record's value against it.
+ *
+ * content_hmac therefore returns an HMAC-SHA256 of a hash under the cluster's secret key, which
+ * reveals only whether members agree. The HMAC also covers the kind of hash and its index or
+ * revision (`at`). Otherwise equal sums would give equal HMACs, and a client could still confirm a
+ * guess, by writing a record that makes an earlier HMAC reappear. */
 enum content_hash_kind { CONTENT_OF_STORE = 1, CONTENT_OF_RECORDS = 2, CONTENT_OF_KEYS = 3 };
 struct content_hash {
     enum content_hash_kind kind;

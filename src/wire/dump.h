@@ -59,28 +59,31 @@ struct dump_header {
     struct raft_pos position;
     raft_index config_index;  /* 0: no configuration yet */
     raft_index restoring;     /* the index at which an unfinished restore began; 0: none */
-    struct metadata metadata; /* without `dropped` */
+    struct metadata metadata; /* metadata.dropped is not part of a dump */
     struct members members;
 };
 
 /* These functions store and read the cluster's authentication mode in a backup's header. The mode
  * is kept in metadata.changed_ms, which a backup does not need because it has no history. Releases
- * that predate modes can therefore still read the file. Their backups, and all snapshots, have a
- * time or 0 in that field, which reads as AUTH_MODE_UNKNOWN unless authentication is enabled. */
+ * that predate modes can therefore still read the file. In backups from those releases, and in all
+ * snapshots, the field holds a time or 0. The mode is then AUTH_MODE_UNKNOWN, unless the metadata
+ * shows that authentication is enabled. */
 void dump_set_auth_mode(struct dump_header *h, enum auth_mode mode);
 enum auth_mode dump_auth_mode(const struct dump_header *h);
 
-/* A member writes dump formats 2 and 3 only for snapshots of an old store. They are still needed,
- * because the majority for the format upgrade may depend on a lagging member. */
+/* A member writes dump formats 2 and 3 only for snapshots of a store in an old format. Such
+ * snapshots are still needed: the format upgrade needs a majority, which may include a lagging
+ * member that must first receive a snapshot. */
 
 /* ---- encoding: header, rows, users, records, (dump_encode_staged, records,) end ---- */
 struct dump_encoder {
-    struct bytes *out; /* the caller may empty it between calls; it must not overflow */
+    /* The output. The caller may empty it between calls. Its limit must never be reached. */
+    struct bytes *out;
     struct checksum_stream *sum;
     uint64_t count;
     uint64_t hash;       /* the hash of the content encoded so far */
-    bool has_old_leases; /* the dump format is older than 4 (old/old_lease.h) */
-    bool in_staged;      /* the records that follow are staged */
+    bool has_old_leases; /* true if leases are written with special keys (old/old_lease.h) */
+    bool in_staged;      /* true if the records that follow belong to an unfinished restore */
 };
 struct dump_encoder dump_encode_header(const struct dump_header *h, struct bytes *out);
 /* Encodes a history row. `old` is all zeros if the row has no old record. */
@@ -98,8 +101,8 @@ uint64_t dump_encode_end(struct dump_encoder *e);
  * format ---- */
 struct reader;
 bool dump_read_header(struct reader *r);
-/* Reads the next history row. row->before counts from the first row of the dump. Returns false
- * after the last row, or on an error. */
+/* Reads the next history row. row->before receives the totals of the preceding rows in the dump.
+ * Returns false after the last row, or on an error. */
 bool dump_read_row(struct reader *r, struct history_row *row, struct record *old);
 /* Reads the next record of a user, role or rate limit, for auth_record_decode. It skips any unread
  * history rows. Returns false after the last such record, or on an error. */

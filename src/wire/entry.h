@@ -42,8 +42,8 @@ struct entry {
     atomic_uint refs;
     uint32_t size;             /* the size of `bytes`: header and payload */
     uint64_t payload_checksum; /* valid only until entry_stamp */
-    /* The cost is final before the entry is proposed. An entry that was read from the log has only
-     * cost.logged. */
+    /* The disk space that the entry needs (cost.h). It does not change once the entry is proposed.
+     * In an entry that was read from the log, only cost.logged is set. */
     struct cost cost;
     uint8_t bytes[];
 };

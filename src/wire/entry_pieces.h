@@ -19,8 +19,9 @@ void entry_pieces_encode_offset(uint32_t offset, struct bytes *out);
 /* Adds a piece to *collected, which holds the pieces of one connection and is initially empty.
  * Returns 0 or ERR_MALFORMED. */
 int entry_pieces_add(struct bytes *collected, struct view piece);
-/* Decodes an append like message_decode, but takes its entry from *collected, which it frees.
- * Returns ERR_NOT_FOUND if a piece is missing. */
+/* Decodes the payload of a FRAME_APPEND_OF_PIECES like message_decode. The message's entry is taken
+ * from the pieces in *collected, and that buffer is freed. Returns ERR_NOT_FOUND if a piece is
+ * missing. */
 int entry_pieces_decode_append(struct bytes *collected, struct view append, struct incoming *in);
 
 #endif

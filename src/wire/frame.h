@@ -15,9 +15,9 @@
  *     24  payload
  *
  * If members share a secret, the connecting side begins with a CHALLENGE, and the other side
- * responds with one. Then each frame has a MAC of 16 bytes (net/secret.h) over bytes 0..15 and the
- * payload in place of its checksum. Only FRAME_UNAUTHENTICATED never has a MAC. All frames after
- * the WELCOME are inside TLS, and have a checksum again. */
+ * responds with one. From then on, a MAC of 16 bytes (net/secret.h) replaces the checksum of each
+ * frame. The MAC covers bytes 0..15 and the payload. Only FRAME_UNAUTHENTICATED never has a MAC.
+ * All frames after the WELCOME are inside TLS, and have a checksum again. */
 #ifndef WIRE_FRAME_H
 #define WIRE_FRAME_H
 
@@ -48,8 +48,8 @@ enum frame_type {
     FRAME_HASH = 7,          /* the hash of the sender's store (integrity.h) */
     FRAME_HASH_MISMATCH = 8, /* the receiver's store differs from the majority's */
     FRAME_CHALLENGE = 9,     /* a nonce; before the HELLO */
-    /* Replaces WELCOME to refuse a connection, only with REFUSAL_SECRET. Any server may send it,
-     * without a MAC. */
+    /* Refuses a connection instead of WELCOME, always with the reason REFUSAL_SECRET. It has no
+     * MAC, so a server can send it even if it does not know the secret. */
     FRAME_UNAUTHENTICATED = 10,
     FRAME_ABOUT = 11, /* the sender's software and settings; follows the WELCOME */
     /* A forwarded request or its response: any number of FRAME_FORWARD_PART, then FRAME_FORWARD
@@ -57,11 +57,11 @@ enum frame_type {
     FRAME_FORWARD_PART = 12,
     FRAME_FORWARD = 13,
     FRAME_SPACE = 14,  /* space_report.h */
-    FRAME_SURVEY = 15, /* survey.h */
+    FRAME_SURVEY = 15, /* a request for the receiver's activity report (survey.h) */
     FRAME_SURVEY_RESPONSE = 16,
     FRAME_ENTRY_PIECE = 17, /* entry_pieces.h; only after the upgrade to store format 6 */
     FRAME_APPEND_OF_PIECES = 18,
-    FRAME_EXPECTATION = 19 /* the optional response to REFUSAL_CLUSTER */
+    FRAME_EXPECTATION = 19 /* struct expectation; may be sent in response to REFUSAL_CLUSTER */
 };
 
 struct frame_header {
@@ -81,8 +81,9 @@ int frame_header_decode(const uint8_t in[FRAME_HEADER_SIZE], uint32_t limit, str
 /* Verifies the checksum of a frame. Returns 0 or ERR_CORRUPT. */
 int frame_verify(const uint8_t header[FRAME_HEADER_SIZE], struct view payload);
 
-/* Moves *more to the end of `queue`, the forwarded bytes that wait at one end of a connection.
- * Returns false, and discards *more, if the queue would exceed FRAME_QUEUE_MAX. */
+/* Moves *more to the end of `queue`. A queue holds the forwarded requests and responses that are
+ * waiting at one end of a connection. Returns false, and discards *more, if the queue would exceed
+ * FRAME_QUEUE_MAX. */
 bool frame_queue(struct bytes *queue, struct bytes *more);
 
 struct hello {
@@ -101,7 +102,8 @@ int hello_decode(struct view in, struct hello *out); /* ERR_MALFORMED */
 struct welcome {
     uint16_t version; /* the highest that both sides support */
     raft_id id;
-    /* The leader, or a voter if none is known, so that the sender can find it; 0: none. */
+    /* The leader's id, so that the connecting side can find the leader. If no leader is known, it
+     * is the id of some voter instead, or 0. */
     raft_id leader;
     char leader_peer[ADDRESS_MAX]; /* that member's peer address, or "" */
 };
@@ -116,7 +118,7 @@ enum about_option { ABOUT_HISTORY_MS, ABOUT_HISTORY_SIZE, ABOUT_MAX_DB_SIZE, ABO
 struct about {
     char version[32];      /* the version of raftd; "": unknown */
     uint16_t store_format; /* the newest store format that the member can read */
-    bool tls;              /* the member's client port accepts only TLS */
+    bool tls;              /* true if the member's client port accepts only TLS */
     /* A hash of the options that determine which clients the member admits (auth/users.h), or all
      * zeros if it admits every client. */
     uint8_t users[32];
@@ -146,10 +148,12 @@ struct refusal {
 void refusal_encode(const struct refusal *in, struct bytes *out);
 int refusal_decode(struct view in, struct refusal *out);
 
-/* The member that a leader or candidate expected at an address where it found another cluster
- * (server/state/split_brain.h). Releases before 0.6.0 neither send nor read this frame. */
+/* When a leader or candidate connects to a member's address and finds a server of another cluster,
+ * it sends this description of the member that it expected. The receiver uses it to decide whether
+ * it should stop serving clients (server/state/split_brain.h). Releases before 0.6.0 neither send
+ * nor read this frame. */
 struct expectation {
-    char name[MEMBER_NAME_MAX]; /* "": there is no expectation */
+    char name[MEMBER_NAME_MAX]; /* "" if the sender expected no member */
     char client[ADDRESS_MAX];   /* "": the member was added, but has not started */
     uint64_t created_ns;        /* as in struct member */
     bool is_from_leader;

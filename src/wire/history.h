@@ -19,7 +19,7 @@
 /* When a revision was made, and by whom. */
 struct origin {
     uint64_t time_ms;   /* Unix time, by the leader's wall clock; 0: unknown */
-    struct view user;   /* empty: there are no users, or raftd itself made the change */
+    struct view user;   /* empty if the cluster has no users, or if raftd itself made the change */
     struct view client; /* the client's address, without the port; empty: raftd itself */
 };
 
@@ -63,15 +63,15 @@ struct history_row {
 
     /* These fields are set only in the first row of a revision. */
     struct origin origin;
-    struct history_totals before; /* the totals of all earlier rows, both dropped and kept */
+    struct history_totals before; /* the totals of all earlier rows, including compacted ones */
 };
 
-/* Returns the sum of m->dropped and m->kept. */
+/* Returns the totals of all history rows, compacted or not: the sum of m->dropped and m->kept. */
 struct history_totals history_totals_of_all(const struct metadata *m);
 /* Adds a row to m->kept, and sets row->before. `old` is the row's old record, or all zeros. */
 void history_count_row(struct metadata *m, struct history_row *row, const struct record *old);
-/* Returns the accounted size of a row. It approximates the row's size in the store, but is equal on
- * all members. */
+/* Returns the size with which a row counts towards the history's size limit. It approximates the
+ * row's real size in the store, but is equal on all members. */
 uint64_t history_row_bytes(const struct history_row *row, const struct record *old);
 
 /* The key range key..end, as in a transaction step. An empty `end` means `key` alone, and
@@ -90,23 +90,23 @@ struct key_span key_span_copy(struct key_span span, struct bytes *buffer);
 struct history_change {
     struct history_position position;
     enum key_event kind;
-    /* The new record. It has only key and revision, unless the change is a KEY_SET and was read
-     * with_values. */
+    /* The new record. Only its key and revision are set, unless the change is a KEY_SET and the
+     * query had `with_values`. */
     struct record record;
-    /* The old record. It has only the revision, which is 0 if there was no record, unless the
-     * change was read with_previous. */
+    /* The old record. Only its revision is set, unless the query had `with_previous`. The revision
+     * is 0 if the key did not exist. */
     struct record previous;
     struct origin origin;
 };
 
 enum undo_action {
     UNDO_RESTORE, /* the key is restored to its former value */
-    UNDO_DELETE,  /* the key is deleted, because it did not exist then */
+    UNDO_DELETE,  /* the key is deleted, because it did not exist in the restored state */
     UNDO_SKIP,    /* the key is left unchanged, because it has or had a TTL or a lease */
-    /* The key is left unchanged, because another user has changed it after the user whose changes
-     * are undone. */
+    /* In an undo of one user's changes: the key is left unchanged, because another user has changed
+     * it later. */
     UNDO_LEAVE,
-    UNDO_CHANGED, /* the key has changed since, so the whole undo fails */
+    UNDO_CHANGED, /* a later change of the key conflicts with the undo, so the whole undo fails */
     UNDO_ACTIONS
 };
 
@@ -120,8 +120,9 @@ typedef void undo_visitor(void *context, enum undo_action action, const struct u
 
 struct undo_plan {
     uint64_t keys[UNDO_ACTIONS]; /* the number of keys for each action */
-    /* The live table grows by `min_bytes` if its pages end up full, and otherwise by up to
-     * `bytes`. The disk needs `written_bytes` of free space, for all records that are written. */
+    /* The space that the undo needs. The store's current data grows by at least `min_bytes`, if its
+     * pages end up full, and by at most `bytes`. Writing all restored records needs `written_bytes`
+     * of free disk space. */
     uint64_t bytes, min_bytes, written_bytes;
 };
 

@@ -18,10 +18,11 @@
 struct member {
     raft_id id;
     enum raft_member_role role;
-    bool stays_learner; /* joined with -learner: never promoted automatically */
-    /* The id that this member supersedes, or 0. It identifies either another member, which is
-     * removed once this one is a voter, or the provisional id of the server that claimed this
-     * unstarted member. */
+    bool stays_learner; /* true if it joined with -learner, so it is never promoted automatically */
+    /* The id that this member supersedes, or 0. There are two cases:
+     * - This member replaces another member, which is removed once this one is a voter.
+     * - This member was added before its server started, so the server joined with a temporary id
+     *   of its own. The field then holds that temporary id. */
     raft_id replaces;
     char name[MEMBER_NAME_MAX];
     char client[ADDRESS_MAX]; /* HOST:PORT for clients; "": added, but not started yet */
@@ -68,15 +69,15 @@ void members_config(const struct members *m, struct raft_config *out);
 
 /* Moves the member `id`, which must exist, from `list` to `removed`. `now_ns` is a Unix time. */
 void members_remove(struct members *m, raft_id id, uint64_t now_ns);
-/* Records `member`, an element of m->list, as removed, and turns it into an unstarted learner with
- * the new id `unused`. That learner keeps the name, the peer address, and whether it is meant to be
- * a voter. */
+/* Records `member`, an element of m->list, as removed, and reuses the element for a learner whose
+ * server has not started yet. That learner gets the new id `unused`. It keeps the name, the peer
+ * address, and whether it is meant to become a voter. */
 void members_vacate(struct members *m, struct member *member, raft_id unused, uint64_t now_ns);
 /* Changes the id of `member`, an element of m->list, and updates `replaces` in the other
  * members. */
 void members_set_id(struct members *m, struct member *member, raft_id id);
-/* Returns the most recently removed member with this name or id, or NULL. It does not check
- * m->list, so the caller must give precedence to a current member with the same name. */
+/* Returns the most recently removed member with this name or id, or NULL. A current member may have
+ * the same name. This function does not check that, so search m->list first. */
 const struct removed_member *members_find_removed(const struct members *m, const char *name, raft_id id);
 
 /* These functions look up a current member, and return NULL if there is none. */

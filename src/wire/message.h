@@ -14,7 +14,8 @@ const struct raft_field *message_fields(enum raft_message_type type);
  * bytes of `count` entries (entry.h). */
 void message_encode(const struct raft_message *in, struct bytes *out);
 
-/* A decoded message with its entries. A receiver has one and reuses it for each frame. */
+/* A decoded message with its entries. Each receiver thread has one such struct, and reuses it for
+ * each frame. */
 struct incoming {
     struct raft_message message; /* append.heads points to `heads` */
     unsigned count;

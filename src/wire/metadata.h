@@ -22,9 +22,10 @@
 #define FORMAT_HISTORY    5u /* adds the history, long keys and command envelopes */
 #define FORMAT_USERS      6u /* adds revision bumps, the hash key and users */
 
-/* Returns the index after which a cluster continues when it replaces another cluster, whose data
- * ends at the index `last`. The result is far above `last`, because the other cluster may have
- * issued later revisions, which clients use as fencing tokens. */
+/* Returns the log index after which a restored cluster continues. `last` is the last index in the
+ * data that it has taken over from the old cluster. The result is far above `last`, because the old
+ * cluster may have issued later revisions. Clients use revisions as fencing tokens, so revisions
+ * must never decrease. */
 raft_index metadata_index_above(raft_index last, uint64_t wall_ms);
 /* The largest `last` for metadata_index_above. It is half of the range of integers that every JSON
  * parser represents exactly. */
@@ -75,21 +76,24 @@ struct metadata {
     unsigned format;
     /* The revision of the last change to any key, or a later empty revision. */
     raft_index store_revision;
-    /* The elapsed-time counter: the highest value that any applied envelope has carried. */
+    /* The elapsed-time counter, by which TTLs are measured independently of wall clocks. Leaders
+     * advance it, and put it in each envelope. This is the highest value that any applied envelope
+     * has carried. */
     uint64_t elapsed_ms;
     /* The value of `elapsed_ms` at the last restore. Earlier time does not count against any TTL,
      * because the restored keys may have been renewed after the backup was taken. */
     uint64_t times_from_ms;
 
     raft_index compact_revision; /* the oldest revision that can be read */
-    /* The oldest revision whose changes are in the history. It equals the compact revision, or is
-     * one higher if the compact revision is a restore, an entry that kept no history, or the last
+    /* The oldest revision whose changes are in the history. It normally equals the compact
+     * revision. It is one higher if the changes of the compact revision itself were never recorded.
+     * That applies to a restore, to an entry that exceeded its history limit, and to the last
      * change before the upgrade to FORMAT_HISTORY. */
     raft_index first;
     /* The revision that the last successful COMMAND_COMPACT specified, or 0 if there was none. */
     raft_index compacted;
-    /* The time from which the store was in the state of the compact revision, or 0 if it always
-     * was. This time and the next two are Unix times from the leaders' wall clocks. */
+    /* The time at which the store reached the state of the compact revision, or 0 if that is its
+     * initial state. This time and the next two are Unix times from the leaders' wall clocks. */
     uint64_t compact_time_ms;
     uint64_t latest_ms;         /* the time of the last envelope (see metadata_record_time) */
     uint64_t changed_ms;        /* the time of the last change to any key */
@@ -126,10 +130,12 @@ void metadata_record_restore(struct metadata *m, raft_index index);
 void metadata_upgrade_format(struct metadata *m, unsigned format, raft_index index, uint64_t time_ms,
                              struct hash_key key);
 /* The times of entries can be out of order, because an entry gets its time before its log index,
- * and the clocks of leaders differ slightly. A time that precedes metadata.latest_ms by at most
- * this limit counts as latest_ms, so that times ascend with revisions. A larger difference means
- * that a clock was wrong, so latest_ms moves back, and later entries are not given the wrong time.
- * Formats before FORMAT_USERS use a larger limit (metadata.c). */
+ * and the clocks of leaders differ slightly. If an entry's time precedes metadata.latest_ms by at
+ * most this limit, the entry counts as made at latest_ms, so that times ascend with revisions.
+ *
+ * A larger difference means that a clock was wrong. latest_ms then moves back to the entry's time.
+ * Otherwise a clock that was once far ahead would determine the time of all later entries. Formats
+ * before FORMAT_USERS use a larger limit (metadata.c). */
 #define METADATA_DISORDER_MS 1000u
 /* Records the wall-clock time and the elapsed-time counter from an entry's envelope. Either value
  * is 0 if the envelope does not have it. */

@@ -10,8 +10,9 @@
 #include "wire/auth/auth.h"
 #include "wire/dump.h"
 
-/* Reads at most `size` bytes of input, starting at the offset r->received, and returns their
- * number. Returns 0 at the end, or after setting an error in *r. */
+/* A callback that supplies the input. It reads at most `size` bytes, starting at the offset
+ * r->received, and returns their number. It returns 0 at the end, or after setting an error in
+ * *r. */
 typedef size_t reader_source(struct reader *r, void *out, size_t size);
 
 struct reader {
@@ -26,26 +27,30 @@ struct reader {
     struct why why;            /* the error's position and cause, without a full stop */
     struct dump_header header; /* for JSON Lines, only cluster and position, which may be 0 */
     uint64_t count, line;      /* records and lines read */
-    uint64_t keys;             /* the records read, excluding leases and staged records */
+    /* Records read, excluding leases and those of an unfinished restore. */
+    uint64_t keys;
     struct auth_census census; /* counts the auth records that were read or skipped */
-    bool in_lines;             /* the header of a JSON Lines backup was read */
-    bool has_old_leases;       /* see old_lease.h */
-    bool ended;                /* the trailer was read */
+    bool in_lines;             /* true if the header of a JSON Lines backup has been read */
+    /* True if the input stores leases under special keys (old/old_lease.h). */
+    bool has_old_leases;
+    bool ended; /* true if the trailer has been read */
 
     /* For dump.c and jsonl_read.c: */
     struct bytes key;        /* the key of the current line */
     struct record_name last; /* the name of the last record; it points into `last_key` */
     struct bytes last_key;
     struct checksum_stream *sum, *trimmed_sum;
-    /* SHA-256 of the bytes consumed; NULL: no seal (dump.h) may follow. */
+    /* The SHA-256 of the bytes consumed, for checking the checksum that may follow a backup's
+     * trailer (the "seal" in dump.h). NULL if this input cannot have a seal. */
     struct evp_md_ctx_st *seal;
-    uint64_t hash;             /* the hash of the content read so far */
-    struct metadata rows_read; /* only `kept` is used */
+    uint64_t hash; /* the hash of the content read so far */
+    /* Its field `kept` has the totals of the history rows read so far. The others are unused. */
+    struct metadata rows_read;
     struct auth_totals auth_read;
-    /* The position of the next row, if it has the same revision as the last one. */
+    /* The position that the next history row must have, unless it begins a new revision. */
     struct history_position next_row;
-    bool staged;            /* the records that follow are staged */
-    uint64_t before_staged; /* the number of records before the staged ones */
+    bool staged;            /* true if the records that follow belong to an unfinished restore */
+    uint64_t before_staged; /* the number of records before those of the unfinished restore */
     /* Buffers for a line's decoded strings, and for a base64 value. */
     struct bytes texts, value;
 };
@@ -61,8 +66,9 @@ void reader_free(struct reader *r);
 bool reader_has_bbolt(struct reader *r);
 /* Reads the header of a backup, which is either a dump, optionally with a seal, or JSON Lines. */
 bool reader_begin_backup(struct reader *r);
-/* Reads the next record, after reader_begin_backup or dump_read_header. The records are verified
- * only once the reader has reached the end without an error. */
+/* Reads the next record, after reader_begin_backup or dump_read_header. The checksum is at the end
+ * of the input, so do not trust any record until the reader has reached the end without an
+ * error. */
 bool reader_next(struct reader *r, struct record *out);
 
 /* Receives input until `rest` has at least `size` bytes, which may move `rest` in memory. Returns

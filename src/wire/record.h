@@ -23,8 +23,9 @@ struct record {
     uint64_t version;  /* 1 at creation, and incremented by each write; 0 means 1 */
     uint64_t lease;    /* the id of the lease that the key is attached to; 0: none */
     uint64_t ttl_ms;   /* the record's own TTL; 0: none */
-    /* For a record with a TTL: metadata.elapsed_ms at its last write or logged renewal. Until that
-     * entry is published, a change list or a single-key read may show a lower value. */
+    /* For a record with a TTL: when the TTL last started, as a value of metadata.elapsed_ms. A TTL
+     * starts with each write, and with each renewal that goes through the log. Until that entry is
+     * published, a change list or a single-key read may show a lower value. */
     uint64_t started_ms;
     bool is_lease; /* the record is a lease, not a client's key */
     bool staged;   /* in a dump: the record belongs to an unfinished restore */
@@ -65,8 +66,9 @@ bool record_name_is_valid(struct record_name name);
 struct view record_lease_key(uint64_t id, uint8_t buffer[RECORD_LEASE_KEY_SIZE]);
 uint64_t record_lease_id(struct view key);
 
-/* Returns whether the record's revision equals `created`, and its version is 1. A restore changes
- * the revision, but neither `created` nor the version. */
+/* Returns whether the record is unchanged since its creation: its revision equals `created`, and
+ * its version is 1. The version alone does not show this, because a restore changes the revision,
+ * but neither `created` nor the version. */
 bool record_is_as_created(const struct record *r);
 
 /* Returns the lease id that the etcd API and comparisons see. A key's own TTL appears as a lease
@@ -78,9 +80,10 @@ uint64_t record_visible_lease(const struct record *r);
  * together with a TTL. */
 bool record_expiry_is_valid(const struct record *r);
 
-/* A flag in an encoded revision: an extension follows, with the attributes created, version, lease
- * and ttl_ms (u64 each). Without the flag, these are the revision, 1, 0 and 0, as for all records
- * of store format 3. */
+/* A flag in an encoded revision. It means that the revision is followed by an "extension", which
+ * holds the attributes created, version, lease and ttl_ms (u64 each). Without the flag, `created`
+ * equals the revision, `version` is 1, and there is no lease or TTL. No record of store format 3
+ * has the flag. */
 #define RECORD_EXTENDED (UINT64_C(1) << 63)
 /* A flag that accompanies RECORD_EXTENDED: the extension ends with started_ms (u64), which is not
  * 0. It exists from store format 5 on. */

@@ -1,47 +1,63 @@
-/* recording.h -- the format of recordings: a file of consecutive blocks that hold the inputs of a
- * member's Raft core (server/tasks/recorder.h).
+/* recording.h -- the file format of a recording (-record): all inputs to a member's Raft core, from
+ * which raftd replay can repeat the core's behaviour. server/tasks/recorder.h writes the file, as a
+ * sequence of blocks.
  *
- * A block can be decoded alone, but a replay needs the state before its first input: some blocks
- * begin with that state (see struct recording_head), the others continue the one before them.
+ * Each block can be decoded alone, but replaying its inputs needs the core's state before the first
+ * of them. Some blocks begin with that state, encoded as an array of numbers. The other blocks
+ * continue from the end of the preceding block.
  *
  * Block (little-endian):
  *      0  u32  magic, "RFB1"
  *      4  u32  size of the payload
  *      8  u64  checksum of the payload, seeded with bytes 0..7
- *     16  payload: the head (codec.h), the numbers of the state (raft/input.h), the inputs
+ *     16  payload: struct recording_head, the state if any (raft/input.h), the inputs
  *
- * An input is its verb (u8), raft_digest before it (u32) and its numbers. Each number is stored as
- * the difference to the same number of the previous input of that kind in the block, as a varint: 7
- * bits a byte, low bits first, the sign in the lowest bit. */
+ * An input is one call of the core (struct raft_input). It is stored as the function that was
+ * called (enum raft_verb, u8), a short hash of the core's state before the call (raft_digest, u32),
+ * and the arguments as a sequence of numbers.
+ *
+ * Each number is stored as a difference from the corresponding number in the block's previous input
+ * of the same kind. For example, the indexes 1000 and 1003 in two successive inputs are stored as
+ * 1000 and 3. A difference is a varint: 7 bits in each byte, low bits first, with the sign in the
+ * lowest bit. */
 #ifndef WIRE_RECORDING_H
 #define WIRE_RECORDING_H
 
 #include "base/bytes.h"
 #include "raft/input.h"
 
-#define RECORDING_MAGIC       UINT32_C(0x31424652) /* "RFB1" */
-#define RECORDING_OLDER       ".1"                 /* the suffix for the name of a full file */
+#define RECORDING_MAGIC UINT32_C(0x31424652) /* "RFB1" */
+/* Appended to the name of a full file when a new one is begun. */
+#define RECORDING_OLDER       ".1"
 #define RECORDING_HEADER_SIZE 16
-/* RECORDING_DELTA_SLOTS is how many of an input's numbers have a previous value of their own for
- * the difference encoding. Any further numbers share the last one. */
+/* The numbers of an input for which the previous value is remembered, to compute differences. If an
+ * input has more numbers, each further one is stored as the difference from the number before
+ * it. */
 #define RECORDING_DELTA_SLOTS 16
-#define RECORDING_KINDS       (RAFT_VERB_END + 2 * (RAFT_TIMEOUT_NOW + 1))
+/* The kinds of input, each of which has its own previous values: one for each enum raft_verb, and
+ * two for each message type (with and without a description of the entries). */
+#define RECORDING_KINDS (RAFT_VERB_END + 2 * (RAFT_TIMEOUT_NOW + 1))
 
+/* The beginning of a block's payload. */
 struct recording_head {
     uint64_t run; /* a random number that identifies the writing process */
-    /* The number of that process's inputs before this block, including unrecorded ones. */
+    /* The number of inputs that the core had received in this process before this block, including
+     * inputs that were not recorded. */
     uint64_t first;
-    uint64_t wall_ns;    /* ns since 1970 at time 0 of the inputs */
-    uint64_t hash;       /* recording_hash of the state before the first input */
-    char version[32];    /* the version of raftd */
-    struct view members; /* from members_encode; empty: as in the previous block */
-    /* The number of state values that follow, or 0 if the block continues the previous one. */
+    uint64_t wall_ns; /* the Unix time, in ns, at which the core's clock was 0 */
+    uint64_t hash;    /* recording_hash of the state before the first input */
+    char version[32]; /* the version of raftd */
+    /* The configuration (members_encode); empty if it is as in the previous block. */
+    struct view members;
+    /* The length of the array that follows with the core's state, or 0 if the block has no state
+     * and continues the previous block. */
     uint32_t numbers;
 };
 
 uint64_t recording_hash(const uint64_t *state, size_t count);
 
-/* ---- writing, into a preallocated buffer, because the caller holds a lock ---- */
+/* ---- writing. The caller holds the member's mutex, so these functions only fill a preallocated
+ * buffer ---- */
 
 struct recording_block {
     uint8_t *data; /* RECORDING_BLOCK_MAX bytes */
@@ -50,12 +66,13 @@ struct recording_block {
     bool has_state;
     uint64_t before[RECORDING_KINDS][RECORDING_DELTA_SLOTS];
 };
-/* Writes the head and `head.numbers` numbers of `state`. */
+/* Starts a block. Writes *head, and the first head->numbers elements of `state`. */
 void recording_begin(struct recording_block *b, const struct recording_head *head, const uint64_t *state);
 /* Returns whether the block has space for the largest possible input. */
 bool recording_has_space(const struct recording_block *b);
 void recording_input(struct recording_block *b, uint32_t digest, const struct raft_input *in);
-struct view recording_end(struct recording_block *b); /* the finished block */
+/* Finishes the block, and returns its bytes. */
+struct view recording_end(struct recording_block *b);
 
 /* ---- reading ---- */
 
@@ -63,7 +80,8 @@ struct view recording_end(struct recording_block *b); /* the finished block */
  * it. Returns ERR_NOT_FOUND if there is none. */
 int recording_find(struct view in, size_t *skipped, struct view *block);
 
-/* An input, together with the memory that its pointers refer to. It occupies about 150 KB. */
+/* A decoded input, together with the memory that its pointers refer to. It occupies about 150
+ * KB. */
 struct recording_input {
     struct raft_input input;
     uint32_t digest;

@@ -1,8 +1,8 @@
 /* snapshot_transfer.h -- the frames of a snapshot transfer: a leader sends its store as a dump
  * (dump.h) in chunks.
  *
- * A chunk without bytes offers a dump or asks for the progress of the receiver. The response to
- * each chunk is the offset up to which the receiver has the file. */
+ * With a chunk that has no bytes, the leader announces a dump, or asks how much of it the receiver
+ * has. The response to each chunk is the offset up to which the receiver has the file. */
 #ifndef WIRE_SNAPSHOT_TRANSFER_H
 #define WIRE_SNAPSHOT_TRANSFER_H
 

@@ -1,5 +1,5 @@
-/* survey.h -- the frames with which a member requests and receives another member's activity
- * report. */
+/* survey.h -- the frames of a "survey", in which one member asks the others for their activity
+ * reports, and receives the responses. */
 #ifndef WIRE_SURVEY_H
 #define WIRE_SURVEY_H
 

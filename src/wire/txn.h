@@ -1,9 +1,9 @@
 /* txn.h -- the steps of a transaction: the value of a COMMAND_TXN or COMMAND_EXPIRE.
  *
- * Steps run in order. A comparison that fails skips some of them, which expresses "if, then, else"
- * at any depth without recursion. All comparisons see the store as it was before the entry. The
- * steps that run must not name a key twice, or put a key that another step deletes as part of a
- * range.
+ * Steps run in order. A comparison that fails skips a given number of the following steps, and a
+ * SKIP step always does. This expresses "if, then, else" at any depth without recursion. All
+ * comparisons see the store as it was before the entry. The steps that run must not name a key
+ * twice, or put a key that another step deletes as part of a range.
  *
  * A transaction is one entry, however many keys it changes. So its steps have at most
  * COMMAND_PART_MAX bytes, and applying them takes time in proportion to that.
@@ -19,13 +19,14 @@
 #include "wire/limits.h"
 #include "wire/record.h"
 
-#define TXN_SKIP_REST TXN_STEPS_MAX /* as `skip`: all steps that follow */
-/* As `limit`, this means all records. It is the highest limit that members accept in an entry. */
+#define TXN_SKIP_REST TXN_STEPS_MAX /* as a step's `skip`: all steps that follow */
+/* As a step's `limit`, this means all records. It is the highest limit that members accept in an
+ * entry. */
 #define TXN_NO_LIMIT    UINT64_C(9000000000000)
-#define TXN_END_OF_KEYS view_of("", 1) /* as `end`: all keys from `key` on */
+#define TXN_END_OF_KEYS view_of("", 1) /* as a step's `end`: all keys from `key` on */
 
 enum txn_kind {
-    TXN_COMPARE, /* must hold for each key of the range; an empty range is one absent key */
+    TXN_COMPARE, /* must hold for each key in the range; if there is none, it tests an absent key */
     TXN_SKIP,
     TXN_PUT,    /* sets a key, or grants a lease */
     TXN_DELETE, /* deleting a single lease also deletes the keys attached to it */
@@ -48,8 +49,8 @@ struct txn_step {
     uint8_t kind; /* enum txn_kind */
     /* The range key..end, or `key` alone if `end` is empty. A SKIP has neither. */
     struct view key, end;
-    /* The step applies to leases (record.h) instead of keys. A range of leases ends at
-     * TXN_END_OF_KEYS. */
+    /* True if the step applies to leases (record.h) instead of keys. The `end` of a range of leases
+     * must be TXN_END_OF_KEYS. */
     bool is_lease;
     struct view value; /* the value for a PUT, or for a COMPARE of TXN_VALUE */
     /* The number of steps to skip after a SKIP, or after a COMPARE that fails. */
@@ -60,7 +61,9 @@ struct txn_step {
     uint64_t operand;         /* compared as a signed number, as in etcd */
 
     /* SKIP */
-    uint64_t branch; /* written to the output if the step runs, to show the branch taken; 0: none */
+    /* A number that is written to the output if the step runs, to show which branch was taken. If
+     * it is 0, nothing is written. */
+    uint64_t branch;
 
     /* PUT */
     uint64_t lease;                /* the id of the key's lease, which must exist; 0: none */

@@ -17,7 +17,7 @@ enum txn_item_kind { TXN_ITEM_RECORD, TXN_ITEM_RANGE_END, TXN_ITEM_BRANCH };
 struct txn_item {
     enum txn_item_kind kind;
     struct record record; /* RECORD */
-    /* RANGE_END: the keys in the range, including those beyond the limit. */
+    /* RANGE_END: the number of keys in the range, including those beyond the limit. */
     uint64_t count;
     uint64_t store_revision; /* RANGE_END: the store's revision as the READ saw it */
     uint64_t branch;         /* BRANCH: the `branch` of the SKIP */

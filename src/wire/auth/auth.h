@@ -25,9 +25,9 @@
 bool auth_name_is_valid(struct view name);
 bool auth_is_root(struct view name);
 
-/* ---- the credentials that a cluster requires. They depend on options, which are not in the store,
- * so a backup records the mode, and each member of a restored cluster checks its own options
- * against it ---- */
+/* ---- the credentials that a cluster requires of its clients: its "mode". The mode depends on
+ * options, which are not in the store. A backup therefore records the mode, and each member of a
+ * restored cluster checks that its own options match ---- */
 
 /* The values are part of the backup format (dump_set_auth_mode). */
 enum auth_mode {
@@ -110,9 +110,11 @@ struct auth_record {
     struct view password;  /* the bcrypt hash, as a string; empty: no password */
     struct view token;     /* the hash of a random token; empty: no token */
     struct view new_token; /* the new token's hash during a rotation, while both tokens are valid */
-    /* The auth revision at which the user was added or last given a password. */
+    /* The auth revision (a counter of changes, see struct auth_status) at which the user was added
+     * or last given a password. */
     uint64_t generation;
-    /* Etcd's no_password: AUTH_USER_SET_PASSWORD does not give this user a password. */
+    /* True if the user was added with etcd's no_password option. AUTH_USER_SET_PASSWORD does not
+     * give such a user a password. */
     bool no_password;
 
     struct rate_limits limits; /* AUTH_RATE_LIMITS; at least one limit is not 0 */
@@ -128,7 +130,8 @@ struct auth_key {
 };
 /* Returns the key of a record. `name` must be valid, or empty for the lowest key of that kind. */
 struct auth_key auth_key_of(enum auth_kind kind, struct view name);
-/* Returns the key of an AUTH_HOLDER. An empty `user` gives the prefix of all the role's holders. */
+/* Returns the key of the AUTH_HOLDER record which states that `user` has `role`. An empty `user`
+ * gives the prefix of all such keys for the role. */
 struct auth_key auth_key_of_holder(struct view role, struct view user);
 static inline struct view auth_key_view(const struct auth_key *key)
 {

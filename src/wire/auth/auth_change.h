@@ -12,22 +12,24 @@
 #include "base/bytes.h"
 #include "wire/auth/auth.h"
 
-/* The kinds of change, each with the fields of struct auth_change that it uses. `name` is the
- * role's name for the AUTH_ROLE_ kinds, and otherwise the user's name. */
+/* The kinds of change. The comments list the fields of struct auth_change that each kind uses.
+ * Fields after a semicolon are optional. `name` is the role's name for the AUTH_ROLE_ kinds, and
+ * otherwise the user's name. */
 enum auth_change_kind {
-    AUTH_ENABLE = 1,           /* etcd's AuthEnable: the user root must have the role root */
+    AUTH_ENABLE = 1,           /* like etcd's AuthEnable: the user root must have the role root */
     AUTH_ENABLE_ANY_ADMIN = 2, /* requires only that some administrator can log in */
     AUTH_DISABLE = 3,
 
     AUTH_USER_ADD = 4,          /* name; password, no_password, token, roles, permissions */
     AUTH_USER_REMOVE = 5,       /* name. Also removes the user's rate limits */
     AUTH_USER_SET_PASSWORD = 6, /* name, password */
-    /* Uses name, roles and permissions. The user may already have them. A directly granted
-     * permission is identified by its access and its range, so a user can have both READ and
-     * READWRITE for one range, and either can be revoked. */
+    /* Uses name, roles and permissions. It is not an error if the user already has them. A directly
+     * granted permission is identified by its access and its range, so a user can have both READ
+     * and READWRITE for one range, and either can be revoked. */
     AUTH_USER_GRANT = 7,
     AUTH_USER_REVOKE = 8, /* name; roles, permissions. The user must have all of them */
-    /* Uses name and token. The token becomes the user's new_token, or its token if it has none. */
+    /* Uses name and token. Begins a rotation, during which two tokens are valid: the token becomes
+     * the user's new_token. If the user has no token yet, it simply becomes the user's token. */
     AUTH_USER_ROTATE = 9,
     AUTH_USER_ROTATE_FINISH = 10, /* name. Only the new token remains valid */
     AUTH_USER_ROTATE_CANCEL = 11, /* name. Only the old token remains valid */
@@ -43,14 +45,15 @@ enum auth_change_kind {
 
 #define AUTH_LIMIT_UNCHANGED UINT64_MAX
 
-/* Information from the options of the proposing member. The store needs it to protect the last
- * administrator, and must not depend on any option itself. */
+/* Information from the options of the proposing member. The store needs it to reject a change that
+ * would lock out the last administrator. It is part of the entry, because applying an entry must
+ * not depend on a member's own options. */
 struct auth_outside {
-    /* -users is set: clients must authenticate, whatever the store's setting. */
+    /* True if -users is set. Clients must then authenticate, whatever the store's setting. */
     bool has_file;
-    bool has_administrator; /* the users file has an administrator */
-    /* Client certificates are accepted, so a user needs neither a password nor a token to log
-     * in. */
+    bool has_administrator; /* true if the users file has an administrator */
+    /* True if client certificates are accepted. A user then needs neither a password nor a token to
+     * log in. */
     bool takes_certificates;
 };
 
@@ -65,8 +68,9 @@ struct auth_change {
     struct auth_outside outside;
 };
 
-/* The outcome of a change. The comments give the gRPC status and the message that etcd uses. Every
- * outcome other than AUTH_DONE leaves the store unchanged. */
+/* The outcome of a change. The comments give the gRPC status code (3 is InvalidArgument, 9 is
+ * FailedPrecondition) and the message that etcd uses. Every outcome other than AUTH_DONE leaves the
+ * store unchanged. */
 enum auth_outcome {
     AUTH_DONE = 0, /* also if the store was already in the requested state */
 

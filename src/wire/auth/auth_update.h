@@ -38,7 +38,8 @@ static inline uint64_t auth_version(uint64_t revision, bool is_on)
 
 struct auth_update {
     struct auth_status status; /* the status after the update */
-    /* `records` is the complete set, as in the first update and after a snapshot. */
+    /* True if `records` is the complete set of records, and not only the changed ones. That is the
+     * case in the first update, and after a snapshot. */
     bool is_whole;
     /* The changed records, in the order of their changes, to be read with auth_update_take. The
      * list may be empty. A role is added before the users that have it, and is removed after it has

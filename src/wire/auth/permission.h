@@ -22,8 +22,8 @@ bool permission_parse(struct view text, enum permission_type *permission, uint8_
                       struct view *prefix);
 /* A warning about a valid permission whose prefix is probably a mistake. */
 struct permission_warning {
-    const char *cause;  /* follows "a permission has a prefix, in which" */
-    const char *remedy; /* without quotation marks */
+    const char *cause;  /* completes the message "a permission has a prefix, in which ..." */
+    const char *remedy; /* what to write instead; it contains no quotation marks */
 };
 /* Returns the first warning about a comma-separated list of permissions, or NULL if there is
  * none. */

@@ -22,8 +22,9 @@ struct json_line_field {
 struct json_line {
     const char *const *names;
     struct json_line_field *fields; /* one for each name; initially all LINE_ABSENT */
-    /* `count` is the number of names. Only the first `known` of them are expected: any other name
-     * is reported in `unknown`. */
+    /* `count` is the number of names. All of these fields are parsed, but only the first `known`
+     * names count as expected. A field with any other name, listed or not, is reported in
+     * `unknown`. */
     unsigned count, known;
     /* A buffer as large as the line, which receives the fields' strings in order. */
     uint8_t *texts;
@@ -54,9 +55,9 @@ bool json_line_u64(const struct json_line_field *field, uint64_t *out);
     "it is an etcd snapshot, which can only be restored to a new cluster: use raftd restore FILE DATADIR "             \
     "(raftd-etcd(7), MIGRATING FROM ETCD)"
 
-/* json_line_document returns a message if the whole document has another known format, or else
- * NULL. `text` is the line and any input that was read after it. json_line_error returns a message
- * about the line itself. */
+/* These functions return a message for a line that was rejected. json_line_document checks whether
+ * the whole file has another known format, and returns NULL if not. Its `text` is the line and any
+ * input that was read after it. json_line_error describes the error in the line itself. */
 const char *json_line_document(const struct json_line *c, struct view text);
 const char *json_line_error(const struct json_line *c);
 

@@ -15,8 +15,8 @@
  *
  * Keys are percent-encoded, so that they can hold any byte, and sorted by their bytes. Files
  * created by other tools may omit "etag", "term", "cluster", "index" and "xxh3". Editors may add a
- * byte-order mark, carriage returns and empty lines, and remove the last newline: an "xxh3" that
- * matches the lines without these edits is also accepted. */
+ * byte-order mark, carriage returns and empty lines, and remove the last newline. The reader
+ * therefore also accepts an "xxh3" that matches after these edits are reversed. */
 #ifndef WIRE_JSONL_JSONL_H
 #define WIRE_JSONL_JSONL_H
 
@@ -35,8 +35,8 @@ enum jsonl_format {
 void jsonl_append(struct bytes *out, const struct record *r);
 void jsonl_append_backup(struct bytes *out, enum jsonl_format format, const struct record *r);
 /* These functions append a line of a transaction, with the condition that the key has the revision
- * r->revision. The line only checks the key, or deletes it. Use jsonl_append for a line that sets
- * the key. */
+ * r->revision. The line of jsonl_append_check only tests that condition, and the line of
+ * jsonl_append_deletion also deletes the key. Use jsonl_append for a line that sets the key. */
 void jsonl_append_check(struct bytes *out, const struct record *r);
 void jsonl_append_deletion(struct bytes *out, const struct record *r);
 /* These functions append a transaction line that sets or deletes a key unconditionally. */
@@ -61,7 +61,7 @@ void jsonl_append_trailer(struct bytes *out, uint64_t count, uint64_t checksum);
 /* ---- reading (reader.h). The errors are ERR_MALFORMED and ERR_TOO_LONG ---- */
 
 /* These functions read a backup, for reader_begin_backup and reader_next. A missing or impossible
- * "etag" is replaced by the backup's index, or by 1 if that is 0. */
+ * "etag" is replaced by the backup's index, or by 1 if that index is 0. */
 bool jsonl_read_header(struct reader *r);
 bool jsonl_read_record(struct reader *r, struct record *out);
 /* Reads the next line of a bulk write: key, value and TTL. The keys may be in any order, and there

@@ -1,6 +1,6 @@
-/* old_forms.h -- checks what entries and dumps of store formats 3 and 4 may contain. They are read
- * by the decoders of the current format, which would accept data that such a store has no tables
- * for. */
+/* old_forms.h -- checks what entries and dumps of store formats 3 and 4 may contain. The decoders
+ * of the current format also read these old entries and dumps. Without the checks, they would
+ * accept data that a store of an old format cannot hold. */
 #ifndef WIRE_OLD_OLD_FORMS_H
 #define WIRE_OLD_OLD_FORMS_H
 
@@ -9,8 +9,9 @@
 #include "wire/record.h"
 #include "wire/txn.h"
 
-/* These functions return whether an entry without an envelope may contain a given valid step, or a
- * given record of a SET_MANY or RESTORE_PART. */
+/* These functions apply to commands in the old encoding, which has no struct envelope (command.h).
+ * They return whether such a command may contain this transaction step, which must be valid, or
+ * this record of a SET_MANY or RESTORE_PART. */
 bool old_entry_can_have_step(const struct txn_step *step);
 bool old_entry_can_have_record(const struct record *r);
 /* Returns whether the dump of a store in `format` may contain the record. */

@@ -17,8 +17,9 @@
 #define OLD_KEY_MAX        480u /* the longest client key in these formats */
 #define OLD_LEASE_KEY_SIZE (OLD_KEY_MAX + RECORD_LEASE_KEY_SIZE)
 
-/* In store format 4 the changes of the lease with this id raise the store's revision. Members of
- * release 0.2.0 granted that lease for that purpose. In format 5 it is a lease like any other. */
+/* In store format 4, a change of the lease with this id raises the store's revision, unlike changes
+ * of other leases. Members of release 0.2.0 granted this lease when they needed to raise the
+ * revision. In format 5 it is a lease like any other. */
 #define OLD_LEASE_RAISING_ID UINT64_MAX
 
 bool old_lease_is_key(struct view bytes);
