@@ -11,7 +11,7 @@
 struct budget {
     /* One unit of work is the time that it takes to read one byte. */
     uint64_t work_max;
-    /* The request's arrival time and its deadline, by clock_now_ms. */
+    /* The request's arrival time and its deadline, as values of clock_now_ms. */
     uint64_t arrived_ms, until_ms;
     const atomic_bool *is_cancelled; /* any thread may set it; NULL: the read cannot be cancelled */
 

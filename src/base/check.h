@@ -23,8 +23,9 @@
  * such as running out of memory. */
 #define DIE(...) check_die(__VA_ARGS__)
 
-/* For a library call that fails only if it cannot allocate or, in OpenSSL, if its algorithm is
- * disabled. Neither is a programming error, so the process exits like DIE. */
+/* Checks the result of a library call that fails only for lack of memory or, in OpenSSL, because
+ * its algorithm is disabled. Neither is a programming error, so if the condition is false, the
+ * process exits as with DIE instead of aborting. */
 #define CHECK_ALLOC(condition)                                                                                         \
     do {                                                                                                               \
         if (!(condition))                                                                                              \
@@ -39,7 +40,8 @@ _Noreturn void check_die(const char *format, ...) __attribute__((format(printf, 
  * crash, it may crash every member at every start, so the operator needs its index. */
 extern _Thread_local uint64_t check_entry;
 #define CHECK_ENTRY_ADVICE "if all members fail there, see raftd-operations(7) on: raftd recover -before "
-/* Writes a line with check_entry to stderr, unless it is 0. A signal handler may call this. */
+/* Writes a line with check_entry to stderr, unless check_entry is 0. A signal handler may call this
+ * function. */
 void check_name_entry(void);
 
 /* These functions allocate memory, or end the process if they cannot. Release it with free(). */

@@ -204,7 +204,7 @@ static inline int codec_finish_to(const struct codec *c, void *out, const void *
 }
 
 /* These macros define NAME_encode(const struct TAG *, struct bytes *) and NAME_decode(struct view,
- * struct NAME *) from the walk function of a structure. */
+ * struct NAME *). `walk` is the function that passes each field of the struct to the codec. */
 #define CODEC_DEFINE_ENCODE(name, tag, walk)                                                                           \
     void name##_encode(const struct tag *in, struct bytes *out)                                                        \
     {                                                                                                                  \

@@ -1,10 +1,10 @@
 /* eventcount.h -- an eventcount: many threads wait, each for a condition of its own, and one system
  * call wakes them all.
  *
- * Read the counter, test your condition, then wait: the wait returns at once if the counter has
- * changed, so no wake-up is lost. The thread that wakes the others makes their conditions true
- * first, and touches only the eventcount afterwards: the objects that they waited for may have been
- * freed by then.
+ * A waiting thread reads the counter, tests its condition, and then waits. The wait returns at once
+ * if the counter has changed, so no wake-up is lost. The waking thread first makes the conditions
+ * true. After that it may touch only the eventcount, because a waiting thread may already have seen
+ * its condition and freed its own data.
  *
  * A semaphore per thread would cost a system call per thread. With few processors, each of those
  * calls would also let the woken thread preempt the waker before it has woken the rest. */

@@ -8,7 +8,7 @@
 
 void failpoint_pass(const char *name);
 
-/* The prefix lets tests find all names in the program file. */
+/* The prefix "failpoint:" lets tests find the names of all failpoints in the executable. */
 #ifdef RAFTD_FAILPOINTS
 #define FAILPOINT(name) failpoint_pass("failpoint:" name)
 #else

@@ -13,7 +13,7 @@ struct histogram_scale {
     uint64_t bounds_us[HISTOGRAM_BOUNDS_MAX];
 };
 
-/* The scale of the metrics that have raftd's own names. */
+/* The bucket bounds for raftd's own metrics. */
 extern const struct histogram_scale histogram_own_scale;
 /* The scales of etcd's metrics. They match etcd's, because a query can add up the buckets of two
  * servers only if their bounds are equal. */

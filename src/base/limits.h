@@ -13,7 +13,7 @@
  * need. */
 #define OPTIONS_TXN_OPS_DEFAULT 128u
 #define OPTIONS_TXN_OPS_MAX     100000u
-/* Bytes of a member's address, with the NUL: "https://", a DNS name of 255, colon, port. */
+/* Bytes of a member's address: "https://", a DNS name of 255 bytes, a colon, a port and the NUL. */
 #define ADDRESS_MAX 270
 /* Bytes of a list of addresses for the largest cluster, with the NUL. */
 #define OPTIONS_JOIN_MAX (16 * (ADDRESS_MAX + 16))
@@ -43,15 +43,17 @@ _Static_assert(LOG_LINE_BYTES <= LOG_QUEUE_BYTES, "the longest line fits into th
 #define LOG_LIMIT_LINES     20
 #define LOG_LIMIT_PERIOD_MS 5000
 
-#define LOGGER_POLL_MS       100         /* poll interval while the output is blocked */
-#define LOGGER_FINAL_WAIT_MS 500         /* output timeout at exit, or without the thread */
+/* Interval at which the logger retries while stderr is blocked. */
+#define LOGGER_POLL_MS 100
+/* How long to wait for a blocked stderr at exit, or while the logger thread is not running. */
+#define LOGGER_FINAL_WAIT_MS 500
 #define LOGGER_STACK_BYTES   (64 * 1024) /* stack size of the logger thread */
 
 /* ---- threads that cannot be started ---- */
 
 #define THREAD_RETRY_MS 100 /* retry delay after a thread fails to start */
-/* Time for which a failure to start a thread is reported. It exceeds the retry delay of callers
- * that need a thread. */
+/* How long thread_starts_fail returns true after a thread has failed to start. It is longer than
+ * the callers' retry delay, so a lasting shortage of threads is reported without gaps. */
 #define THREAD_FAILING_MS 2000
 
 _Static_assert(THREAD_RETRY_MS < THREAD_FAILING_MS, "a lasting shortage shows without a gap");
@@ -59,7 +61,7 @@ _Static_assert(THREAD_RETRY_MS < THREAD_FAILING_MS, "a lasting shortage shows wi
 /* ---- systemd ---- */
 
 #define SD_NOTIFY_MESSAGE_SIZE 512 /* bytes, with the NUL */
-#define SD_NOTIFY_SEND_MS      500 /* send timeout, for a manager that does not read its socket */
+#define SD_NOTIFY_SEND_MS      500 /* send timeout, in case systemd does not read its socket */
 
 _Static_assert(SD_NOTIFY_SEND_MS < 1000, "it is given as tv_usec");
 
@@ -70,7 +72,7 @@ _Static_assert(SD_NOTIFY_SEND_MS < 1000, "it is given as tv_usec");
 
 /* Signatures verified in one search for a certificate chain. Further paths are not tried. */
 #define CHAIN_SIGNATURES_MAX 32
-/* Largest PEM file that is searched for the corrupt line. */
+/* Largest PEM file, in bytes, in which pem_find_corruption searches for the corrupt line. */
 #define PEM_SEARCHED_BYTES_MAX (16 << 20)
 
 /* ---- buffers, tables and budgets ---- */
@@ -79,7 +81,7 @@ _Static_assert(SD_NOTIFY_SEND_MS < 1000, "it is given as tv_usec");
 #define BYTES_CAPACITY_MIN 128
 /* Fewest bytes that are worth a system call to release their pages. */
 #define BYTES_DISCARDED_MIN (256u << 10)
-/* Buckets in the prefix hash table. */
+/* Buckets in a struct prefix_table. */
 #define PREFIX_TABLE_BUCKETS 4096u
 /* Maximum number of bucket bounds in one histogram. */
 #define HISTOGRAM_BOUNDS_MAX 16

@@ -1,8 +1,9 @@
 /* log_limit.h -- limits the rate of the log lines that a client can cause.
  *
  * Only the first LOG_LIMIT_LINES lines of each kind are written in a period. When the period ends,
- * one more line reports how many were suppressed. Any thread may use a limit. Lines that record a
- * change need no limit. With -trace, which logs every request anyway, no limit applies. */
+ * one more line reports how many were suppressed. Any thread may use a limit. Do not limit lines
+ * that record a change to the cluster. With -trace, which logs every request anyway, no limit
+ * applies. */
 #ifndef BASE_LOG_LIMIT_H
 #define BASE_LOG_LIMIT_H
 

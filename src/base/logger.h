@@ -8,10 +8,11 @@
  * One event is one line of text and key=value pairs:
  *     log_info("became leader: term=%llu", term)
  *
- * The words before the first ": " or pair are the event. JSON output has them as "event", the pairs
- * as fields, and the words between both as "message". A value ends before the next pair, so it may
- * contain spaces; quote a value that may contain something like a pair (JSON omits the quotes). An
- * integer becomes a number.
+ * The words before the first ": " or the first pair name the event. In JSON output, these words
+ * become the field "event", each pair becomes a field, and any words between the event and the
+ * pairs become "message". A value ends before the next pair, so it may contain spaces. Quote a
+ * value that may contain something like a pair (JSON omits the quotes). A value that is an integer
+ * becomes a JSON number.
  *
  * Control characters and bytes that are not UTF-8 are escaped, so one event is always one line. A
  * message is cut at 1023 bytes. errno is unchanged. If stderr is connected to the systemd journal,

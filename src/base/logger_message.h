@@ -8,8 +8,9 @@
  * value can control the terminal. */
 void logger_message_as_text(struct bytes *out, struct view in);
 
-/* Appends "event: words key=value key=value" as fields of a JSON object, each after a comma. Each
- * part is optional. A value ends before the next key, so it may contain spaces. */
+/* Splits a message of the form "event: words key=value key=value" into its parts, each of which is
+ * optional. Appends the parts as fields of a JSON object, with a comma before each field. A value
+ * ends before the next key, so it may contain spaces. */
 void logger_message_as_json(struct bytes *out, const char *message);
 
 #endif

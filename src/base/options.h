@@ -12,18 +12,20 @@
 /* An address to listen on. The host "" means every address. */
 struct endpoint {
     struct address address;
-    bool is_metrics; /* the endpoint serves only metrics and health checks */
+    bool is_metrics; /* true if the endpoint serves only metrics and health checks */
 };
 
 /* Restrictions on the TLS connections of clients. */
 struct tls_policy {
     const char *cipher_suites; /* IANA names, comma-separated; NULL: the defaults of libssl */
     bool needs_tls13;
-    bool needs_certificate;   /* without a valid client certificate the handshake fails */
-    bool ignores_common_name; /* with needs_certificate: a certificate identifies no user */
+    bool needs_certificate; /* true if the handshake fails without a valid client certificate */
+    /* With needs_certificate: true if a certificate does not identify a user. */
+    bool ignores_common_name;
 };
 
-/* Behaviour that etcd's operators and tools expect. Starting as etcd enables all of it. */
+/* Behaviour that etcd's operators and tools expect. Each flag enables the behaviour that its
+ * comment describes. All are true if the server is started as etcd. */
 struct etcd_conventions {
     /* Messages name etcd's flags and etcdctl's commands instead of raftd's. */
     bool names_etcd_flags;
@@ -31,7 +33,7 @@ struct etcd_conventions {
     bool uses_only_peer_urls;
     /* A server joins only after MemberAdd, or if --initial-cluster lists it (join_policy.h). */
     bool requires_member_add;
-    /* A join target that still runs etcd counts as unreachable, not as an error. */
+    /* If a server to be joined still runs etcd, it counts as unreachable, and is not an error. */
     bool waits_for_etcd_peers;
     /* The member logs etcd's line "ready to serve client requests". */
     bool logs_ready;
@@ -71,13 +73,14 @@ struct options {
     uint64_t record_size;
     const char *backup_dir, *backup_command; /* NULL: no scheduled backups, or no command */
     uint64_t backup_every_ms, backup_keep, backup_keep_daily, backup_keep_weekly;
-    /* Raftd has set RES_OPTIONS, because the operator had not. */
+    /* True if raftd has set the environment variable RES_OPTIONS (the resolver's timeouts) itself,
+     * because the operator had not. -backup-command then does not inherit the variable. */
     bool has_set_res_options;
     const char *secret, *users; /* paths of the files; NULL: none */
-    /* The hash of the users file as last read, and of tls_client_ca. */
+    /* A hash of the users file as it was last read, and of tls_client_ca. */
     uint8_t users_hash[32];
-    /* Paths. NULL means no TLS for `tls_cert`, that the key is in `tls_cert` for `tls_key`, and the
-     * system's CAs for `tls_ca`. */
+    /* File paths. If `tls_cert` is NULL, TLS is off. If `tls_key` is NULL, the key is in the file
+     * `tls_cert`. If `tls_ca` is NULL, the system's CAs are used. */
     const char *tls_cert, *tls_key, *tls_ca;
     const char *tls_client_ca; /* a path; NULL: no client certificates */
     const char *cors;          /* ORIGIN[,...], normalized; NULL: none */
@@ -91,24 +94,28 @@ struct options {
     const char *env_file; /* NULL: none */
     bool version, help, check;
     const char *datadir;
-    /* With -cluster, `join` lists all members except this one. In the profile raftexample they keep
-     * the given order, and `id` is this member's position. In the profile raftd they are sorted,
-     * and the first member bootstraps the cluster. */
+    /* With -cluster, `join` lists all members except this one. Their order depends on the profile
+     * (the client API, see profile.h). In the profile raftexample they keep the given order, and
+     * `id` is this member's position. In the profile raftd they are sorted, and the first member
+     * bootstraps the cluster. */
     uint64_t id, cluster_size;
     const char *cluster; /* in the profile raftd: normalized and sorted */
     bool joins;
     /* Options of the profile shaj13. */
     const char *raft_address, *api_address;
     char unknown_variables[400]; /* ignored variables that begin with RAFTD_ */
-    /* Only cmd/as_etcd sets these. `cluster` and `join` then list peer addresses. */
+    /* Only cmd/as_etcd sets the fields from here to `tls_policy`. When the server is started as
+     * etcd, `cluster` and `join` list peer addresses. */
     struct etcd_conventions etcd;
-    bool expects_data;                /* --initial-cluster was ignored: never bootstrap */
-    bool is_imported;                 /* the data came from etcd's own directory */
+    /* True if the server has existing data, so --initial-cluster was ignored. It must then never
+     * bootstrap a new cluster. */
+    bool expects_data;
+    bool is_imported;                 /* true if the data came from etcd's own directory */
     const char *etcd_dir;             /* --data-dir */
-    bool has_force_flag;              /* --force-new-cluster is set */
-    bool forces_new_cluster;          /* and takes effect at this start */
+    bool has_force_flag;              /* true if --force-new-cluster is set */
+    bool forces_new_cluster;          /* true if that flag takes effect at this start */
     const char *initial_peers;        /* from --initial-cluster: HOST:PORT[,...] */
-    const struct endpoint *endpoints; /* listened on instead of `port` */
+    const struct endpoint *endpoints; /* the addresses to listen on, instead of `port` */
     unsigned endpoint_count;
     const struct address *peer_address; /* advertised instead of `host` and `peer_port` */
     const char *peer_url;               /* `peer_address` as the operator gave it */
@@ -117,11 +124,12 @@ struct options {
     /* The following fields are derived from the other options. */
     char client[ADDRESS_MAX], peer[ADDRESS_MAX]; /* the addresses that others use */
     const char *listen;                          /* `bind`, or its default */
-    /* If this member was removed, it joins again as a new member. */
+    /* True if this member joins again as a new member after it has been removed. */
     bool joins_after_removal;
     const char *forming; /* `cluster` in the profile raftd, else NULL */
-    /* How long a provisional cluster listens for another cluster at startup, before it serves
-     * clients (server/state/split_brain.h). */
+    /* How long a newly created cluster of one member waits at startup before it serves clients. In
+     * this time it may learn that its server still belongs to an older cluster
+     * (server/state/split_brain.h). */
     uint64_t listen_ms;
     enum log_level log_level;
     enum log_format log_format;

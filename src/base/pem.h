@@ -1,5 +1,5 @@
 /* pem.h -- locates the corruption in a file of certificates and keys that OpenSSL has rejected.
- * OpenSSL's errors give no line, and are the same for a file that is not corrupt. */
+ * OpenSSL's errors give no line number, and do not distinguish corruption from other causes. */
 #ifndef BASE_PEM_H
 #define BASE_PEM_H
 

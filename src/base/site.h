@@ -1,5 +1,5 @@
-/* site.h -- recognizes requests that a browser sends for a page of another site.
- * api_common/screening.c explains the two checks. */
+/* site.h -- recognizes cross-site requests, which a browser sends on behalf of a page from another
+ * site. api_common/screening.c explains how the two functions are used. */
 #ifndef BASE_SITE_H
 #define BASE_SITE_H
 

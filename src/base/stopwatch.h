@@ -10,7 +10,9 @@
 enum time_use {
     TIME_RECEIVING, /* the client sends a long body */
     TIME_QUEUE,     /* waiting for a thread, the event loop, or the rest of a batch */
-    /* The round trip to the leader; the whole wait if the leader does not respond. */
+    /* Waiting for the response to a request that was forwarded to the leader. It counts only the
+     * network round trip, unless the leader does not respond, in which case it counts the whole
+     * wait. */
     TIME_FORWARDING,
     TIME_DISK,     /* this member's log is written and flushed */
     TIME_MAJORITY, /* waiting for other members to respond, or to elect a leader */
@@ -35,8 +37,9 @@ static inline void stopwatch_start(struct stopwatch *w, enum time_use use, uint6
     *w = (struct stopwatch){.use = use, .since_us = now_us};
 }
 
-/* Charges the time from `at_us` on to `use`. An `at_us` before the previous switch is treated as
- * the time of that switch, so a wait that began earlier can be recorded afterwards. */
+/* Switches the stopwatch to the category `use` at the time `at_us`, which may be in the past. The
+ * time before `at_us` is charged to the previous category. If `at_us` precedes the previous switch,
+ * the time of that switch is used instead. */
 static inline void stopwatch_switch(struct stopwatch *w, enum time_use use, uint64_t at_us)
 {
     if (at_us > w->since_us) {
@@ -53,8 +56,10 @@ static inline void stopwatch_switch_from_last(struct stopwatch *w, enum time_use
     w->use = use;
 }
 
-/* Breaks down the time charged to `whole` into `parts`, which another stopwatch has measured. It
- * moves at most the time that `whole` has, and any remainder stays there. */
+/* Redistributes the time charged to the category `whole` among the categories of `parts`, which
+ * another stopwatch has measured. For example, if `whole` has 10 ms, and `parts` has 6 ms of
+ * TIME_DISK, then TIME_DISK gains 6 ms and `whole` keeps 4 ms. It never moves more time than
+ * `whole` has. */
 void stopwatch_split(struct stopwatch *w, enum time_use whole, const struct time_spent *parts);
 
 uint64_t time_spent_total_us(const struct time_spent *spent);

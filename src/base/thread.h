@@ -1,4 +1,4 @@
-/* thread.h -- starts threads that leave signals to the main thread. */
+/* thread.h -- starts threads with signals blocked, so that the main thread receives all signals. */
 #ifndef BASE_THREAD_H
 #define BASE_THREAD_H
 
@@ -13,7 +13,7 @@ void thread_block_signals(sigset_t *before);
  * determines the stack size. After ERR_NO_RESOURCES the caller may retry as often as it likes,
  * because calls within THREAD_RETRY_MS of a failure fail without a system call. */
 int thread_start(pthread_t *t, const char *name, size_t stack_bytes, void *(*run)(void *), void *arg);
-/* Returns whether any thread of this process has failed to start within THREAD_FAILING_MS. */
+/* Returns whether any thread of this process has failed to start in the last THREAD_FAILING_MS. */
 bool thread_starts_fail(void);
 
 #endif
