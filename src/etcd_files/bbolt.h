@@ -10,8 +10,9 @@
  *     bucket   a tree, stored as a value in the root bucket: u64 root page, u64 counter. If the
  *              page is 0, an inline leaf follows
  *
- * Integers are little-endian. Only the meta pages have a checksum, so no number is trusted. The
- * file is read and not mapped: memory holds one page for each level, and one value.
+ * Integers are little-endian. Only the meta pages have a checksum, so the reader validates every
+ * size and offset. The file is read and not mapped, so the reader needs memory only for one page on
+ * each level of the tree, and for one value.
  *
  * The first error is sticky, and functions return false after it. Check `err` to distinguish an
  * error from "not found". */
@@ -28,14 +29,14 @@ struct bbolt_extent {
 
 struct bbolt_bucket {
     uint64_t page;            /* the root page; 0: the bucket is inline, in `leaf` */
-    struct bbolt_extent leaf; /* within a page of the root bucket */
+    struct bbolt_extent leaf; /* the inline leaf, which lies within a page of the root bucket */
 };
 
 struct bbolt {
     int fd;
     uint32_t page_size;
     uint64_t pages;      /* pages in use; the file may be longer */
-    uint64_t pages_read; /* the total over all walks */
+    uint64_t pages_read; /* the total over all calls so far */
     struct bbolt_bucket root;
     int err;        /* ERR_CORRUPT, ERR_FORMAT, ERR_IO, or the argument of bbolt_fail */
     struct why why; /* the cause of the error, without a full stop */
@@ -55,8 +56,8 @@ bool bbolt_find(struct bbolt *b, struct bbolt_bucket bucket, struct view key, st
  * called bbolt_fail. */
 typedef bool bbolt_visitor(void *context, const struct bbolt_pair *pair);
 bool bbolt_walk(struct bbolt *b, struct bbolt_bucket bucket, bbolt_visitor *visit, void *context);
-/* These functions treat a missing bucket as empty. A number is a big-endian u64, or 0 if it is
- * missing. */
+/* These functions take the name of a bucket, and treat a missing bucket as empty. bbolt_find_number
+ * reads the value of `key` as a big-endian u64, and returns 0 if the key is missing. */
 void bbolt_walk_named(struct bbolt *b, const char *bucket_name, bbolt_visitor *visit, void *context);
 uint64_t bbolt_find_number(struct bbolt *b, const char *bucket_name, const char *key);
 /* Reads `part` of the file into *out, replacing its content. */

@@ -7,8 +7,9 @@
 #include "wire/auth/auth.h"
 #include "wire/protobuf.h"
 
-/* How etcd treats a request. The verdict of several checks is their maximum. REDO_UNKNOWN means
- * that the result depends on something that the files do not record, such as the patch release. */
+/* Whether etcd accepts a request. To combine the verdicts of several checks, take the highest
+ * value. REDO_UNKNOWN means that the result depends on something that the files do not record, such
+ * as etcd's exact version. */
 enum redo_verdict { REDO_ACCEPTED, REDO_UNKNOWN, REDO_REJECTED };
 
 /* The client that sent a request, and the auth revision at that time. */
@@ -17,20 +18,24 @@ struct redo_caller {
     uint64_t revision;
 };
 
-/* Appends a bcrypt hash, or returns false. etcd 3.4 logs passwords in plain text. */
+/* A callback that appends the bcrypt hash of `password` to *hash, or returns false on failure. It
+ * is needed because the WAL of etcd 3.4 contains passwords in plain text. */
 typedef bool redo_hasher(struct view password, struct bytes *hash);
 
 struct redo_auth;
 
 struct redo_auth *redo_auth_new(redo_hasher *hash);
 void redo_auth_free(struct redo_auth *a);
-void redo_auth_load(struct redo_auth *a, struct bbolt *file); /* errors are left in `file` */
+void redo_auth_load(struct redo_auth *a, struct bbolt *file); /* on failure, sets file->err */
 
-/* Returns whether the caller is an administrator. Every caller is if authentication is disabled. */
+/* Returns whether the caller is an administrator. While authentication is disabled, every caller
+ * counts as one. */
 bool redo_auth_is_admin(const struct redo_auth *a, struct redo_caller caller);
 enum redo_verdict redo_auth_check(const struct redo_auth *a, struct redo_caller caller, struct auth_permission wanted);
 
-/* These functions take a field of etcd's InternalRaftRequest. They do not check permissions. */
+/* These functions return whether a request changes users, roles or the authentication setting, and
+ * apply such a request. `request` is a field of etcd's InternalRaftRequest. They do not check the
+ * caller's permissions. */
 bool redo_auth_is_change(struct pb_item request);
 enum redo_verdict redo_auth_apply(struct redo_auth *a, struct pb_item request);
 

@@ -1,6 +1,6 @@
 /* redo_table.h -- etcd's keys and leases while redo.c applies WAL entries to them.
  *
- * The table is a sorted array in a mapped temporary file, so it needs no private memory. Rows never
+ * The table is a sorted array in a mapped temporary file, so it needs no heap memory. Rows never
  * move: a row is reserved in advance for every key and lease that the entries could create. Keys
  * and values are views, which must stay valid as long as the table. */
 #ifndef ETCD_FILES_REDO_TABLE_H
@@ -21,15 +21,16 @@ struct redo_row {
     struct view value; /* this and the next four fields apply to keys */
     uint64_t created, revision, version, lease;
     uint64_t ttl_ms; /* applies to leases */
-    /* The links of a list that begins at a lease and contains its keys. */
+    /* Each lease and its keys form a doubly linked list, which begins at the lease's row. */
     struct redo_row *previous, *next;
 };
 
 struct redo_table;
 
-/* Call these in this order. `scratch` is for file_create_nameless. Rows must be appended in
- * ascending order. Only redo_table_finish reports errors: ERR_INVALID for a wrong order, or an
- * error of file.h with errno. */
+/* These functions build the table, and must be called in this order. `scratch` is the path prefix
+ * for the temporary file (file_create_nameless). Rows must be appended in ascending order. Only
+ * redo_table_finish reports errors: ERR_INVALID for a wrong order, or a file error, for which it
+ * also sets errno. */
 struct redo_table *redo_table_new(const char *scratch);
 void redo_table_reserve(struct redo_table *t, struct redo_name name);
 void redo_table_append(struct redo_table *t, const struct redo_row *row);
@@ -37,7 +38,7 @@ int redo_table_finish(struct redo_table *t);
 void redo_table_free(struct redo_table *t);
 
 struct redo_rows {
-    struct redo_row *begin, *end; /* includes rows that do not exist */
+    struct redo_row *begin, *end; /* the range includes rows whose `exists` is false */
 };
 
 struct redo_rows redo_table_all(const struct redo_table *t);

@@ -12,6 +12,8 @@
 #include "base/bytes.h"
 #include "base/err.h"
 
+/* The types of record. The comments list the protobuf fields of a record's data, by field
+ * number. */
 enum wal_record_type {
     WAL_METADATA = 1, /* 1 member ID */
     WAL_ENTRY,        /* 1 type, 3 index, 4 data; replaces all entries from that index onwards */
@@ -42,8 +44,9 @@ struct wal {
     size_t segments; /* the number of segments read so far */
 };
 
-/* Call these for the segments in order. Only the last segment may end with a torn write, which is
- * ignored. The only error is ERR_CORRUPT. */
+/* These functions add the records of one segment to *w. Call them for the segments in order.
+ * wal_read_last_segment tolerates and ignores a torn (incomplete) write at the end of its segment.
+ * The only error is ERR_CORRUPT. */
 int wal_read_segment(struct wal *w, struct view segment, struct why *why);
 int wal_read_last_segment(struct wal *w, struct view segment, struct why *why);
 void wal_clear(struct wal *w);
