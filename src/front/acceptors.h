@@ -1,7 +1,8 @@
 /* acceptors.h -- private to src/front: accepts new connections from the listeners' queues.
  *
  * If no descriptor is left for a new connection, the connections that have been idle longest are
- * closed. If none is idle, new connections wait in the kernel's queue until the next tick. */
+ * closed. If none is idle, accepting is paused, and new connections wait in the kernel's queue. The
+ * pause ends when the event loop next checks its timeouts. */
 #ifndef FRONT_ACCEPTORS_H
 #define FRONT_ACCEPTORS_H
 
@@ -13,7 +14,8 @@ struct acceptors *acceptors_new(struct loop *l);
 bool acceptors_start(struct acceptors *all); /* adds the listeners to epoll; false on failure */
 void acceptors_free(struct acceptors *all);
 
-/* Accepts a limited number of connections, so that requests are served between them. */
+/* Accepts up to LOOP_ACCEPTED_MAX connections from each listener. The limit keeps a flood of new
+ * connections from delaying the requests of other clients. */
 void acceptors_accept(struct acceptors *all);
 /* Returns whether more connections could be accepted immediately. */
 bool acceptors_have_more(const struct acceptors *all);

@@ -1,10 +1,14 @@
-/* body.h -- gives the steps of a request access to its body.
+/* body.h -- gives a request's handler access to the request body. A handler is a series of
+ * functions, called steps (request.h).
  *
- * The event loop receives most bodies before the first step. The rest of a pending body is received
- * in a worker, or gathered by a deferred request. "100 Continue" is sent only when a step requests
- * the body, so a client does not send a body that is rejected for its length or its path. If a
- * response is sent before the whole body has arrived, the connection is closed, because the rest
- * may still follow. */
+ * The event loop receives most bodies in full before the first step. Otherwise the body is
+ * "pending", and there are two ways to receive the rest. A step can move to a worker thread and
+ * block there, or it can defer the request, which then waits in the event loop.
+ *
+ * "100 Continue" is sent only when a step requests the body. A client that waits for it therefore
+ * sends no body if the request is rejected for its length or its path. If a response is sent before
+ * the whole body has arrived, the connection is closed, because the rest of the body may still
+ * follow. */
 #ifndef FRONT_BODY_H
 #define FRONT_BODY_H
 
@@ -24,13 +28,14 @@ bool http_body_exceeds(const struct http_request *r, uint64_t limit);
 int http_body_receive(struct http_request *r, uint64_t limit);
 
 /* Reads up to `size` bytes of a body that is too large to keep in memory. `offset` must be the
- * number of bytes read so far. *got is 0 at the end. Returns ERR_CLOSED like http_body_receive.
- * Only a worker may call this function. */
+ * number of bytes read so far. Sets *got to the number of bytes read, which is 0 at the end of the
+ * body. Returns ERR_CLOSED like http_body_receive. Only a worker may call this function. */
 int http_body_read(struct http_request *r, uint64_t offset, void *out, size_t size, size_t *got);
 
-/* These receive the pending body of a deferred request. After http_body_request, the `advance`
- * callback calls http_body_gather, which returns true once: when the body is no longer pending, or
- * exceeds the limit. */
+/* These receive the pending body of a deferred request without blocking. First call
+ * http_body_request. Then call http_body_gather from the request's `advance` callback (struct
+ * http_deferral), until it returns true. It returns true only once: when the body is no longer
+ * pending, or is longer than `limit` bytes. */
 void http_body_request(struct http_request *r);
 bool http_body_gather(struct http_request *r, uint64_t limit);
 

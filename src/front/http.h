@@ -5,7 +5,8 @@
  * behind a pointer.
  *
  * One thread, the event loop (loop.h), owns all client connections and runs the handlers that never
- * block. Other handlers run in a fixed number of workers, which are civetweb's threads.
+ * block. Other handlers run in a fixed number of workers, which are threads of the HTTP library
+ * civetweb.
  *
  * Order of use: http_new, http_listen, loop_add_part, http_start; http_stop, http_free. */
 #ifndef FRONT_HTTP_H
@@ -33,8 +34,11 @@ struct http_limits {
     unsigned stream_stall_ms; /* replaces stall_ms for an open-ended response */
     unsigned keep_alive_ms;   /* longest pause between two requests */
     unsigned body_ms;         /* time for a whole request, plus 1 ms per HTTP_BYTES_A_MS bytes */
-    unsigned leaderless_ms;   /* how long a stream that needs a leader survives without one */
-    /* Longest pause in input after the last response; body_ms limits the total time. */
+    /* How long a watch or other open-ended request that needs a leader stays open while there is
+     * none. */
+    unsigned leaderless_ms;
+    /* After a connection's last response, the server discards further input until the client pauses
+     * for this long, or for body_ms in total. It then closes the connection. */
     unsigned linger_ms;
     unsigned tick_ms;      /* the interval at which the event loop checks the timeouts */
     uint64_t memory_bytes; /* the memory budget (memory.h); 0 means no limit */
@@ -52,8 +56,8 @@ struct http_options {
 struct listener {
     uint16_t port;
     const char *option; /* the option that sets the port, for error messages */
-    bool is_plain;      /* the port has no TLS, even if the server has a TLS context */
-    /* A request goes to the first protocol that claims it. */
+    bool is_plain;      /* true if the port has no TLS, even if the server has a TLS context */
+    /* A request goes to the first protocol whose `claims` callback accepts the path. */
     struct http_binding {
         const struct http_protocol *protocol;
         void *context;
@@ -72,7 +76,7 @@ struct http_thread {
     void *state;               /* the protocols' per-thread state, set before http_start */
     struct bytes out;          /* output that is being prepared for a client */
     struct bytes body;         /* the request body that a worker has received */
-    int64_t date_s;            /* the second that `date` represents */
+    int64_t date_s;            /* the time in `date`, in seconds since 1970 */
     char date[HTTP_DATE_SIZE]; /* "Sat, 21 Nov 2026 02:07:00 GMT" */
 };
 
@@ -121,16 +125,17 @@ int http_listen(struct http *h, const char *bind, const struct listener *listene
  * ERR_NO_RESOURCES on failure. */
 int http_start(struct http *h, struct why *why);
 
-/* Makes new connections use `c`, and takes ownership of it. Existing connections are closed if `c`
- * lacks the CA of their client certificate. The server must have started with TLS. Any thread may
- * call this function. */
+/* Replaces the server's TLS context with `c`, and takes ownership of `c`. New connections use the
+ * new context. An existing connection is closed if `c` does not trust the CA of its client
+ * certificate. The server must have started with TLS. Any thread may call this function. */
 void http_set_tls(struct http *h, struct tls_context *c);
 /* Returns when the server's certificate expires, in seconds since 1970, or 0 if there is none. Any
  * thread may call this function. */
 int64_t http_tls_expiry(struct http *h);
 
-/* Continues to serve requests, but closes each connection after its next response. Returns when no
- * request has been in flight or has arrived for quiet_ms, or after timeout_ms at the latest. */
+/* Continues to serve requests, but closes each connection after its next response. Blocks until the
+ * server is quiet, but at most for timeout_ms. The server is quiet if no request is in flight, and
+ * none has arrived for quiet_ms. */
 void http_retire(struct http *h, unsigned quiet_ms, unsigned timeout_ms);
 /* Makes the protocols reject new requests, and waits up to timeout_ms for those in flight. */
 void http_drain(struct http *h, unsigned timeout_ms);

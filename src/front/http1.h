@@ -1,4 +1,5 @@
-/* http1.h -- private to src/front: the life cycle of an HTTP/1.1 request on its connection. */
+/* http1.h -- private to src/front: the life cycle of an HTTP/1.1 request on its connection. A
+ * "step" is one function of the request's handler (request.h). */
 #ifndef FRONT_HTTP1_H
 #define FRONT_HTTP1_H
 
@@ -15,7 +16,7 @@
 enum http1_input {
     HTTP1_NOTHING_YET,
     HTTP1_REQUEST, /* c->request is ready for its first step */
-    HTTP1_PREFACE, /* the input of c->request is the HTTP/2 connection preface */
+    HTTP1_PREFACE, /* the client has sent the bytes that begin HTTP/2 */
     HTTP1_END      /* the client has closed the connection between two requests */
 };
 enum http1_input http1_receive(struct client *c);
@@ -32,24 +33,27 @@ struct http1_origin {
     bool tls;
     uint16_t port;
 };
-/* Parses head->text into the other fields of *head, and NUL-terminates the values in place. */
+/* Parses the request line and headers in head->text into the other fields of *head. The values are
+ * NUL-terminated in place. */
 void http1_parse_head(struct request_head *head, struct http1_origin origin);
 
 /* ---- request.c: the steps ---- */
 
-/* Gives the client a request struct with empty input, unless the client already has one. */
+/* Sets c->request to a new or recycled struct with an empty input buffer, unless the client already
+ * has one. */
 void request_acquire(struct client *c);
-/* Clears the client's request struct, except for its input, for the next request. */
+/* Clears c->request for the connection's next request. Input that has already arrived is kept. */
 void request_reset(struct client *c);
 void request_release(struct client *c); /* does nothing if the client has no request */
 void requests_free_spares(struct clients *all);
 
 void request_serve(struct client *c);   /* runs the first step */
-void request_advance(struct client *c); /* call in CLIENT_DEFERRED */
+void request_advance(struct client *c); /* calls a deferred request's `advance` callback */
 /* Runs a step in the event loop, and moves the client to the resulting state. */
 void request_run(struct client *c, http_step *step);
 void request_run_in_worker(struct http_request *r);
-/* Tells the protocol that the client's request has ended. Does nothing if no request is open. */
+/* Calls the protocol's `ended` callback for the client's request. Does nothing if the request has
+ * not been served yet, or has already ended. */
 void request_finish(struct client *c);
 
 #endif

@@ -1,4 +1,5 @@
-/* http2.h -- serves HTTP/2, using nghttp2, for the protocol that a listener names.
+/* http2.h -- serves HTTP/2, using nghttp2, and passes the requests to a protocol such as gRPC. Each
+ * port has its own protocol (struct listener in http.h).
  *
  * A client starts HTTP/2 with the preface of RFC 9113; there is no upgrade from HTTP/1.1. Each
  * request is a stream of the connection. All calls and callbacks run in the event loop. */
@@ -27,8 +28,8 @@ enum http2_body {
 
 /* The callbacks of a protocol. `state` is the value that `open` returned. */
 struct http2_protocol {
-    /* Returns whether to accept a new connection. A rejected connection is closed without the
-     * server's preface. */
+    /* Returns whether to accept a new connection. A rejected connection is closed before the server
+     * sends any HTTP/2 frame. */
     bool (*accepts)(void *context);
     /* Called when a client opens a stream. */
     void *(*open)(void *context, struct http2_stream *stream);
@@ -38,19 +39,22 @@ struct http2_protocol {
     void (*received)(void *state, bool request_has_ended);
     /* Writes at most `size` bytes of the response body, and sets *written. */
     enum http2_body (*read)(void *state, uint8_t *buffer, size_t size, size_t *written);
-    bool (*tick)(void *state); /* returns false to disconnect a client that is too slow */
+    /* Called four times per second; returns false to disconnect a client that is too slow. */
+    bool (*tick)(void *state);
     /* Called when the stream is freed, because the protocol has finished or refused it, or the
      * client has disconnected. */
     void (*close)(void *state);
 };
 
-/* Like http_request_address and http_request_ip. The strings are valid until the end of the turn
- * that closes the stream. */
+/* These return the client's IP:PORT, and its IP alone. The strings stay valid until the end of the
+ * event loop iteration in which the stream is closed. */
 const char *http2_address(const struct http2_stream *s);
 const char *http2_ip(const struct http2_stream *s);
-/* Like http_request_reading_until_ms. All streams of a connection share the value. */
+/* Returns the estimated time by which a slow client has read the output that has reached its
+ * machine. All streams of a connection share the value. */
 uint64_t http2_reading_until_ms(const struct http2_stream *s);
-/* Like http_request_certificate. The result is valid as long as the stream. */
+/* Returns the client's certificate, even an invalid one, or NULL if the client presented none. The
+ * result is valid as long as the stream. */
 const struct certificate *http2_certificate(const struct http2_stream *s);
 /* Tells the client to use a new connection for further streams. Open streams continue. */
 void http2_request_reconnect(struct http2_stream *s);
@@ -60,15 +64,17 @@ void http2_respond(struct http2_stream *s, const struct http2_field *fields, siz
 bool http2_has_responded(const struct http2_stream *s);
 void http2_resume(struct http2_stream *s);
 
-/* Signals that the protocol wants more data than it has received. Until this call, flow control
- * holds the client back. */
+/* Lets the client send more of the request body. Call it when the protocol has consumed the data so
+ * far. Until then, HTTP/2 flow control limits how much the client can send. */
 void http2_request_input(struct http2_stream *s);
-/* Lets the client send up to HTTP2_WINDOW_BYTES ahead. */
+/* Enlarges the stream's flow-control window to HTTP2_WINDOW_BYTES. */
 void http2_widen_window(struct http2_stream *s);
 
-/* Both call the `close` callback before they return. http2_finish sends the fields as trailers,
- * when called from `read`, or as the headers of a response without a body if no headers have been
- * sent. http2_refuse tells the client to resend the request over HTTP/1.1. */
+/* These end the stream, and call the `close` callback before they return.
+ * - http2_finish sends `fields` as trailers if the response headers have been sent. In that case,
+ *   call it from the `read` callback. Otherwise it sends `fields` as the headers of a response
+ *   without a body.
+ * - http2_refuse tells the client to resend the request over HTTP/1.1. */
 void http2_finish(struct http2_stream *s, const struct http2_field *fields, size_t count);
 void http2_refuse(struct http2_stream *s);
 

@@ -1,8 +1,8 @@
 /* http_response.h -- writes the response to an HTTP/1.1 request.
  *
- * A step adds header lines, and then sends the response whole or in pieces. This module adds Date,
- * Connection and the framing, and omits the body of a response to HEAD. In a worker, a write waits
- * for the client. In the event loop, the data is buffered until the client reads it. */
+ * A handler adds header lines, and then sends the response whole or in pieces. This module adds
+ * Date, Connection and the framing, and omits the body of a response to HEAD. In a worker thread, a
+ * write waits for the client. In the event loop, the data is buffered until the client reads it. */
 #ifndef FRONT_HTTP_RESPONSE_H
 #define FRONT_HTTP_RESPONSE_H
 
@@ -27,24 +27,25 @@ void http_response_send(struct http_request *r, int status, struct view body);
 
 /* ---- a response in pieces ---- */
 
-/* These send the response head. Without a size, the body is chunked or, for HTTP/1.0, ends when the
- * connection closes. */
+/* These send the status line and the headers. After http_response_begin, the body is chunked or,
+ * for HTTP/1.0, ends when the connection closes. */
 void http_response_begin(struct http_request *r, int status);
 void http_response_begin_sized(struct http_request *r, int status, uint64_t size);
 /* Sends a piece of the body. Returns false if the client has disconnected. */
 bool http_response_write(struct http_request *r, struct view piece);
-/* Sends one part of a long piece, for a client that needs the piece as a single chunk. If
- * r->response.chunk_left is 0, the part begins a new piece of `size` bytes. Otherwise it continues
- * the current piece. */
+/* Sends one HTTP chunk of `size` bytes over several calls, for a client that needs a long message
+ * as a single chunk. Each call sends `part`. A call begins a new chunk if r->response.chunk_left is
+ * 0. Otherwise it continues the current chunk, and ignores `size`. */
 void http_response_write_part(struct http_request *r, struct view part, uint64_t size);
 void http_response_end(struct http_request *r);
 /* Closes the connection without the last chunk, so that the client sees that the response is
  * incomplete. */
 void http_response_break_off(struct http_request *r);
 
-/* Tests whether a client that has closed its side is still reading, by sending the bytes with which
- * every response begins. If the client has disconnected, the resulting reset abandons the request.
- * Call it in the event loop, while a deferred request has no response. */
+/* Tests whether a client that has closed its side of the connection is still reading. It sends
+ * "HTTP/1.1 " early, which is how every response begins. If the client has disconnected, its
+ * machine responds with a TCP reset, and the request is abandoned. Call it in the event loop, for a
+ * deferred request (request.h) whose response has not begun. */
 void http_response_probe(struct http_request *r);
 
 /* ---- queries ---- */
@@ -56,8 +57,9 @@ const char *http_status_reason(int status);
 /* Sends the client's buffered output, and returns whether all of it was sent. Call it in the event
  * loop. */
 bool http_response_flush(struct http_request *r);
-/* Returns whether so much output is buffered for slow clients that long responses should be left to
- * workers. A slow client can occupy only one worker. Call it in the event loop. */
+/* Returns whether the output buffered for slow clients exceeds RESPONSE_BUFFERED_MAX_BYTES. A long
+ * response should then be sent from a worker, which waits for the client instead of buffering the
+ * output. Call it in the event loop. */
 bool http_response_memory_is_short(const struct http_request *r);
 
 /* Frames a piece as a chunk in *buffer, and returns the result. */

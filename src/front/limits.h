@@ -1,4 +1,7 @@
-/* limits.h -- limits and tuning of client connections, the event loop and the workers. */
+/* limits.h -- limits and tuning of client connections, the event loop and the workers.
+ *
+ * A "step" is one function of a request's handler, and a "worker" is a thread of the HTTP library
+ * civetweb in which a step may block. The "head" of a message is its first line and its headers. */
 #ifndef FRONT_LIMITS_H
 #define FRONT_LIMITS_H
 
@@ -16,10 +19,12 @@
 #define HTTP_LEADERLESS_MS   5000
 #define HTTP_LINGER_MS       1000
 #define HTTP_TICK_MS         250
-/* Bytes for which a request gets 1 ms in addition to HTTP_BODY_MS. */
+/* The time limit for receiving a request is HTTP_BODY_MS, plus 1 ms for each HTTP_BYTES_A_MS bytes
+ * received. For example, 64 000 bytes add one second. */
 #define HTTP_BYTES_A_MS 64
-/* Delivered bytes for which a client is assumed to be reading for 1 ms (client_timeouts.c). The
- * manual promises 30 KB/s; the rest is a margin for uneven readers. */
+/* Bytes per millisecond at which a slow client is assumed to read the output that has reached its
+ * machine (client_timeouts.c). The manual promises to tolerate 30 KB/s. This rate is lower, to
+ * allow for clients that read unevenly. */
 #define HTTP_READ_BYTES_A_MS 25
 /* Poll interval during a shutdown, until the clients have finished. */
 #define HTTP_DRAIN_POLL_MS 2
@@ -42,11 +47,11 @@ _Static_assert(HTTP_TICK_MS < HTTP_LINGER_MS && HTTP_TICK_MS < HTTP_PRESSED_MS, 
 /* Idle connections that are closed together when descriptors run out. */
 #define HTTP_VICTIMS_MAX 8
 
-/* ---- work per turn of the event loop, before it serves other clients ---- */
+/* ---- work per iteration of the event loop, before it serves other clients ---- */
 
 #define LOOP_EVENTS_MAX           256          /* events per wait */
 #define LOOP_ACCEPTED_MAX         64           /* connections from one listener */
-#define LOOP_CLIENT_STEPS_MAX     100          /* steps per client; a request takes two or three */
+#define LOOP_CLIENT_STEPS_MAX     100          /* state changes per client; 2 or 3 per request */
 #define HTTP2_RECEIVED_PIECES_MAX 4            /* pieces of 64 KB received from one client */
 #define HTTP2_SENT_BYTES_MAX      (256u << 10) /* bytes sent to one client in one system call */
 
@@ -60,8 +65,8 @@ _Static_assert(HTTP_TICK_MS < HTTP_LINGER_MS && HTTP_TICK_MS < HTTP_PRESSED_MS, 
 #define BODY_GATHERED_ALL_BYTES (1U << 28)
 /* Bytes of a chunked body that are read at a time. */
 #define BODY_PIECE_BYTES 65536
-/* Finished requests that are kept for reuse, and the largest buffer that such a request may
- * have. */
+/* Number of request structs that are kept for reuse. A struct is freed instead if its input buffer
+ * is larger than REQUEST_SPARE_INPUT_BYTES. */
 #define REQUEST_SPARES_MAX        256
 #define REQUEST_SPARE_INPUT_BYTES 16384
 
@@ -79,8 +84,9 @@ _Static_assert(HTTP_FIRST_READ_BYTES <= REQUEST_SPARE_INPUT_BYTES, "a usual requ
 #define RESPONSE_THREAD_BUFFER_BYTES 65536
 /* Memory for all responses that the event loop buffers for slow readers. */
 #define RESPONSE_BUFFERED_MAX_BYTES (32U << 20)
-/* Unsent bytes in the socket of a streaming response. The kernel would accept megabytes, and show
- * progress only when a third of them has been read. */
+/* Limit on the unsent bytes in the socket of a streaming response. Without it, the kernel would
+ * accept megabytes. It would report the socket as writable only after the client has read a third
+ * of them, so a slow client would appear to have stalled. */
 #define STREAM_UNSENT_MAX_BYTES 65536
 
 _Static_assert(RESPONSE_SMALL_BYTES < RESPONSE_THREAD_BUFFER_BYTES, "a small answer does not free the thread's buffer");
@@ -89,20 +95,22 @@ _Static_assert(RESPONSE_SMALL_BYTES < RESPONSE_THREAD_BUFFER_BYTES, "a small ans
 
 /* The default of -max-request-memory. The largest transaction takes three quarters of it. */
 #define MEMORY_BUDGET_BYTES (256u << 20)
-/* Largest request or response that needs no claim. */
+/* Largest request or response that needs no claim, that is, no reservation in the budget. */
 #define MEMORY_SMALL_BYTES BODY_GATHERED_MAX_BYTES
-/* Fraction (1/N) of the budget that all workers together may hold in bodies and values without
- * claims. With the default options, this is enough for the longest value in each worker. */
+/* Each worker may hold some memory for bodies and values without a claim. These allowances add up
+ * to 1/N of the budget. With the default options, a worker's allowance fits the longest value. */
 #define MEMORY_ALLOWANCE_DIVISOR 2u
 /* Copies of a request in memory: as received, as transaction steps, and as a log entry. */
 #define MEMORY_REQUEST_COPIES 3u
 /* Time for which a claim waits before it is rejected. etcdctl gives up after 5 s. */
 #define MEMORY_WAIT_MS 3000
-/* Transferred bytes for which a client may hold a claim 1 ms longer while others wait. The base
- * time is HTTP_STALL_MS, or HTTP_STREAM_STALL_MS if the client is reading. */
+/* While other claims are waiting, a client may hold its claim only for a limited time. The limit is
+ * HTTP_STALL_MS if the client is sending, or HTTP_STREAM_STALL_MS if it is reading. The limit is
+ * extended by 1 ms for each MEMORY_BYTES_A_MS bytes transferred, that is, by one second per
+ * megabyte. */
 #define MEMORY_BYTES_A_MS 1000
-/* Duration of rejections that is reported as a condition, and the gap that ends a series of
- * them. */
+/* The member reports a condition once it has kept rejecting claims for MEMORY_REFUSALS_PERSIST_MS.
+ * A series of rejections ends after MEMORY_REFUSALS_GAP_MS without a rejection. */
 #define MEMORY_REFUSALS_PERSIST_MS 10000
 #define MEMORY_REFUSALS_GAP_MS     60000
 
@@ -114,8 +122,9 @@ _Static_assert(HTTP_PRESSED_MS + HTTP_TICK_MS < MEMORY_WAIT_MS, "a wait outlasts
 #define HTTP2_STREAMS_MAX 4096
 /* Stream resets allowed per second. Programs cancel thousands of requests when they shut down. */
 #define HTTP2_RESETS_A_SECOND 10000
-/* Body bytes that a client may send beyond those accepted by http2_request_input: initially, which
- * is the cost of a request that waits for memory, and after http2_widen_window. */
+/* The flow-control window of a stream: the body bytes that a client may send before the server asks
+ * for more (http2_request_input). A stream starts with the first size, which bounds the input that
+ * a request holds while it waits for memory. http2_widen_window selects the second size. */
 #define HTTP2_FIRST_WINDOW_BYTES (2 * MEMORY_SMALL_BYTES)
 #define HTTP2_WINDOW_BYTES       (4 << 20)
 /* Fields in the headers or trailers of a response. */
@@ -123,23 +132,28 @@ _Static_assert(HTTP_PRESSED_MS + HTTP_TICK_MS < MEMORY_WAIT_MS, "a wait outlasts
 
 /* ---- threads ---- */
 
-#define LOOP_PARTS_MAX   12 /* parts that the APIs add to the event loop */
+#define LOOP_PARTS_MAX   12 /* calls of loop_add_part (loop.h) */
 #define POOL_THREADS_MAX 4  /* threads per pool */
 /* Idle time after which a pool thread exits. A few seconds suffice to make thread starts rare. */
 #define POOL_IDLE_MS 10000
 
-#define PUSHERS_MIN              2  /* fewest pusher threads; otherwise one per two CPUs */
-#define PUSHER_BATCH_CLIENTS     32 /* sockets that the event loop lends at a time */
+/* Pushers are the threads that send the output of watches (stream.h). There is one for every two
+ * CPUs, but at least this many, and at most POOL_THREADS_MAX. */
+#define PUSHERS_MIN              2
+#define PUSHER_BATCH_CLIENTS     32 /* sockets that the event loop passes to a pusher at a time */
 #define PUSHER_BATCHES           4  /* batches per pusher, so it never waits for the event loop */
-#define PUSHER_YIELD_INTERVAL_US 50 /* minimum interval between yields */
+#define PUSHER_YIELD_INTERVAL_US 50 /* minimum interval between a pusher's sched_yield calls */
 
 _Static_assert(PUSHERS_MIN <= POOL_THREADS_MAX, "a pool has room for the pushers");
 
 #define WORKER_SILENT_MS       1000  /* civetweb's timeout for one read or write */
 #define WORKER_WRITE_MAX_BYTES 16384 /* bytes written per civetweb call */
-#define WORKER_LISTENER_FD_MAX 1024  /* bound on civetweb's socket, opened before any client's */
-/* Poll interval and count until civetweb's accepting thread starts; after the last poll the process
- * exits. Polls are counted instead of time, so that a suspended process does not give up. */
+/* Highest descriptor number, exclusive, that a shutdown searches for civetweb's listening socket.
+ * That socket is opened before any client's, so its number is low. */
+#define WORKER_LISTENER_FD_MAX 1024
+/* At startup, raftd polls at this interval until civetweb's accepting thread runs, and exits if the
+ * thread has not run after this many polls. The limit is a count and not a time, so that a process
+ * that was suspended does not give up when it resumes. */
 #define WORKER_ACCEPTOR_POLL_US 200
 #define WORKER_ACCEPTOR_POLLS   50000
 

@@ -1,8 +1,9 @@
 /* loop.h -- the event loop: one thread that waits in epoll for all client sockets.
  *
- * In each turn, the parts (struct loop_part) do the work that other threads have left for them,
- * clients send their new output, and new connections are accepted. The thread then waits, and
- * handles the events. A tick is a turn that also checks timeouts.
+ * A "turn" is one iteration of the loop. First, the registered modules (struct loop_part) do the
+ * work that other threads have left for them. Next, new output is sent to clients, and new
+ * connections are accepted. The thread then waits, and handles the events. A "tick" is a turn that
+ * also checks timeouts.
  *
  * Nothing in this thread may block. Only this thread calls these functions, except where noted. */
 #ifndef FRONT_LOOP_H
@@ -17,7 +18,7 @@
 #include "front/http.h"
 #include "front/limits.h"
 
-#define LOOP_AT_ONCE 0 /* results of due_us: immediately, or never */
+#define LOOP_AT_ONCE 0 /* results of loop_part.due_us: immediately, or never */
 #define LOOP_NEVER   UINT64_MAX
 
 /* The callbacks of a module whose work in the event loop does not come from a client socket. Each
@@ -26,8 +27,9 @@ struct loop_part {
     void (*turn)(void *state); /* called at the beginning of each turn */
     /* Called before each wait. Returns the clock_now_us time by which the next turn must begin. */
     uint64_t (*due_us)(const void *state);
-    /* Starts the work that has been collected for a batch. Called after a wait that returned no
-     * events, and at least once per millisecond if there are always events. */
+    /* Submits the work that the module has collected in order to batch it, such as writes. Called
+     * after a wait that returned no events. If the loop is always busy, it is called at least once
+     * per millisecond. */
     void (*flush)(void *state);
     void (*tick)(void *state); /* called every limits.tick_ms while there are clients */
     void (*stop)(void *state); /* called at shutdown, after all clients are closed */
@@ -55,7 +57,7 @@ struct loop {
     unsigned notified;     /* the notifier's count at the beginning of this turn */
     atomic_bool stopping;
 
-    /* The state of the other files of src/front. */
+    /* The state of other modules in src/front. Each module owns its own field. */
     struct acceptors *acceptors;
     struct clients *clients;
     struct relays *relays;
@@ -89,14 +91,14 @@ void loop_free(struct loop *l);
 /* Returns whether the caller is the event loop's thread, for use in CHECK. Any thread may call
  * it. */
 bool loop_is_this_thread(const struct loop *l);
-/* Adds a descriptor to the epoll set. If the descriptor is already there, epoll reports its current
- * state again, so its owner continues in the next turn. Returns false if the kernel is out of
- * memory. */
+/* Adds a descriptor to the epoll set. If the descriptor is already in the set, epoll reports its
+ * current state again. An owner with unfinished work can use this to be called in the next turn.
+ * Returns false if the kernel is out of memory. */
 bool loop_poll(struct loop *l, int fd, struct event_source *source);
 /* Removes a descriptor and closes it. */
 void loop_close(struct loop *l, int fd);
-/* Frees `memory`, which contains `link`, at the end of the turn. Until then, other events or
- * callers further up the stack may still point to it. */
+/* Frees `memory` at the end of the turn, because other events or callers further up the stack may
+ * point to it until then. `link` must be a field within `memory`. */
 void loop_free_later(struct loop *l, struct garbage *link, void *memory);
 
 #endif

@@ -1,12 +1,17 @@
 /* memory.h -- the memory budget that all large requests and responses share (-max-request-memory).
  *
- * A request claims all the memory that it needs before it allocates. It holds nothing while it
- * waits, so requests cannot deadlock. A claim counts as at most three quarters of the budget, so
- * the largest request fits in any budget. Claims are granted in order of arrival, except that later
- * claims may overtake by using the last quarter, which the first claim in the queue never needs.
+ * A "claim" is a request's reservation in the budget. A request claims all the memory that it needs
+ * before it allocates any. If the memory is not available, the claim waits in a queue. It holds no
+ * memory while it waits, so requests cannot deadlock.
  *
- * The exception is a worker that learns a request's size as it reads. Such a worker keeps its claim
- * while it waits for more, but only one may do so at a time, so no two wait for each other.
+ * No claim counts as more than three quarters of the budget, so even the largest request fits in
+ * any budget. Claims are granted in order of arrival, with one exception: later claims may
+ * "overtake" a waiting claim, as long as they use at most a quarter of the budget together. The
+ * first claim in the queue never needs that quarter, so it cannot starve.
+ *
+ * A worker thread may learn a request's size only as it reads the body. Such a worker keeps the
+ * memory that it has while it waits for more. Only one worker at a time may wait in this way, so no
+ * two workers wait for each other.
  *
  * Only the event loop may call these functions, except where noted. */
 #ifndef FRONT_MEMORY_H
@@ -23,16 +28,20 @@ enum memory_verdict { MEMORY_GRANTED, MEMORY_REFUSED };
 struct memory_wait {
     uint64_t bytes;
     uint64_t until_ms;
-    void (*ended)(void *owner, enum memory_verdict verdict); /* NULL if a worker is waiting */
+    /* Called when the wait ends; NULL for memory_raise, which blocks instead. */
+    void (*ended)(void *owner, enum memory_verdict verdict);
     void *owner;
 };
 
 /* One request's reservation in the budget. An all-zero struct holds nothing. */
 struct memory_claim {
     _Atomic uint64_t bytes;    /* atomic: the event loop reads it while a worker raises it */
-    uint64_t overtaking_bytes; /* the part that was granted while an earlier claim was waiting */
-    uint64_t arrival;          /* a sequence number, which is kept if the claim waits again */
-    uint64_t since_ms;         /* when memory_is_overdue first saw the claim, or 0 */
+    uint64_t overtaking_bytes; /* the part of `bytes` that was granted by overtaking */
+    /* The claim's number in the order of arrival. A claim that waits a second time keeps its
+     * number. */
+    uint64_t arrival;
+    /* When memory_is_overdue first found the claim holding memory, or 0. */
+    uint64_t since_ms;
     bool is_waiting;
     struct memory_wait wait;
     TAILQ_ENTRY(memory_claim) link;
@@ -59,18 +68,20 @@ struct memory {
 void memory_init(struct memory *m, uint64_t limit_bytes);
 void memory_clear(struct memory *m);
 
-/* Raises the claim to at least `bytes` if that is possible without waiting, and returns whether it
- * was. Any thread that owns the claim may call this function. */
+/* Raises the claim to at least `bytes` without waiting. Returns false if the memory is not
+ * available. Any thread that owns the claim may call this function. */
 bool memory_try(struct memory *m, struct memory_claim *c, uint64_t bytes);
-/* Like memory_try, but succeeds only if half of the budget stays free. Use it to claim an upper
- * bound when that is cheaper than measuring the true size. */
+/* Like memory_try, but succeeds only if half of the budget stays free. Use it to claim a generous
+ * estimate, which saves measuring the true size while memory is plentiful. */
 bool memory_try_spare(struct memory *m, struct memory_claim *c, uint64_t bytes);
-/* Like memory_try, for a worker, but blocks until wait.until_ms at the latest. Returns false if the
- * claim is rejected. */
+/* Raises the claim to wait.bytes, blocking until wait.until_ms at the latest. Only a worker may
+ * call this function. Returns false if the claim is rejected. */
 bool memory_raise(struct memory *m, struct memory_claim *c, struct memory_wait wait);
-/* Releases the claim, and queues it for wait.bytes. memory_serve later calls wait.ended. */
+/* Releases the memory that the claim holds, and queues the claim for wait.bytes. memory_serve later
+ * calls wait.ended, when the claim is granted or wait.until_ms has passed. */
 void memory_await(struct memory *m, struct memory_claim *c, struct memory_wait wait);
-/* Sets the claim to the amount that is already allocated, even if that exceeds the budget. */
+/* Sets the claim to `bytes` without waiting, even if that exceeds the budget. Use it for memory
+ * that is already allocated. */
 void memory_set(struct memory *m, struct memory_claim *c, uint64_t bytes);
 /* Releases the claim. Also cancels a wait, without calling `ended`. */
 void memory_release(struct memory *m, struct memory_claim *c);
@@ -79,13 +90,14 @@ void memory_serve(struct memory *m, uint64_t now_ms);
 
 /* Returns whether the claim holds memory while other claims are waiting. */
 bool memory_is_contended(const struct memory *m, const struct memory_claim *c);
-/* Returns whether the claim is contended and has been held too long. Call it at each tick in which
- * the request is waiting for its client. Too long means `allowed_ms` since the first such tick. */
+/* Returns whether the claim has held memory for `allowed_ms` or longer, and other claims are
+ * waiting. The time counts from the first call that finds the claim holding memory. Call it
+ * periodically while the request is waiting for its client. */
 bool memory_is_overdue(const struct memory *m, struct memory_claim *c, uint64_t allowed_ms, uint64_t now_ms);
 
 /* Any thread may call these. memory_record_refusal counts a request that was rejected without
- * waiting. memory_refusals_persist returns whether the current series of rejections has lasted for
- * MEMORY_REFUSALS_PERSIST_MS. */
+ * waiting. memory_refusals_persist returns whether rejections have recurred for
+ * MEMORY_REFUSALS_PERSIST_MS, with no gap of MEMORY_REFUSALS_GAP_MS. */
 void memory_record_refusal(struct memory *m, uint64_t now_ms);
 bool memory_refusals_persist(struct memory *m, uint64_t now_ms);
 

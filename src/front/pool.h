@@ -44,7 +44,8 @@ struct pool {
 
 void pool_init(struct pool *p, const char *name, unsigned threads, struct notifier *notifier);
 void pool_add(struct pool *p, struct job *job);
-/* Calls `done` for the jobs whose `work` has finished. Call it in each turn. */
+/* Calls `done` for the jobs whose `work` has finished. Call it in each iteration of the event
+ * loop. */
 void pool_serve(struct pool *p);
 /* Removes a job from the queue without calling `done`. Returns false if its `work` has begun. */
 bool pool_withdraw(struct pool *p, struct job *job);

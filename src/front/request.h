@@ -1,15 +1,17 @@
 /* request.h -- one HTTP/1.1 request, and the protocol that handles it.
  *
- * The event loop receives the head and the body, or the body's first part, and then calls the
- * protocol's `serve` callback. That is the request's first step. Each step does one of three
+ * The handler of a request is a series of functions, called "steps". The event loop first receives
+ * the "head" (the request line and the headers) and the body, or only the start of a long body. It
+ * then calls the protocol's `serve` callback, which is the first step. Each step does one of three
  * things, and returns:
  *
  *     it responds                             http_response.h
  *     it waits for an event, in the loop      http_request_defer
  *     it names a step that may block          http_request_to_worker
  *
- * No step runs twice, and a request never returns from a worker, so the worker's step must
- * respond. */
+ * A request that waits in the event loop is "deferred". A step that may block runs in a "worker"
+ * thread. That step must respond, because a request never returns from a worker to the event loop.
+ * No step runs twice. */
 #ifndef FRONT_REQUEST_H
 #define FRONT_REQUEST_H
 
@@ -43,19 +45,20 @@ typedef void http_step(struct http_request *r);
 struct http_protocol {
     /* Returns whether the protocol handles this path. If NULL, the protocol handles all paths. */
     bool (*claims)(struct view path);
-    /* Returns how many body bytes the event loop should receive before `serve`, if memory
-     * allows. */
+    /* Returns the number of body bytes that the event loop should receive before it calls `serve`.
+     * The event loop may receive fewer, to limit its memory. */
     uint64_t (*body_max)(const struct http_request *r);
     /* The first step. It is also called for a malformed request, which it must reject. */
     http_step *serve;
-    /* Responds in the event loop if a step cannot reach a worker. NULL if the protocol uses no
-     * workers. */
+    /* Rejects the request if it cannot be passed to a worker, for lack of a file descriptor. NULL
+     * if the protocol uses no workers. */
     http_step *refuse_busy;
     /* Called when the response is complete, in the thread of the last step. Not called if the
      * client disconnected while the request was deferred or waiting for a worker. */
     http_step *responded;
-    /* Called when the kernel has taken the whole response, or the client has disconnected. Called
-     * once for each request that was served, after any worker has finished with the request. */
+    /* Called when the kernel has taken the whole response, or the client has disconnected. There is
+     * exactly one call for each call of `serve`. If a worker has the request, the call is delayed
+     * until the worker has finished. */
     http_step *ended;
     /* Frees r->state, if that is still set. Called last. */
     http_step *release;
@@ -69,12 +72,15 @@ struct http_deferral {
     /* Called when the socket is writable, or after http_request_wake. Returns true if the response
      * is complete. */
     bool (*advance)(struct http_request *r);
-    /* Called at each tick, and may call http_request_resume. Returns false to disconnect a client
-     * that is too slow. */
+    /* Called four times per second, and may call http_request_resume. Returns false to disconnect a
+     * client that is too slow. */
     bool (*tick)(struct http_request *r);
-    /* The wait may be endless, so a client that closes its side counts as disconnected. */
+    /* True if a client that closes its side of the connection counts as disconnected. Set it for a
+     * wait that may never end, in which no output would reveal a disconnect. */
     bool ends_with_input;
-    bool is_stream; /* the client may read as slowly as limits.stream_stall_ms allows */
+    /* True if the response is open-ended, so that limits.stream_stall_ms applies to a client that
+     * stops reading. */
+    bool is_stream;
 };
 
 struct request_head {
@@ -83,8 +89,8 @@ struct request_head {
     enum http_method method;
     struct view path;             /* as received; followed by a NUL or by the query */
     struct view query;            /* as received, NUL-terminated; data is NULL without a "?" */
-    bool is_http_1_0;             /* the client does not support chunked encoding */
-    bool expects_continue;        /* the client waits for "100 Continue" before sending the body */
+    bool is_http_1_0;             /* true for HTTP/1.0, which has no chunked encoding */
+    bool expects_continue;        /* true if the client sends the body only after "100 Continue" */
     struct http_head_error error; /* if error.text is set, the other fields may be incomplete */
 };
 
@@ -93,7 +99,8 @@ enum body_end { BODY_NOT_ENDED, BODY_COMPLETE, BODY_BROKEN, BODY_TIMED_OUT };
 
 struct request_body {
     struct view received; /* the body so far, without chunk framing */
-    /* `received` holds the whole body, a worker has read all of it, or there is no body. */
+    /* True if nothing is left to receive: `received` holds the whole body, or a worker has read the
+     * whole body, or there is no body. */
     bool is_whole;
 };
 
@@ -104,9 +111,10 @@ struct request_response {
     enum response_framing framing;
     uint64_t bytes;      /* bytes so far, including the head */
     uint64_t chunk_left; /* bytes that http_response_write_part still expects */
-    /* Close the connection after the response; the protocol may set this. */
+    /* True if the connection is closed after the response. The protocol may set this field. */
     bool closes;
-    bool is_probed;                       /* http_response_probe has sent the first bytes */
+    /* True once http_response_probe has sent the first bytes of the status line. */
+    bool is_probed;
     const struct stream_protocol *stream; /* set if the response is open-ended (stream.h) */
 };
 
@@ -114,8 +122,8 @@ struct request_response {
 struct request_shared {
     _Atomic int status; /* the response status, or 0 before the response begins */
     _Atomic enum body_end body_end;
-    atomic_bool is_abandoned; /* the client has disconnected, so the worker may stop */
-    atomic_bool is_served;    /* the worker has finished with the request */
+    atomic_bool is_abandoned; /* true if the client has disconnected; the worker may then stop */
+    atomic_bool is_served;    /* true once the worker has finished with the request */
 };
 
 struct http_request {
@@ -125,25 +133,26 @@ struct http_request {
     void *state;                          /* the protocol's state for this request */
     struct http_thread *thread;           /* the thread that runs the current step */
     struct stopwatch stopwatch;           /* runs from the first step onwards */
-    bool lacks_tls;                       /* the port uses TLS, but this client does not */
+    bool lacks_tls;                       /* true if the port uses TLS, but the client does not */
     struct request_head head;
     struct request_body body;
     struct request_response response;
     struct memory_claim claim; /* released when the request has ended */
-    /* Aligned because compilers read adjacent flags with one wide load, which must not cover these
-     * fields. */
+    /* This field is aligned to avoid a data race. A compiler may read several adjacent flags with
+     * one wide load, and such a load must not include fields that another thread writes. */
     _Alignas(8) struct request_shared shared;
 
     /* Fields that are private to src/front. */
     struct client *client;
-    /* The head while it is incomplete, then the input that follows it. */
+    /* The received input. It holds the head until the head is complete, and afterwards the bytes
+     * that follow the head. */
     struct bytes input;
     const struct http_deferral *deferral; /* NULL unless the request is deferred */
     http_step *worker_step;               /* NULL if the request stays in the event loop */
     /* The worker's connection to the event loop; NULL outside a worker. */
     struct mg_connection *worker;
     bool is_gathering; /* set from http_body_request until the body has arrived */
-    bool is_open;      /* `serve` has been called, and `ended` has not */
+    bool is_open;      /* true between the calls of `serve` and `ended` */
     struct http_request *next_spare;
 };
 
@@ -165,12 +174,13 @@ bool http_request_is_in_worker(const struct http_request *r);
 
 bool http_request_has_client(const struct http_request *r);         /* false after a disconnect */
 uint64_t http_request_received_bytes(const struct http_request *r); /* so far, including the head */
-/* Returns the time until which a slow client may still be reading the output that its connection
- * has delivered. Each tick updates the time. */
+/* Returns the estimated time by which a slow client has read the output that has reached its
+ * machine. Until then, a lack of progress does not mean that the client has stalled. The estimate
+ * is updated four times per second. */
 uint64_t http_request_reading_until_ms(const struct http_request *r);
 
 /* Ends the current step, and runs `step` in a worker as soon as one is free. If no descriptor is
- * left for the relay, the protocol's `refuse_busy` runs instead. */
+ * left for the connection to the worker, the protocol's `refuse_busy` runs instead. */
 void http_request_to_worker(struct http_request *r, http_step *step);
 
 /* Ends the current step. The request waits until http_request_resume is called, or until `advance`
@@ -178,12 +188,14 @@ void http_request_to_worker(struct http_request *r, http_step *step);
 void http_request_defer(struct http_request *r, const struct http_deferral *deferral);
 /* Runs the next step of a deferred request. The request may be freed when this returns. */
 void http_request_resume(struct http_request *r, http_step *step);
-/* Restarts the client's timeouts, so that time for which the server made it wait does not count. */
+/* Restarts the client's timeouts. Call it after the server has kept the client waiting, so that the
+ * delay does not count against the client. */
 void http_request_restart_timeouts(struct http_request *r);
 /* Schedules a call of `advance` before the event loop's next wait. */
 void http_request_wake(struct http_request *r);
-/* Returns whether the client has closed its side of the connection. A disconnect can then be
- * detected only by the reset that follows output. */
+/* Returns whether the client has closed its side of the connection. Such a client may still be
+ * reading, or may have disconnected. The server finds out only by sending output, which causes a
+ * TCP reset in the second case. */
 bool http_request_is_half_closed(const struct http_request *r);
 
 #endif

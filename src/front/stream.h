@@ -1,9 +1,9 @@
 /* stream.h -- an open-ended HTTP/1.1 response, such as a watch.
  *
- * A step begins the response, and turns it into a stream with http_response_continue. When the
- * client has received that beginning, the request is freed. From then on, the protocol produces one
- * piece at a time in the event loop, and only when the socket has accepted the previous piece. A
- * stream therefore needs no thread and little memory.
+ * A handler begins the response, and turns it into a stream with http_response_continue. Once the
+ * socket has accepted the handler's output, the struct http_request is freed. From then on, the
+ * protocol produces one piece at a time in the event loop, and only when the socket has accepted
+ * the previous piece. A stream therefore needs no thread and little memory.
  *
  * Sending a piece costs several times as much as producing it. The pieces of many streams are
  * therefore collected in batches, and the event loop lends their sockets to a pool of threads, the
@@ -28,8 +28,9 @@ struct stream_protocol {
     void (*end)(void *state); /* frees the state when the stream ends or its client disconnects */
 };
 
-/* Continues the response as a stream. Call it in any step, after http_response_begin and instead of
- * http_response_end. If the client has disconnected, `begin` is not called. */
+/* Continues the response as a stream. Call it in the event loop or in a worker thread, after
+ * http_response_begin and instead of http_response_end. If the client has disconnected, `begin` is
+ * not called. */
 void http_response_continue(struct http_request *r, const struct stream_protocol *protocol);
 
 /* Returns whether the stream accepts a piece. If not, `drained` is called when it does. */
@@ -41,12 +42,13 @@ void stream_send_last(struct stream *s, struct view piece);
  * incomplete. Calls `end`. */
 void stream_abort(struct stream *s);
 
-/* Returns whether the pushers can take another batch. A piece that is produced before then only
- * occupies memory, and misses the changes that happen in the meantime. */
+/* Returns whether the pushers can take another batch. If they cannot, the caller should delay
+ * producing pieces. A piece would only wait in memory, whereas a later piece can also include the
+ * changes that happen in the meantime. */
 bool pushers_have_capacity(const struct pushers *all);
-/* These send a batch that is not full; a full batch goes to the pushers automatically.
- * pushers_send_here sends in the event loop, which saves a thread switch. pushers_send uses a
- * pusher. */
+/* These send the current batch although it is not full. A full batch goes to the pushers
+ * automatically. pushers_send passes the batch to a pusher. pushers_send_here sends it from the
+ * event loop, which saves a thread switch. */
 void pushers_send_here(struct pushers *all);
 void pushers_send(struct pushers *all);
 

@@ -1,5 +1,6 @@
 /* stream_private.h -- private to src/front: the interface between stream.c and the client
- * connection. */
+ * connection. "Pushers" are threads that send the output of streams. The event loop lends them
+ * clients in batches, and takes the clients back afterwards (stream.h). */
 #ifndef FRONT_STREAM_PRIVATE_H
 #define FRONT_STREAM_PRIVATE_H
 
@@ -17,8 +18,8 @@ void pushers_free(struct pushers *all);
 
 /* Moves the client from CLIENT_RESPONDED to CLIENT_STREAMING. */
 void stream_begin(struct client *c);
-/* Requests the next piece, once the socket has accepted all output. Returns false after the last
- * piece. */
+/* Asks the stream's protocol for the next piece of the response. Call it once the socket has
+ * accepted all output. Returns false if the last piece has already been produced. */
 bool stream_request_more(struct stream *s);
 /* Saves the events that epoll reports in CLIENT_LENT, until the pusher returns the client. */
 void stream_record_events(struct stream *s, uint32_t events);

@@ -1,11 +1,13 @@
-/* workers.h -- private to src/front: the threads in which the steps of a request may block.
+/* workers.h -- private to src/front: the threads in which a request's handler may block.
  *
- * The workers are civetweb's threads. civetweb listens on a loopback port that the kernel chooses.
- * Only the event loop can use that port, because the request path must contain a secret of this
- * process. The path also contains the number of a slot, in which the worker finds the struct
- * http_request. civetweb never sees a client's request head, so there is no second parser that
- * could disagree with the first. Any other local process gets 403, or is disconnected after a
- * second. */
+ * The workers are the threads of the HTTP library civetweb, which listens on a loopback port that
+ * the kernel chooses. To reach a worker, the event loop stores the struct http_request in a
+ * numbered slot, and sends its own short request to that port. The path of that request contains
+ * the slot number and a secret of this process. Any other local process lacks the secret, and gets
+ * 403 or is disconnected after a second.
+ *
+ * civetweb never sees the client's request line or headers. There is therefore no second parser
+ * that could disagree with raftd's own. */
 #ifndef FRONT_WORKERS_H
 #define FRONT_WORKERS_H
 
@@ -19,14 +21,14 @@
 
 /* Starts the workers. Returns ERR_NO_RESOURCES on failure. */
 int workers_start(struct http *h, struct workers **out, struct why *why);
-/* Waits for the running steps, and stops the workers. `all` may be NULL. */
+/* Waits for the running handlers, and stops the workers. `all` may be NULL. */
 void workers_stop(struct workers *all);
 
 /* ---- for the event loop ---- */
 
 /* Puts the request in a slot, and returns a socket that connects to civetweb, or -1 if no
- * descriptor is left. `greeting` receives the bytes that must be sent first. A worker must be
- * free. */
+ * descriptor is left. `greeting` receives the short request that names the slot, which the caller
+ * must send first. A worker must be free. */
 int workers_connect(struct workers *all, struct http_request *r, struct bytes *greeting);
 /* Empties the slot of a request that no worker has taken. */
 void workers_withdraw(struct workers *all, struct http_request *r);
