@@ -1,10 +1,12 @@
 /* accept_queue.h -- holds the connections to the peer port that have not sent their greeting yet.
+ * The greeting is the handshake's "hello" frame, in which a member identifies itself
+ * (wire/frame.h).
  *
  * A pending connection costs a descriptor but no thread, so any number of clients may connect and
- * send nothing, or half a greeting. Idle receivers take turns waiting here, one thread at a time,
- * and each leaves with the first connection whose greeting is complete. If there are too many
- * connections, the oldest is closed, because a real member sends its greeting as soon as it
- * connects.
+ * send nothing, or half a greeting. The receiver threads that have no connection take turns waiting
+ * here. Each takes the first connection whose greeting is complete. If there are too many
+ * connections, the oldest is closed. It is unlikely to be a member's, because a member sends its
+ * greeting as soon as it connects.
  *
  * With peer TLS (peer_tls.h), the handshake also takes place here, without blocking, and only
  * connections with a valid peer certificate leave the queue. */
@@ -16,7 +18,7 @@
 
 enum accept_queue_mode {
     ACCEPT_QUEUE_PLAIN,     /* members send their hello immediately */
-    ACCEPT_QUEUE_CHALLENGES /* a member with a secret first requests a nonce */
+    ACCEPT_QUEUE_CHALLENGES /* with a cluster secret, nonces are exchanged before the hello */
 };
 struct accept_queue;
 /* Creates a queue, or returns NULL if no descriptor is left. The caller still owns the listener. */
@@ -31,7 +33,7 @@ struct pending_connection {
     struct socket_peer from;
     const char *rejection; /* why peer TLS failed, as a static string; otherwise NULL */
     bool speaks_http;
-    bool challenged; /* nonces were exchanged, so the hello is authenticated with `nonces` */
+    bool challenged; /* true if nonces were exchanged; the hello's MAC then depends on `nonces` */
     struct nonces nonces;
 };
 /* Waits for the next connection whose greeting, or first HTTP line, has arrived. The data is left

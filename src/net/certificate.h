@@ -1,7 +1,8 @@
 /* certificate.h -- the result of verifying a client's certificate (-tls-client-ca).
  *
- * A rejected certificate does not end the handshake. The client may still request a health probe or
- * send a token, and otherwise gets a response that names the cause. */
+ * A rejected certificate does not end the handshake. The client may still request a health check,
+ * or authenticate with a token. Any other request gets an error that says why the certificate was
+ * rejected. */
 #ifndef NET_CERTIFICATE_H
 #define NET_CERTIFICATE_H
 
@@ -15,8 +16,8 @@
 
 /* The struct never changes, so any thread may read it. */
 struct certificate {
-    /* NULL if the certificate is valid. Otherwise a static string with the reason and the remedy,
-     * worded to follow "the certificate". */
+    /* NULL if the certificate is valid. Otherwise a static string with the reason and the remedy.
+     * It continues a sentence that begins with "the certificate". */
     const char *error;
     /* The common name, or "" if there is no usable one. It may contain any text, so print it with
      * certificate_format_name. */
@@ -38,8 +39,8 @@ const char *certificate_read_name(const X509 *x, char name[CERTIFICATE_NAME_SIZE
 /* Returns the certificate's expiry time, in seconds since 1970. */
 int64_t certificate_end_of(const X509 *x);
 
-/* A name formatted as one ASCII word, for log lines and responses. Other bytes are written as %XX,
- * as in the users file. A long name is truncated, and ends with "...". */
+/* A name formatted as one ASCII word, for log lines and responses. Bytes that do not fit in such a
+ * word are written as %XX, as in the users file. A long name is truncated, and ends with "...". */
 struct formatted_name {
     char text[CERTIFICATE_FORMATTED_SIZE];
 };

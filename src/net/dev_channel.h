@@ -1,7 +1,8 @@
 /* dev_channel.h -- the socket on which the members of raftd dev report to their parent process.
  *
- * All members share one socket, so its packets have one order. A member that raftd dev has not
- * started is not attached. See dev/README. */
+ * All members write to one socket, so the parent receives their packets in a single order. Only a
+ * member that raftd dev has started is "attached", that is, connected to this socket. See
+ * dev/README. */
 #ifndef NET_DEV_CHANNEL_H
 #define NET_DEV_CHANNEL_H
 
@@ -11,9 +12,10 @@
 #include "base/bytes.h"
 
 enum dev_packet_type {
-    DEV_PACKET_BLOCK,      /* the payload is a block of a recording (wire/recording.h) */
-    DEV_PACKET_CONNECTION, /* the parent must relay between the two `fds` */
-    DEV_PACKET_ACTION      /* sent by the parent itself, which defines the payload */
+    /* The payload records the Raft core's state or input (wire/recording.h). */
+    DEV_PACKET_BLOCK,
+    DEV_PACKET_CONNECTION, /* a new peer connection; the parent must copy between the two `fds` */
+    DEV_PACKET_ACTION      /* an event that the parent sends to itself (dev/observer.h) */
 };
 
 struct dev_packet {
@@ -25,8 +27,8 @@ struct dev_packet {
 
 /* ---- in raftd dev ---- */
 
-/* Lets the new program attach to `channel`. Call it between fork and exec. On failure, returns
- * false and sets errno. */
+/* Makes `channel` available to the member that is about to be executed. Call it in the child
+ * process, between fork and exec. On failure, returns false and sets errno. */
 bool dev_channel_pass_on(int channel, unsigned member);
 /* Sends a packet, blocking while the channel is full. Returns ERR_CLOSED on failure. */
 int dev_channel_send(int channel, struct dev_packet packet, struct view payload);
@@ -40,8 +42,9 @@ int dev_channel_receive(int channel, struct dev_packet *packet, struct bytes *pa
 void dev_channel_attach(void);
 bool dev_channel_is_attached(void);
 void dev_channel_report(struct view block);
-/* Passes the new connection *fd to raftd dev, and replaces *fd with a socket that raftd dev relays
- * to that connection. Returns ERR_NO_RESOURCES or ERR_CLOSED on failure. */
+/* Routes a new peer connection through raftd dev, which can then delay or cut it. Passes *fd to
+ * raftd dev, and replaces *fd with a socket to raftd dev, which copies the data between the two.
+ * Returns ERR_NO_RESOURCES or ERR_CLOSED on failure. */
 int dev_channel_divert(int *fd, uint16_t port);
 
 #endif

@@ -1,9 +1,9 @@
 /* http_call.h -- sends a small HTTP/1.1 request to another member, in order to join a cluster.
  *
- * A call uses TLS if the address specifies it. It follows up to five redirects: 307, 308, and the
- * 400 with which a TLS-only port names its https URL. It closes the connection after each response,
- * and accepts a body of up to HTTP_RESPONSE_BODY_MAX bytes that has a Content-Length, is chunked,
- * or ends with the connection. */
+ * A call uses TLS if the address specifies it. It follows up to five redirects. Besides 307 and
+ * 308, a 400 counts as a redirect if a TLS-only port uses it to name its https URL. The connection
+ * is closed after each response. The response body may have up to HTTP_RESPONSE_BODY_MAX bytes. It
+ * may have a Content-Length, be chunked, or end with the connection. */
 #ifndef NET_HTTP_CALL_H
 #define NET_HTTP_CALL_H
 
@@ -18,10 +18,12 @@ void http_call_trust(struct tls_context *c);
 
 struct http_call {
     const char *method;
-    char target[1024];           /* path and query */
-    struct address to;           /* a redirect updates this field and `target` */
-    const struct secret *secret; /* if not NULL, the request is resent with a MAC after a 401 */
-    uint64_t until_ms;           /* the monotonic deadline for the whole call, with redirects */
+    char target[1024]; /* path and query */
+    struct address to; /* a redirect updates this field and `target` */
+    /* The cluster secret, or NULL. After a 401 response, it is used to authenticate a second
+     * attempt (secret.h). */
+    const struct secret *secret;
+    uint64_t until_ms; /* the monotonic deadline for the whole call, with redirects */
 };
 /* Sends the request with a JSON body, which may be empty. Returns the HTTP status, and replaces
  * *body, whose limit must be at least HTTP_RESPONSE_BODY_MAX, with the response body. On failure,

@@ -1,5 +1,6 @@
-/* http_head.h -- the only parser for HTTP/1.1 message heads [RFC 9112]. It parses client requests
- * (src/front), and the requests and responses between members (http_message.h).
+/* http_head.h -- the only parser for HTTP/1.1 message heads [RFC 9112]. A head is the first line
+ * and the headers of a request or response. This module parses client requests (src/front), and the
+ * requests and responses between members (http_message.h).
  *
  * The parser performs no I/O, allocates nothing, and does not modify its input. */
 #ifndef NET_HTTP_HEAD_H
@@ -53,9 +54,9 @@ enum http_rules {
 struct http_head {
     struct view first_line;       /* without the line ending; data is NULL if malformed */
     struct view headers[HEADERS]; /* the first value of each header; data is NULL if absent */
-    /* The name of a conditional header, such as If-Match, that was sent twice. */
+    /* If a conditional header such as If-Match was sent twice, its name. Otherwise NULL. */
     const char *repeated;
-    bool says_close; /* a Connection header contains "close" */
+    bool says_close; /* true if a Connection header contains "close" */
     bool says_keep_alive;
     bool is_chunked;
     uint64_t content_length; /* 0 if there is no Content-Length */
@@ -68,8 +69,8 @@ struct http_head_error {
 };
 
 /* Returns the size of the head at the start of `input`, including its empty line, or 0 if the head
- * is incomplete. The search starts at *searched, which must initially be 0, and advances it, so
- * that a head that arrives in pieces is searched only once. */
+ * is incomplete. The search starts at the offset *searched, which must initially be 0. Each call
+ * advances the offset, so a head that arrives in pieces is searched only once. */
 size_t http_head_size(struct view input, size_t *searched);
 
 /* Parses a head whose size http_head_size has determined. After an error, *out holds the lines

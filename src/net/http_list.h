@@ -14,8 +14,8 @@ bool http_list_take(struct view *list, struct view *item);
 /* Returns whether the list contains the token, ignoring case. An item with q=0 does not count. */
 bool http_list_has(struct view list, const char *token);
 
-/* Returns whether an Accept header names exactly the media type `type`, and does not give `other` a
- * greater weight. Wildcards are ignored, because all clients send them. */
+/* Returns whether an Accept header lists the media type `type`, with a weight (q=) at least as high
+ * as that of the media type `other`. Wildcards are ignored, because all clients send them. */
 bool http_list_prefers(struct view accept, const char *type, const char *other);
 
 #endif

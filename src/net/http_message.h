@@ -16,7 +16,7 @@
 /* The views in these two structs point into the input, and are empty if the item is absent. */
 struct http_peer_request {
     struct view method;
-    struct view target;    /* "/" if the target is not a path, or is not safe in a head */
+    struct view target;    /* the path and query; "/" if http_is_target rejects them */
     struct view mac;       /* the value after "Raftd " in Authorization (secret.h) */
     struct view etcd_urls; /* the sender's peer URLs, if it is an etcd member */
     struct view body;
@@ -27,16 +27,16 @@ struct http_response {
     struct view nonce; /* the value after "Raftd " in WWW-Authenticate */
 };
 
-/* Parses a request. Returns 0, HTTP_INCOMPLETE, or ERR_MALFORMED, which includes a chunked body.
- * The method and the target are set in every case. */
+/* Parses a request. Returns 0, HTTP_INCOMPLETE or ERR_MALFORMED. A request with a chunked body
+ * counts as malformed. The method and the target are set in every case. */
 int http_request_parse(struct view raw, struct http_peer_request *out);
 /* Parses a response. If it is complete, returns 0, sets *out, and replaces *body, whose limit must
  * be at least HTTP_RESPONSE_BODY_MAX. Otherwise returns HTTP_INCOMPLETE, or ERR_MALFORMED if the
- * input is not HTTP or exceeds the limits. `ended` says that the server has closed the
+ * input is not HTTP or exceeds the limits. `ended` is true if the server has closed the
  * connection. */
 int http_response_parse(struct view raw, bool ended, struct http_response *out, struct bytes *body);
 
-/* Returns whether `v` is a path and query that are safe to put in a head. */
+/* Returns whether `v` is a path and query that are safe to put in a request line. */
 bool http_is_target(struct view v);
 
 #endif

@@ -15,13 +15,14 @@
 #define SOCKET_KEEPALIVE_IDLE_S   10
 #define SOCKET_KEEPALIVE_PERIOD_S 2
 #define SOCKET_KEEPALIVE_PROBES   3
-/* Time and byte limits for draining input before a close. */
+/* Limits on the time and the bytes for which socket_drain discards input before a close. */
 #define SOCKET_DRAIN_MS    500
 #define SOCKET_DRAIN_BYTES (1u << 20)
 
 /* ---- TLS and secrets ---- */
 
-#define TLS_READ_AHEAD_BYTES  65536      /* read-ahead on links: large frames span records */
+/* Bytes read ahead on peer connections, because a large frame spans many TLS records. */
+#define TLS_READ_AHEAD_BYTES  65536
 #define TLS_RECORDS_PER_KEY   (1u << 24) /* records that AES-GCM can protect [RFC 8446, 5.5] */
 #define CERTIFICATE_NAME_SIZE 256        /* bytes of a common name in UTF-8, with a NUL */
 
@@ -36,24 +37,28 @@ _Static_assert((SECRET_TEXT_MAX + 2) * SECRET_KEYS_MAX < SECRET_FILE_MAX_BYTES, 
 
 /* ---- links between members ---- */
 
-/* Connections that may await a greeting. Beyond this limit, the oldest is closed. */
+/* Connections to the peer port that have not yet sent their greeting, the "hello" frame. Beyond
+ * this limit, the oldest is closed. */
 #define ACCEPT_QUEUE_MAX        256
 #define ACCEPT_QUEUE_TIMEOUT_MS 3000 /* timeout for the complete greeting */
 
 _Static_assert(RAFT_PEERS_MAX <= ACCEPT_QUEUE_MAX, "all peers can connect at once");
 
-#define LINK_FRAME_TIMEOUT_MS 10000 /* timeout for the rest of a frame, plus time for its size */
+/* Time allowed for the rest of a frame once it has begun. The time to transfer the frame at
+ * LINK_RATE_MIN is added. */
+#define LINK_FRAME_TIMEOUT_MS 10000
 #define LINK_RATE_MIN         32    /* bytes per millisecond; a slower connection counts as dead */
 #define LINK_BUFFER_BYTES     65536 /* minimum receive buffer at the accepting end */
-#define LINK_PARTS_MAX        600   /* parts in the payload of one frame */
+#define LINK_PARTS_MAX        600   /* buffers (iovecs) in the payload of one frame */
 
 _Static_assert(1 + RAFT_APPEND_MAX <= LINK_PARTS_MAX, "an append has a part for its fields and one for each entry");
 
 /* ---- HTTP ---- */
 
-/* Maximum size of a request head: two fully percent-encoded keys, plus 16 KiB for the rest. */
+/* Maximum size of a request head (request line and headers): two fully percent-encoded keys, plus
+ * 16 KiB for the rest. */
 #define HTTP_HEAD_MAX_BYTES (2 * 3 * COMMAND_KEY_MAX + (16 << 10))
-/* Header lines in a head that is parsed strictly. */
+/* Header lines in a client's request. Messages between members have no such limit. */
 #define HTTP_HEADER_LINES_MAX 64
 /* Largest Content-Length, in bytes. It is low enough that sums do not overflow. */
 #define HTTP_CONTENT_LENGTH_MAX ((UINT64_C(1) << 53) - 1)

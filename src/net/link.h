@@ -1,5 +1,9 @@
 /* link.h -- a connection between two members that carries frames (wire/frame.h).
  *
+ * In the handshake, the connecting end sends a "hello" frame. The accepting end responds with a
+ * "welcome" or a "refusal". The link's "secret" is the cluster secret (secret.h), which may consist
+ * of several keys.
+ *
  * A link belongs to one thread, and other threads may call only link_interrupt. The simulator
  * replaces link.c and link_handshake.c with its own implementation (tests/sim), so that it can run
  * the real tasks. */
@@ -23,17 +27,18 @@ bool link_is_open(const struct link *l);
 
 /* Copies the secret for use in later connections. A new link has no secret. */
 void link_set_secret(struct link *l, const struct secret *secret);
-/* Makes link_open send the current contents of *e in response to REFUSAL_CLUSTER. *e is not copied,
- * and must outlive the link. */
+/* Sets the description of the member that this end expects to reach. If the other end refuses with
+ * REFUSAL_CLUSTER because it belongs to another cluster, link_open sends it the current contents of
+ * *e. *e is not copied, and must outlive the link. */
 void link_set_expectation(struct link *l, const struct expectation *e);
 
 /* Connects, sends the hello and waits for the welcome. Any error closes the link. On ERR_REFUSED,
  * *refusal gives the reason.
  *
- * If the link has a secret, the other end must prove that it has the secret too. Without that
- * proof, the other end can only refuse with REFUSAL_SECRET. The next call then uses the secret's
- * next key, so one common key is enough. With peer TLS, a certificate that either end rejects also
- * yields REFUSAL_SECRET. */
+ * If the link has a secret, the other end must prove that it has the secret too. An end that cannot
+ * prove this can only refuse with REFUSAL_SECRET. After that refusal, the next call tries the
+ * secret's next key, so the two ends need only one key in common. With peer TLS, a certificate that
+ * either end rejects also yields REFUSAL_SECRET. */
 int link_open(struct link *l, const struct address *to, const struct hello *hello, int timeout_ms,
               struct refusal *refusal);
 /* Returns the welcome from the last successful link_open, or all zeros if there has been none. */
@@ -41,8 +46,8 @@ const struct welcome *link_welcomed(const struct link *l);
 /* Returns socket_round_trip_us for the link's socket, or 0 if the link is closed. */
 uint32_t link_round_trip_us(const struct link *l);
 /* Sends one frame, whose payload has at most LINK_PARTS_MAX parts and FRAME_PAYLOAD_MAX bytes. The
- * time limit is timeout_ms, plus the time to send the frame and the bytes queued before it at
- * LINK_RATE_MIN. Returns ERR_REFUSED and sets *refusal if the other end has sent a refusal in the
+ * time limit is timeout_ms, plus 1 ms for each LINK_RATE_MIN bytes in the frame or already queued
+ * in the socket. Returns ERR_REFUSED and sets *refusal if the other end has sent a refusal in the
  * meantime. Any error closes the link. */
 int link_send(struct link *l, enum frame_type type, struct iovec *parts, int count, int timeout_ms,
               struct refusal *refusal);
@@ -64,18 +69,20 @@ int link_accept_tls(struct link *l, int fd, struct tls *tls, int timeout_ms, str
 int link_welcome(struct link *l, const struct welcome *w, int timeout_ms);
 /* Also closes the link. */
 void link_refuse(struct link *l, const struct refusal *r, int timeout_ms);
-/* Sends a REFUSAL_CLUSTER, reads the response into *out, and closes the link. *out is unchanged if
- * there is no response. */
+/* Refuses a member of another cluster with REFUSAL_CLUSTER, and closes the link. Before closing, it
+ * reads into *out which member the other end expected to reach. *out is unchanged if the other end
+ * does not say. */
 void link_refuse_cluster(struct link *l, const struct refusal *r, int timeout_ms, struct expectation *out);
 
 /* Receives the next frame. *payload is valid until the next call. timeout_ms limits the wait for
  * the start of the frame, and is negative for no limit. The rest must arrive within
  * LINK_FRAME_TIMEOUT_MS plus the time for the frame's size at LINK_RATE_MIN. The errors are
- * ERR_IN_TRANSIT, ERR_CLOSED and ERR_TIMEOUT, and each closes the link. */
+ * ERR_IN_TRANSIT (a corrupt frame), ERR_CLOSED and ERR_TIMEOUT, and each closes the link. */
 int link_receive(struct link *l, int timeout_ms, enum frame_type *type, struct view *payload);
 
-/* While a frame is incomplete, link_receive calls `report` after each period in which bytes have
- * arrived. The setting ends with the connection. */
+/* A callback that shows that a long frame is still arriving. While the frame is incomplete,
+ * link_receive calls `report` every `period_ms`, provided that bytes have arrived in that period.
+ * link_report_progress sets the callback for the current connection only. */
 struct link_progress {
     void (*report)(void *context);
     void *context;
@@ -86,10 +93,11 @@ void link_report_progress(struct link *l, struct link_progress progress);
 /* Makes the link's current wait and all later calls fail with ERR_CLOSED, until link_reset. Any
  * thread may call this function. */
 void link_interrupt(struct link *l);
-/* Returns a socket wait with this timeout that link_interrupt also ends. */
+/* Returns a struct socket_wait (socket.h) that ends after timeout_ms, or as soon as link_interrupt
+ * is called. */
 struct socket_wait link_wait(const struct link *l, int timeout_ms);
-/* Closes the link, clears the interruption, and retries to create a descriptor that link_new could
- * not. Only the owner may call it, and only while no other thread can interrupt the link. */
+/* Closes the link, and undoes link_interrupt. If link_new lacked a descriptor, it tries again to
+ * create one. Only the owner may call it, and only while no other thread can interrupt the link. */
 void link_reset(struct link *l);
 
 #endif

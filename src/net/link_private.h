@@ -16,31 +16,33 @@
 
 /* Only the owner's thread uses the fields, except `wake` and `interrupted`. link_interrupt runs in
  * another thread, and must not use the socket, which the owner may be closing or opening at the
- * same time. Instead, it sets a flag for later calls, and makes `wake` permanently readable. Every
- * wait polls `wake` together with the socket, so no lock is needed. */
+ * same time. Instead, it sets `interrupted`, which makes later calls fail, and makes `wake`
+ * permanently readable. Every wait polls `wake` together with the socket, so no lock is needed. */
 struct link {
     int fd;   /* -1 if the link is closed */
-    int wake; /* -1 if no descriptor was available */
+    int wake; /* the descriptor that link_interrupt signals; -1 if none was available */
     atomic_bool interrupted;
 
     uint8_t *data; /* the unconsumed input is data[begin] .. data[end - 1] */
     size_t capacity, begin, end;
-    bool accepted; /* this end has sent its welcome, so the other end may be sending messages */
-    bool drained;  /* the last read emptied the socket, so wait before the next read */
+    bool accepted; /* true once this end has sent its welcome, so messages may arrive */
+    bool drained;  /* true if the last read emptied the socket, so the next must wait */
 
     struct link_progress progress; /* all zero if progress is not reported */
-    uint64_t progress_at;          /* the end of the current period */
+    uint64_t progress_at;          /* when the current period of `progress` ends */
     uint32_t segments;             /* TCP segments received by the end of the last period */
-    bool has_read;                 /* bytes have been read during the current period */
+    bool has_read;                 /* true if bytes were read in the current period */
 
     const struct expectation *expectation; /* from link_set_expectation, or NULL */
 
     struct welcome welcomed; /* the last welcome that this end received */
     struct checksum_stream *checksum;
-    struct secret secret;  /* the secret for the next connection */
-    unsigned keys_refused; /* selects the next connection's key, so that all keys are tried */
+    struct secret secret; /* the secret for the next connection */
+    /* The number of REFUSAL_SECRET refusals so far. Modulo the number of keys, it selects the key
+     * for the next connection. */
+    unsigned keys_refused;
     struct mac in_mac, out_mac;
-    bool authenticated;          /* this connection uses in_mac and out_mac */
+    bool authenticated;          /* true while frames carry MACs (in_mac, out_mac) */
     struct tls_psk psk;          /* this connection's pre-shared key, if it is authenticated */
     struct tls_context *context; /* the TLS context for `psk`; NULL until it is needed */
     struct tls *tls;             /* NULL if the connection is not encrypted */
@@ -52,17 +54,19 @@ struct link {
     int rest_count;
 };
 
-bool link_is_usable(struct link *l);              /* open and not interrupted */
+bool link_is_usable(struct link *l);              /* true if open and not interrupted */
 int link_close_on_error(struct link *l, int err); /* closes the link if err is not 0; returns err */
 int link_io_error(const struct link *l, int err); /* maps a TLS error to a link error */
 
 /* Reads until the frame at l->begin is complete. Its payload may have at most `limit` bytes. */
 int link_await_frame(struct link *l, uint32_t limit, struct socket_wait w, struct frame_header *h);
-/* Verifies and consumes the frame at l->begin. *payload is valid until the next read. After
- * ERR_IN_TRANSIT, the frame is not consumed, and can be tried with another key. */
+/* Verifies and consumes the frame at l->begin. *payload is valid until the next read. Returns
+ * ERR_IN_TRANSIT if the checksum or MAC is wrong. The frame is then not consumed, and can be tried
+ * with another key. */
 int link_take_frame(struct link *l, const struct frame_header *h, struct view *payload);
-/* Reads a frame that the accepting end has sent, which must be of the type `expected` or a refusal
- * (ERR_REFUSED). After the welcome, `expected` can only be FRAME_REFUSED. */
+/* Reads a frame from the accepting end, which must be of the type `expected`. If a refusal arrives
+ * instead, returns ERR_REFUSED and sets *refusal. Once the handshake is complete, the accepting end
+ * sends only refusals, so `expected` must then be FRAME_REFUSED. */
 int link_read_response(struct link *l, enum frame_type expected, struct socket_wait w, struct view *payload,
                        struct refusal *refusal);
 int link_send_frame(struct link *l, enum frame_type type, struct iovec payload, struct socket_wait w);

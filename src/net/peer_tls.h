@@ -1,7 +1,8 @@
 /* peer_tls.h -- mutual TLS 1.3 on the peer port (-peer-cert, -peer-key, -peer-ca).
  *
- * A server presents the same certificate in both directions. One CA often signs client certificates
- * too, so both ends require a certificate that is valid for servers.
+ * A member presents the same certificate whether it connects or accepts. Both ends require a
+ * certificate that is valid for servers. Otherwise a client could pose as a member, because one CA
+ * often signs the certificates of both.
  *
  * The credentials belong to the process: once they are set, every link, accept queue and request to
  * a peer port uses them, and none falls back to plaintext. Any thread may call these functions. */
@@ -15,10 +16,10 @@
 /* The HTTP status with which a peer port that uses TLS rejects a plaintext request. */
 #define PEER_TLS_REQUIRED_STATUS 426
 
-/* Loads the files, and checks that peers with the same settings would accept the certificate for
- * the address `peer`. The validity period is not checked, but is returned in *dates, for the whole
- * chain including the CA. *o must outlive all connections. On failure, sets *why and returns
- * ERR_INVALID or ERR_PERMISSION. */
+/* Loads the files. It also checks that other members with the same settings would accept the
+ * certificate for `peer`, which is this member's peer address. The validity period is not checked.
+ * Instead, *dates receives the period in which the whole chain, including the CA, is valid. *o must
+ * outlive all connections. On failure, sets *why and returns ERR_INVALID or ERR_PERMISSION. */
 int peer_tls_load(struct peer_tls_options *o, const char *peer, struct tls_context **out, struct validity *dates,
                   struct why *why);
 /* Makes new connections use `c`, and takes ownership of it. NULL disables peer TLS, which is

@@ -4,7 +4,8 @@
  * At the start of a connection, each end sends a nonce. A separate key for each direction is
  * derived from the nonces and the secret, and each MAC covers its frame's sequence number. A
  * recorded frame is therefore invalid on another connection, at another position, or in the other
- * direction. Since protocol version 3, TLS takes over after the handshake, with the same key. */
+ * direction. Since protocol version 3, only the handshake uses MACs. Later frames are protected by
+ * TLS, with the secret as a pre-shared key. */
 #ifndef NET_SECRET_H
 #define NET_SECRET_H
 
@@ -18,18 +19,21 @@
 #define NONCE_SIZE      16
 #define MAC_SIZE        16 /* half of the output of HMAC-SHA256 [RFC 2104, 5] */
 
-/* A member sends with the first key, moves to the next key if one is rejected, and accepts all
- * keys. A cluster can therefore change its secret without downtime. */
+/* Each secret in the file yields one key. A member connects with the first key, and tries the next
+ * key if the other end rejects it. It accepts connections with any of its keys. A cluster can
+ * therefore change its secret without downtime. */
 struct secret {
     unsigned count; /* the number of keys; 0 if there is no secret */
-    unsigned lines; /* the number of secrets in the file; there is one more key (see secret_load) */
+    unsigned lines; /* the number of secrets in the file; excludes the extra key of secret_load */
     uint8_t keys[SECRET_KEYS_MAX + 1][SECRET_KEY_SIZE];
 };
-/* Reads a file with one secret per line. Lines end with LF, CR or both. Empty lines, comments ("#",
- * optionally after blanks), the first and last line of a PEM file ("-----BEGIN ...") and a
- * byte-order mark are ignored. Release 0.1.0 treated that mark as part of the secret. For
- * compatibility, an extra last key is derived from the first secret in its other form, with or
- * without the mark.
+/* Reads a file with one secret per line. Lines end with LF, CR or both. It ignores empty lines,
+ * comments ("#", optionally after blanks), and the BEGIN and END lines of a PEM file.
+ *
+ * Release 0.1.0 treated a byte-order mark at the start of the file as part of the first secret. For
+ * compatibility, a secret on the first line therefore yields two keys: one with the mark, and one
+ * without it. The form that is in the file gives the first key, and the other form gives an extra
+ * last key.
  *
  * Returns ERR_PERMISSION if users other than the owner can read or write the file. The other errors
  * are ERR_NOT_FOUND, ERR_INVALID and ERR_IO. *why gives the remedy. */
@@ -40,7 +44,8 @@ struct nonces {
 };
 void nonce_make(uint8_t out[NONCE_SIZE]);
 
-/* The party that computes a MAC. */
+/* The party that computes a MAC: the connecting end, the accepting end, or the sender of an HTTP
+ * request. */
 enum mac_side { MAC_CALLER = 1, MAC_CALLED = 2, MAC_REQUEST = 3 };
 
 /* Computes or verifies the MACs for one direction of a connection. */
@@ -54,8 +59,9 @@ void mac_begin(struct mac *m, const uint8_t key[SECRET_KEY_SIZE], const struct n
 void mac_make(struct mac *m, const struct iovec *parts, int count, uint8_t out[MAC_SIZE]);
 bool mac_matches(struct mac *m, const struct iovec *parts, int count, const uint8_t mac[MAC_SIZE]);
 
-/* Each HTTP request has its own connection. A server responds to a reconfiguration request with a
- * nonce, and the request is then resent with "NONCE MAC", both in hexadecimal. */
+/* The secret also authenticates HTTP requests that change the membership. Each such request has its
+ * own connection, so each needs a new nonce. The server rejects the first attempt and supplies the
+ * nonce. The sender then repeats the request with the text "NONCE MAC", both in hexadecimal. */
 #define NONCE_TEXT_MAX  (2 * NONCE_SIZE + 1)
 #define REQUEST_MAC_MAX (2 * (NONCE_SIZE + MAC_SIZE) + 2)
 struct authenticated_request {

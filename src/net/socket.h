@@ -4,9 +4,10 @@
  * time. Another thread can end a wait with shutdown(2). Names are resolved by getaddrinfo, which
  * has its own timeouts (resolv.conf).
  *
- * The kernel closes a connection whose other end has acknowledged nothing for SOCKET_UNACKED_MS,
- * because after a partition TCP retries less and less often, whereas a new connection works
- * immediately. Idle connections are probed, so that the loss of a machine is detected. */
+ * The kernel closes a connection if the other end has acknowledged nothing for SOCKET_UNACKED_MS.
+ * This speeds up recovery from a network partition: on an old connection TCP would retransmit less
+ * and less often, whereas a new connection works immediately. Idle connections use TCP keepalive,
+ * so that the loss of a machine is detected. */
 #ifndef NET_SOCKET_H
 #define NET_SOCKET_H
 
@@ -16,8 +17,9 @@
 #include "base/err.h"
 #include "base/text.h"
 
-/* A wait times out at `until_ms` on the monotonic clock. It ends with ERR_CLOSED as soon as `wake`,
- * which is an eventfd or -1, becomes readable. */
+/* The limits of a wait. The wait times out at `until_ms` on the monotonic clock. `wake` is an
+ * eventfd with which another thread can interrupt the wait, or -1. If it becomes readable, the wait
+ * ends with ERR_CLOSED. */
 struct socket_wait {
     uint64_t until_ms;
     int wake;
@@ -26,9 +28,9 @@ struct socket_wait {
 struct socket_wait socket_wait_for(int timeout_ms, int wake); /* no limit if timeout_ms < 0 */
 
 /* Listens on `host` and `port`, with SO_REUSEADDR. Port 0 selects any free port. The host "" or "*"
- * means all addresses, including IPv6 if available. A name means its first local IPv4 address, or
- * else IPv6 address. On ERR_IN_USE, ERR_RESOLVE, ERR_PERMISSION or ERR_NO_RESOURCES, *why gives the
- * address and the remedy. */
+ * means all addresses, including IPv6 if available. For a host name, it uses the first IPv4 address
+ * that belongs to this machine, or an IPv6 address if there is none. On ERR_IN_USE, ERR_RESOLVE,
+ * ERR_PERMISSION or ERR_NO_RESOURCES, *why gives the address and the remedy. */
 int socket_listen(const char *host, uint16_t port, int *fd, struct why *why);
 /* Accepts a connection without blocking. Returns ERR_TIMEOUT if none is pending, ERR_NO_RESOURCES
  * if no descriptor is left (retry after a short wait), or ERR_CLOSED after shutdown(2). */

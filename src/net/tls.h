@@ -17,8 +17,8 @@ struct tls_files {
     const char *key; /* NULL if the key is in the `certificate` file */
     /* The CAs, root or intermediate, that tls_connect trusts. NULL selects the system's CAs. */
     const char *ca;
-    /* Replaces `ca` for tls_accept, which then requests a client certificate from one of these CAs,
-     * root or intermediate. If NULL, no client certificate is requested. */
+    /* The CAs, root or intermediate, that tls_accept trusts for client certificates. It requests a
+     * certificate from each client. If NULL, no client certificate is requested. */
     const char *client_ca;
     struct tls_policy policy; /* for tls_accept */
 };
@@ -27,7 +27,8 @@ struct tls_files {
 int tls_context_new(const struct tls_files *f, struct tls_context **out, struct why *why);
 void tls_context_free(struct tls_context *c); /* `c` may be NULL */
 /* Returns the earliest expiry time in the certificate chain, in seconds since 1970, or 0 if there
- * is no certificate. A certificate is ignored if the chain also contains its renewed version. */
+ * is no certificate. If the chain has both an old and a renewed version of a certificate, only the
+ * renewed version counts. */
 int64_t tls_context_expiry(struct tls_context *c);
 /* Returns whether the context has a certificate that names `host`, which is a name or an
  * address. */
@@ -35,8 +36,9 @@ bool tls_context_is_for(const struct tls_context *c, const char *host);
 /* Returns the time from which all certificates of the chain are valid. The context must have a
  * certificate. */
 int64_t tls_context_begin(struct tls_context *c);
-/* The earliest and latest expiry times of the CAs in `ca` or `client_ca` (net/validity.h), and the
- * name of the CA that expires first. The times are 0 if there is no CA. */
+/* The expiry times of a context's CAs, from `ca` or `client_ca`: the earliest time, the latest
+ * time, and the name of the CA that expires first. The times are 0 if there is no CA. A CA with
+ * several certificates expires with the last of them (net/validity.h). */
 struct tls_ca_validity {
     int64_t first_end_s, last_end_s;
     struct formatted_name first_name;
@@ -86,7 +88,8 @@ int tls_handshake_all(struct tls *t, int fd, struct socket_wait w);
  * the client presented none, or if it has already been taken. */
 struct certificate *tls_take_certificate(struct tls *t);
 short tls_awaits(const struct tls *t);
-/* Returns 0 after a read if no input is buffered, so that it is safe to wait for the socket. */
+/* Returns 0 if no input is buffered within OpenSSL. After a read, it is safe to wait for the socket
+ * only in that case. */
 size_t tls_pending(const struct tls *t);
 /* Sends close_notify without blocking. The other end may still send. */
 void tls_finish(struct tls *t);

@@ -13,8 +13,8 @@
 struct validity {
     int64_t begin_s, end_s;
 };
-/* Returns the validity period of `x`, extended by its other versions in `all`, which may be
- * NULL. */
+/* Returns the validity period of `x`. If the list `all` has other versions of `x`, the period also
+ * covers theirs. `all` may be NULL. */
 struct validity validity_of(const X509 *x, const STACK_OF(X509) * all);
 
 static inline bool validity_includes(struct validity v, int64_t time_s)
