@@ -8,8 +8,9 @@
 #include "front/request.h"
 
 /* Adds the etcd API to the event loop, which must not be running yet, and defines the API's request
- * types in the table of counters. Every member needs this, whatever its profile, because it also
- * serves the requests that other members forward. */
+ * types in the table of counters. Every member must call it, even one whose profile
+ * (base/profile.h) does not offer the etcd API to clients. Such a member still serves the etcd
+ * requests that other members forward. */
 struct etcd *etcd_new(struct api_context *api);
 void etcd_free(struct etcd *e); /* call after http_stop; `e` may be NULL */
 

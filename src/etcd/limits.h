@@ -1,4 +1,8 @@
-/* limits.h -- limits and tuning of the etcd API, for all subdirectories. */
+/* limits.h -- limits and tuning of the etcd API, for all subdirectories.
+ *
+ * An "item" is one comparison or operation in a Txn request. A "step" is one comparison, read or
+ * write in the store transaction that a request is translated into (kv/kv_plan.h). A "claim" is a
+ * reservation in the memory budget (front/memory.h). The "gateway" is the API's JSON form. */
 #ifndef ETCD_LIMITS_H
 #define ETCD_LIMITS_H
 
@@ -15,7 +19,8 @@
 #define ETCD_REQUEST_BYTES (1536u << 10)
 /* Additional bytes for a Txn that compares, puts and reads the longest key. */
 #define ETCD_REQUEST_KEYS_BYTES (16u << 10)
-/* Margin added to a value size limit that exceeds etcd's request limit. */
+/* If the options allow values or Txns larger than ETCD_REQUEST_BYTES, the request size limit is
+ * that larger size plus this margin. */
 #define ETCD_REQUEST_MARGIN_BYTES (512u << 10)
 
 _Static_assert(ETCD_REQUEST_BYTES <= OPTIONS_VALUE_SIZE_DEFAULT,
@@ -26,24 +31,29 @@ _Static_assert(ETCD_REQUEST_KEYS_BYTES <= ETCD_REQUEST_MARGIN_BYTES,
 _Static_assert(OPTIONS_VALUE_SIZE_MAX + ETCD_REQUEST_MARGIN_BYTES < FRAME_QUEUE_MAX,
                "the largest request can be forwarded");
 
-/* Request bytes per item: the limit grows with -max-txn-ops, up to the largest value. */
+/* Request bytes that each item of -max-txn-ops allows. Raising that option therefore raises the
+ * request size limit, but at most to OPTIONS_VALUE_SIZE_MAX plus the margin. */
 #define ETCD_REQUEST_BYTES_AN_ITEM (ETCD_REQUEST_BYTES / OPTIONS_TXN_OPS_DEFAULT)
-/* Txn steps allowed in a whole request: a minimum, or a number per item of -max-txn-ops. As in
- * etcd, that option limits each list of a Txn, and a nested Txn may use only the items that the
- * longest list of its parent leaves unused. */
+/* A whole request may have ETCD_TXN_STEPS_AN_ITEM steps for each item of -max-txn-ops, but at least
+ * ETCD_TXN_STEPS_MIN. As in etcd, that option limits each of a Txn's three lists. A nested Txn gets
+ * the remainder: if the limit is 128 and the parent's longest list has 100 items, each list of the
+ * nested Txn may have 28. */
 #define ETCD_TXN_STEPS_MIN     2048u
 #define ETCD_TXN_STEPS_AN_ITEM 6u
-/* Costly steps in a Txn that writes. Their work depends on the store, not on the request: they
- * compare or read a range, read a past revision, or copy a value. Other writes wait for them, so
- * -max-txn-ops does not raise this limit. Deletions do not count, since a key is deleted only
- * once. */
+/* Limit on the costly steps in a Txn that writes. A step is costly if its work depends on the
+ * contents of the store: it compares or reads a range, reads a past revision, or copies a value.
+ * Other writes must wait while the Txn is applied, so -max-txn-ops does not raise this limit.
+ * Deleting a range is not counted, because each key can be deleted only once. */
 #define ETCD_TXN_COSTLY_MAX ETCD_TXN_STEPS_MIN
-/* Comparisons or reads of one key before they count as costly. Each verifies the whole value. */
+/* Number of times that a Txn may compare or read the same key for free. Further such steps count as
+ * costly, because each one verifies the key's whole value. */
 #define ETCD_TXN_FREE_READS 4u
-/* Nesting depth of Txns: as deep as the default allows. Each level uses stack space. */
+/* Nesting depth of Txns: as deep as the default -max-txn-ops allows. Each level uses stack
+ * space. */
 #define ETCD_TXN_DEPTH_MAX OPTIONS_TXN_OPS_DEFAULT
-/* JSON values in a request; jansson needs a few hundred bytes for each. The limit is a minimum, or
- * a number per item of -max-txn-ops, which covers a comparison and an operation in each branch. */
+/* Limit on the JSON values in a request, because jansson needs a few hundred bytes for each. The
+ * limit is GATEWAY_VALUES_AN_ITEM for each item of -max-txn-ops, but at least GATEWAY_VALUES_MIN.
+ * The number per item suffices for one comparison, and one operation in each branch. */
 #define GATEWAY_VALUES_MIN     50000u
 #define GATEWAY_VALUES_AN_ITEM 20u
 /* Nesting depth of arrays and objects in a JSON request. */
@@ -55,23 +65,24 @@ _Static_assert(3 * ETCD_TXN_DEPTH_MAX < GATEWAY_DEPTH_MAX, "the gateway takes th
 
 /* ---- memory of RPCs ---- */
 
-/* Amounts by which all RPCs together may exceed the memory budget, on which small RPCs and streams
- * make no claim. Beyond the first amount, large input and large responses to writes are rejected
- * unless they have a claim. Beyond the second amount, all input is rejected. */
+/* Small RPCs and streams make no claim, so all RPCs together can hold more than the memory budget.
+ * These constants limit the excess. Beyond the first amount, large input and large responses to
+ * writes are rejected unless they have a claim. Beyond the second amount, all input is rejected. */
 #define RPC_OVER_BUDGET_INPUT_BYTES (128u << 20)
 #define RPC_OVER_BUDGET_MAX_BYTES   (768u << 20)
 /* Copies of a response in memory: as read from the store, and encoded. */
 #define RPC_RESPONSE_COPIES 2u
-/* Bytes that a read may return without a memory claim, since its size is not known in advance. If
- * its output does not fit, the read multiplies its claim by the growth factor and restarts. */
+/* The size of a read's output is not known in advance, so the first attempt may return
+ * RPC_READ_FIRST_BYTES without a claim. If the output does not fit, the read restarts with a claim
+ * that is RPC_READ_GROWTH times as large: 4 MiB, then 16 MiB, and so on. */
 #define RPC_READ_FIRST_BYTES (1u << 20)
 #define RPC_READ_GROWTH      4u
 /* Unsent bytes at which an RPC stops producing responses. */
 #define RPC_UNSENT_MAX_BYTES 16384u
 /* Output that a client may leave unread indefinitely. */
 #define RPC_UNREAD_BYTES (256u << 10)
-/* Memory for renewals in flight, per stream and per member. The stream limit allows a few
- * thousand. */
+/* Memory for the lease renewals in flight (rpc/pipeline.h), per stream and per member. The stream
+ * limit allows a few thousand renewals. */
 #define PIPELINE_STREAM_MAX_BYTES (8u << 20)
 #define PIPELINE_MEMBER_MAX_BYTES (64u << 20)
 
@@ -82,12 +93,13 @@ _Static_assert(PIPELINE_STREAM_MAX_BYTES < PIPELINE_MEMBER_MAX_BYTES, "one strea
 
 /* ---- long responses ---- */
 
-/* Largest response built in the event loop. A larger response would block it, and is offloaded. */
+/* Largest response built in the event loop. A larger response would delay other clients, and is
+ * built in a pool thread. */
 #define RPC_LOOP_RESPONSE_MAX_BYTES 65536u
 /* Maximum size of any protobuf message. */
 #define RPC_RESPONSE_MAX_BYTES INT32_MAX
-/* Size of one part of a streamed listing, and capacity of the part's buffer. A part ends with the
- * first record that reaches the size. */
+/* A large Range response is produced in parts. A part ends with the record that takes it to
+ * LIST_PART_BYTES, so its buffer has a somewhat larger capacity. */
 #define LIST_PART_BYTES    (256u << 10)
 #define LIST_PART_CAPACITY (LIST_PART_BYTES + (16u << 10))
 /* Largest protobuf response that is converted to JSON whole, and the part size for larger
@@ -99,8 +111,9 @@ _Static_assert(PIPELINE_STREAM_MAX_BYTES < PIPELINE_MEMBER_MAX_BYTES, "one strea
 
 /* ---- thread pools (offload.c) ---- */
 
-/* Threads per read pool. A read that outgrows its pool restarts in the next pool, so that short
- * reads overtake long reads. */
+/* Threads in each of the three pools for reads. Every read starts in the short pool. If it exceeds
+ * that pool's work limit, it restarts in the medium pool, and then in the long pool. Short reads
+ * therefore do not queue behind long reads. */
 #define POOL_SHORT_THREADS  3
 #define POOL_MEDIUM_THREADS 2
 #define POOL_LONG_THREADS   2
@@ -125,9 +138,11 @@ _Static_assert(POOL_BACKUP_THREADS <= POOL_THREADS_MAX, "a pool has room for the
 #define FORWARD_MEMORY_WAIT_MS 1500
 /* Time without a response until a read or renewal is first retried. The delay then doubles. */
 #define FORWARD_FIRST_REPEAT_MS 500
-/* Time for which a write waits for a deposed leader. */
+/* Time for which a forwarded write still waits for a response after its leader has lost
+ * leadership. */
 #define FORWARD_DEPOSED_MS 1000
-/* Time for which Alarm waits for the leader. Installers allow 2 s for the whole call. */
+/* Time for which the Alarm call waits for the leader, before this member responds by itself.
+ * Cluster installers allow only 2 s for the whole call. */
 #define FORWARD_CONSULT_MS 750
 /* Buckets in the hash table of RPCs that wait for the leader. */
 #define FORWARD_BUCKETS 256
@@ -141,19 +156,24 @@ _Static_assert(FORWARD_DEPOSED_MS < FORWARD_DEADLINE_MS, "a write learns of a ne
 
 /* Watches per member, for both APIs together. */
 #define WATCHES_MAX 1000000
-/* Size of a watch fragment, as in etcd. The gateway also measures it in protobuf. */
+/* Size of a fragment, which is one of several responses that share the events of a large revision.
+ * The size is the same as in etcd. It is measured in protobuf, even for a client that receives
+ * JSON. */
 #define WATCH_FRAGMENT_BYTES ETCD_REQUEST_BYTES
 /* Event bytes in one response, excluding its header. */
 #define WATCH_EVENTS_BYTES_MAX (RPC_RESPONSE_MAX_BYTES - 1024u)
-/* Memory for the events of unfinished revisions, for all watches together. */
+/* Memory for the events of revisions that watches have read only in part, for all watches
+ * together. */
 #define WATCH_PARTIAL_BYTES_MAX (8u << 20)
 
-/* Work after which a watch ends its turn and yields to other clients. The first limit counts
- * revisions and runs of unwatched keys, and the second counts changes within one revision. */
+/* A watch works in "turns", between which the event loop serves other clients. A turn ends at
+ * either of these limits. The first counts each revision, and each skipped series of changes to
+ * unwatched keys. The second counts the changes within one revision. */
 #define WATCH_TURN_STEPS_MAX   64u
 #define WATCH_TURN_CHANGES_MAX 4096u
-/* Output of a watch per turn. The output of two turns stays in memory for a client that reads
- * nothing, so turns are long only while all RPCs together hold less than WATCH_AMPLE_HELD_BYTES. */
+/* Output of a watch per turn. If a client stops reading, the output of two turns stays in memory.
+ * The long size therefore applies only while all RPCs together hold less than
+ * WATCH_AMPLE_HELD_BYTES, and the short size applies otherwise. */
 #define WATCH_LONG_TURN_BYTES  (1u << 20)
 #define WATCH_SHORT_TURN_BYTES RPC_UNSENT_MAX_BYTES
 #define WATCH_AMPLE_HELD_BYTES (8u << 20)
@@ -166,20 +186,23 @@ _Static_assert(WATCH_AMPLE_HELD_BYTES < RPC_OVER_BUDGET_INPUT_BYTES, "turns get 
 #define LEASE_TTL_MIN_S 2
 /* Longest lease TTL, the same as for any key. */
 #define LEASE_TTL_MAX_S ((int64_t)(RECORD_TTL_MAX_MS / 1000))
-/* Lease TTL for a candidate that supplies no lease, as in etcd. */
+/* TTL of the lease that is created for a Lock or Campaign call that supplies none, as in etcd. */
 #define LOCK_OWN_LEASE_S 60
-/* Keys of a lease whose permissions are checked individually. With more keys, the user's ranges are
- * listed first, and one key is read in each. */
+/* To use a lease, a user may need write permission for all of its keys. This many keys are checked
+ * one by one. For further keys, the check lists the ranges that the user may write, and skips the
+ * rest of a range once it has found one key in it. */
 #define LEASE_SINGLE_KEYS_MAX 8
 /* Work limit for checking a lease's keys in the event loop (base/budget.h), enough for 32 keys. A
- * longer check is offloaded. */
+ * longer check moves to a pool thread. */
 #define LEASE_LOOP_WORK_MAX (16u << 10)
-/* Time from the start of an internal request after which it is no longer retried. */
+/* Lock and Election calls make "internal requests" on their clients' behalf
+ * (rpc/internal_request.h). Such a request is retried for this long after its start. */
 #define INTERNAL_REQUEST_RETRY_LIMIT_MS 10000
-/* Retry period for deleting a candidate's key. A leftover key blocks all other candidates for as
- * long as its lease is renewed. */
+/* Time for which a member keeps trying to delete the key of a client that no longer waits for a
+ * lock or election. A leftover key would block all other clients for as long as its lease is
+ * renewed. */
 #define LOCK_WITHDRAWAL_RETRY_LIMIT_MS 60000
-/* Internal requests per turn of the event loop, before it serves other clients. */
+/* Internal requests per iteration of the event loop, before it serves other clients. */
 #define TURN_INTERNAL_REQUESTS_MAX 256
 
 _Static_assert(1000 * LEASE_TTL_MIN_S >= RECORD_TTL_MIN_MS, "a lease has a valid time to live");

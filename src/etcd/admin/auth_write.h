@@ -6,11 +6,12 @@
 #include "etcd/rpc/rpc.h"
 #include "wire/auth/auth_change.h"
 
-/* Writes the change, as the last step of a handler that has checked the user's permission. It fills
- * in change.outside, and then responds, fails the RPC, or forwards the RPC to the leader. */
+/* Writes the change. Call it as the handler's last action, after checking the user's permission. It
+ * fills in change.outside from this member's options. It then responds, fails the RPC, or forwards
+ * the RPC to the leader. */
 void auth_write(struct rpc *r, struct auth_change change);
-/* Fails the RPC with etcd's error for `outcome`, which must not be AUTH_DONE. An offloaded step may
- * also call this function. */
+/* Fails the RPC with etcd's error for `outcome`, which must not be AUTH_DONE. A handler may also
+ * call this function from a pool thread (rpc/offload.h). */
 void auth_fail(struct rpc *r, enum auth_outcome outcome);
 
 #endif

@@ -18,8 +18,8 @@ bool kv_check_range(struct rpc *r, const struct etcd_range_request *q);
 bool kv_check_put(struct rpc *r, const struct etcd_put_request *q);
 bool kv_check_compare(struct rpc *r, const struct etcd_compare *q);
 
-/* These check the sizes of a txn step's key and value, and the user's permission for the step. The
- * step must have a key, so it must not be a SKIP. */
+/* These check one step of a store transaction (wire/txn.h): the sizes of its key and value, and the
+ * user's permission for it. The step must have a key, so it must not be a TXN_SKIP. */
 bool kv_check_sizes(struct rpc *r, const struct txn_step *step);
 bool kv_check_permission(struct rpc *r, const struct txn_step *step);
 

@@ -7,7 +7,7 @@
 #include "etcd/rpc/rpc.h"
 
 /* Returns whether kv_list_begin can serve the request. Both functions require a request that
- * kv_plan.h has accepted. */
+ * kv_plan_range has validated. */
 bool kv_list_serves(const struct rpc *r);
 /* Starts streaming the response. Call it in the event loop, after a successful rpc_barrier. */
 void kv_list_begin(struct rpc *r);

@@ -1,4 +1,5 @@
-/* kv_plan.h -- translates a KV request into the steps of one transaction (wire/txn.h).
+/* kv_plan.h -- translates a KV request into the steps of one store transaction (wire/txn.h). A step
+ * is a comparison, a read or a write, or a SKIP, which jumps over a number of later steps.
  *
  * Each function validates the whole request, checks the user's permissions, and appends the steps
  * to r->txn_steps. On error, it fails the RPC and returns false. kv_response.c walks the request in
@@ -21,10 +22,11 @@
 #include "etcd/message/messages.h"
 #include "etcd/rpc/rpc.h"
 
-/* How the steps of a Txn have to run, whichever branch they take. */
+/* The requirements of a Txn. They cover both branches, because the branch that runs is not known in
+ * advance. */
 struct kv_needs {
-    bool writes;       /* the steps must go through the log */
-    bool linearizable; /* for read-only steps: a stale read is not sufficient */
+    bool writes;       /* true if any step writes, so the Txn must go through the log */
+    bool linearizable; /* for a read-only Txn: true if a stale read is not sufficient */
 };
 
 bool kv_plan_range(struct rpc *r, const struct etcd_range_request *q);

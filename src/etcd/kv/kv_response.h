@@ -1,4 +1,5 @@
-/* kv_response.h -- builds the response to a KV request from the output of its txn steps (kv_plan.h,
+/* kv_response.h -- builds the response to a KV request from the output of its store transaction.
+ * The output consists of the records that the transaction's steps have read (kv_plan.h,
  * wire/txn_output.h). */
 #ifndef ETCD_KV_KV_RESPONSE_H
 #define ETCD_KV_KV_RESPONSE_H
@@ -15,16 +16,17 @@
  * exist. In that case the store has run none of the steps. */
 bool kv_response_check_absent(struct rpc *r);
 
-/* Each of these is a handler step that appends the response for r->request to r->response. It may
- * run in the event loop or be offloaded. r->fetched must hold the transaction's whole output. */
+/* Each of these appends the response for r->request to r->response. It may run in the event loop or
+ * in a pool thread (rpc/offload.h). r->fetched must hold the transaction's whole output. */
 void kv_response_to_range(struct rpc *r);
 void kv_response_to_put(struct rpc *r);
 void kv_response_to_delete(struct rpc *r);
 void kv_response_to_reading_txn(struct rpc *r);
 void kv_response_to_writing_txn(struct rpc *r);
 
-/* The first two return whether the response omits some records of the range, and whether its order
- * differs from key order. Filters and sorting are applied before the request's limit. */
+/* kv_response_filters returns whether the request has revision filters, which may omit records.
+ * kv_response_sorts returns whether the request asks for an order other than key order. Filters and
+ * sorting are applied before the request's limit. */
 bool kv_response_filters(const struct etcd_range_request *q);
 bool kv_response_sorts(const struct etcd_range_request *q);
 bool kv_response_passes_filters(const struct etcd_range_request *q, const struct record *record);

@@ -1,5 +1,6 @@
-/* candidate.h -- runs a Lock or Campaign call. The candidate puts its key, and waits until that key
- * is the oldest for the lock or election (recipe.h). It waits in the event loop of the member that
+/* candidate.h -- runs a Lock or Campaign call. The caller is a "candidate" for the lock or for
+ * leadership. The candidate puts its own key under the name of the lock or election, and has won
+ * once that key is the oldest there (recipe.h). It waits in the event loop of the member that
  * received the call. */
 #ifndef ETCD_LOCK_CANDIDATE_H
 #define ETCD_LOCK_CANDIDATE_H
@@ -21,7 +22,8 @@ struct candidacy {
     const char *error_without_key;
 };
 
-/* Starts the candidacy, as a handler step. It either suspends or fails the RPC. */
+/* Starts the candidacy. Call it as the handler's last action. It either fails the RPC, or suspends
+ * the RPC until the outcome is known. */
 void candidate_begin(struct rpc *r, const struct candidacy *asked);
 
 #endif

@@ -1,6 +1,6 @@
-/* key_watch.h -- a watch that this member keeps on behalf of a Lock or Election client, as a
- * position in the feed (api_common/feed.h). Only the event loop's thread may call these
- * functions. */
+/* key_watch.h -- a watch that this member keeps on behalf of a Lock or Election client. The feed
+ * (api_common/feed.h) marks the watch as "due" when it may have a change to report, and then calls
+ * its on_due callback. Only the event loop's thread may call these functions. */
 #ifndef ETCD_LOCK_KEY_WATCH_H
 #define ETCD_LOCK_KEY_WATCH_H
 
@@ -24,15 +24,15 @@ struct key_watch {
 
 enum key_watch_result {
     KEY_WATCH_NONE,
-    /* A key was set, and the watch is due again. The record in *out is valid until the next call of
-     * any key_watch function. */
+    /* A key was set. More changes may follow, so on_due will be called again. The record in *out is
+     * valid until the next call of any key_watch function. */
     KEY_WATCH_SET,
     KEY_WATCH_DELETED,
     KEY_WATCH_UNKNOWN /* the next changes are unknown, for example after a restore */
 };
 
 /* Watches the range (key_range.h) for changes after the entry `index`, replacing any earlier range.
- * The views may point into the last record from key_watch_next. */
+ * `key` and `range_end` may point into the last record from key_watch_next. */
 void key_watch_open(struct key_watch *w, struct view key, struct view range_end, raft_index index);
 void key_watch_close(struct key_watch *w); /* the watch need not be open */
 /* Returns the next change in the range. KEY_WATCH_DELETED and KEY_WATCH_UNKNOWN close the watch. */

@@ -1,10 +1,13 @@
 /* recipe.h -- code that the Lock and Election services share.
  *
- * Both services run the algorithm (the "recipe") of etcd's client libraries, through internal
- * requests (internal_request.h) on the same keys, so mutual exclusion also holds against clients
- * that use those libraries. Each candidate for NAME has the key NAME/LEASE, where LEASE is its
- * lease ID in hexadecimal. The candidate whose key was created first holds the lock, or is the
- * leader. */
+ * Both services run the algorithm (the "recipe") of etcd's client libraries, and use the same keys.
+ * Mutual exclusion therefore also holds against clients that use those libraries. The keys are read
+ * and written by "internal requests", which this member makes on the client's behalf
+ * (internal_request.h).
+ *
+ * A "candidate" is a client that wants the lock, or wants to lead. Each candidate for NAME has the
+ * key NAME/LEASE, where LEASE is its lease ID in hexadecimal. The candidate whose key was created
+ * first holds the lock, or is the leader. */
 #ifndef ETCD_LOCK_RECIPE_H
 #define ETCD_LOCK_RECIPE_H
 
@@ -22,7 +25,8 @@
 #define PATH_OF_TXN    "/etcdserverpb.KV/Txn"
 #define PATH_OF_GRANT  "/etcdserverpb.Lease/LeaseGrant"
 
-/* The key range of all candidates for one name: NAME/ to NAME0. */
+/* The key range of all candidates for one name: from NAME/ up to NAME0, since "0" follows "/" in
+ * ASCII. */
 struct recipe_keys {
     struct bytes prefix, end;
 };
@@ -30,7 +34,8 @@ struct recipe_keys {
 /* Sets *out to the key range for `name`. If the name is too long or the user lacks the permission
  * for the range, it fails the RPC and returns false, and *out need not be cleared. */
 bool recipe_keys_init(struct recipe_keys *out, struct rpc *r, struct view name, enum permission_type permission);
-/* Calls rpc_may for the key range. Any permission also requires read permission. */
+/* Returns whether the user has both `permission` and read permission for the key range. If not, the
+ * RPC is rejected as by rpc_may (rpc_permissions.h). */
 bool recipe_may(struct rpc *r, const struct recipe_keys *keys, enum permission_type permission);
 void recipe_keys_clear(struct recipe_keys *keys);
 
@@ -39,8 +44,8 @@ void recipe_encode_first_request(struct bytes *request, const struct recipe_keys
 /* Returns the first etcd_key_value in a Range response, or an empty view if there is none. */
 struct view recipe_first_of(struct view range_response);
 
-/* These append a comparison or an operation to a Txn request. `op` names a field of
- * etcd_request_op. */
+/* recipe_if appends a comparison to an encoded Txn request, and recipe_then appends an operation to
+ * its success branch. `op` names a field of etcd_request_op, such as "request_put". */
 void recipe_if(struct bytes *txn, const struct etcd_compare *condition);
 void recipe_then(struct bytes *txn, const char *op, const void *request);
 

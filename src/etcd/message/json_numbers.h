@@ -15,7 +15,8 @@
 bool json_numbers_parse(struct view text, int64_t *out);
 
 /* Appends the JSON text to `out`, with each integer rewritten in plain digits and any other number
- * replaced by 0.5. This keeps jansson from rounding a number or rejecting it as too large. */
+ * replaced by 0.5. This keeps the JSON parser (jansson) from rounding a number or rejecting it as
+ * too large. The 0.5 is a placeholder, which no integer field accepts. */
 void json_numbers_simplify(struct view json, struct bytes *out);
 
 #endif

@@ -18,8 +18,9 @@ struct kv_op {
     } request;
 };
 
-/* Values for the `branch` field of the txn step that begins each branch. The value reappears in the
- * transaction's output, where it identifies the branch that ran. */
+/* A Txn is translated into a flat list of steps (kv/kv_plan.h). The first step of each branch has
+ * one of these values in its `branch` field. The store copies the value to the transaction's
+ * output, where it identifies the branch that ran. */
 enum kv_branch { KV_BRANCH_SUCCESS = 1, KV_BRANCH_FAILURE };
 
 /* Decodes an etcd_request_op and the request that it contains. The views in *out point into

@@ -12,7 +12,7 @@
 #include "base/err.h"
 #include "wire/protobuf.h"
 
-/* The text before and after each message of a stream. */
+/* The text that surrounds each response of a streaming call, so that each response is one line. */
 #define JSON_LINE_BEGIN "{\"result\":"
 #define JSON_LINE_END   "}\n"
 
@@ -27,8 +27,9 @@ int message_list_from_json(const struct pb_field *fields, struct view json, size
                            struct why *why);
 /* Appends the message as one JSON object, without a line break. */
 void message_to_json(const struct pb_field *fields, struct view message, struct bytes *out);
-/* These convert a message to JSON in parts. Each part must consist of whole fields, in table order.
- * *last_field is the number of the last field converted so far, and must initially be 0. */
+/* These convert a message to JSON in parts. Each part must consist of whole protobuf fields, in the
+ * order of the table `fields`. *last_field is the number of the last field converted so far, and
+ * must initially be 0. */
 void message_part_to_json(const struct pb_field *fields, struct view part, unsigned *last_field, struct bytes *out);
 void message_end_json(const struct pb_field *fields, unsigned last_field, struct bytes *out);
 

@@ -24,12 +24,13 @@
  *         {.number = 2, .type = PB_BOOL, .name = "keys"},
  *         {.number = 0}};
  *
- * `more` sets further members of that struct pb_field; its comma stays if there are none. Numbers,
- * booleans and enums become an int64_t. Bytes, texts and nested messages become a struct view, and
- * a nested message stays encoded until a handler decodes it.
+ * The argument `more` sets further members of the field's struct pb_field. It may be empty, but the
+ * comma before it is still required. Numbers, booleans and enums become an int64_t. Bytes, texts
+ * and nested messages become a struct view, and a nested message stays encoded until a handler
+ * decodes it.
  *
- * Messages of etcd whose fields agree share an entry. Fields that raftd neither reads nor sends are
- * left out. */
+ * If several of etcd's messages have the same fields, they share one entry here. Fields that raftd
+ * neither reads nor sends are left out. */
 #ifndef ETCD_MESSAGE_MESSAGES_H
 #define ETCD_MESSAGE_MESSAGES_H
 
@@ -38,7 +39,8 @@
 #include "base/bytes.h"
 #include "wire/protobuf.h"
 
-/* The enums of the messages, in the order of the names in their `values`. */
+/* The enums that the messages use. Each lists its constants in the same order as the `.values`
+ * string of its field below. */
 enum etcd_sort_order { ETCD_SORT_NONE, ETCD_SORT_ASCEND, ETCD_SORT_DESCEND };
 enum etcd_sort_target { ETCD_BY_KEY, ETCD_BY_VERSION, ETCD_BY_CREATE, ETCD_BY_MOD, ETCD_BY_VALUE };
 enum etcd_compare_result { ETCD_EQUAL, ETCD_GREATER, ETCD_LESS, ETCD_NOT_EQUAL };

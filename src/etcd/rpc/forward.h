@@ -1,5 +1,5 @@
-/* forward.h -- forwards to the leader the requests that only it can serve, and relays its
- * responses. Only the event loop's thread may call these functions. */
+/* forward.h -- forwards a request to the leader if this member cannot serve it, and passes the
+ * leader's response to the client. Only the event loop's thread may call these functions. */
 #ifndef ETCD_RPC_FORWARD_H
 #define ETCD_RPC_FORWARD_H
 
@@ -7,13 +7,17 @@
 
 #include "etcd/rpc/rpc.h"
 
-/* Sends the current request of an idle RPC to `leader`, and makes the RPC wait. If the leader does
- * not respond, a later tick abandons the attempt, and retries if that is safe. */
+/* Sends the RPC's current request to `leader`, and makes the RPC wait for the response. The RPC
+ * must be in the state RPC_IDLE, as it is while its handler runs in the event loop. If no response
+ * arrives, a read or a lease renewal is sent again. A write is sent again only if it cannot have
+ * been applied, and otherwise fails with a timeout. */
 void forward_request(struct rpc *r, uint64_t leader);
-/* Consults the leader for a read that this member can also serve without it. Sends the request to
- * the leader once, and runs `next` with the response in r->fetched. r->fetched is empty if no other
- * member leads, or if the leader fails the request or does not respond within
- * FORWARD_CONSULT_MS. */
+/* Asks the leader for its response to a read that this member could also serve alone. The request
+ * is sent once. Afterwards `next` runs, and finds the leader's response in r->fetched. r->fetched
+ * is empty in these cases:
+ * - There is no leader, or this member is the leader.
+ * - The leader fails the request.
+ * - The leader does not respond within FORWARD_CONSULT_MS. */
 void forward_consult_leader(struct rpc *r, rpc_step *next);
 /* Processes the forwarded requests and the responses that have arrived from other members. */
 void forward_receive(struct etcd *e);

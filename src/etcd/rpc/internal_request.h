@@ -6,8 +6,9 @@
  * capacity, it is retried, even if its outcome is unknown. The request must therefore be safe to
  * apply twice.
  *
- * An internal request starts and ends in a later turn of the event loop, never during a call by its
- * owner. Only the event loop's thread may call these functions. */
+ * The "owner" is the code that begins the request. A request starts and ends in later iterations of
+ * the event loop, so the owner's callback never runs inside one of the owner's own calls. Only the
+ * event loop's thread may call these functions. */
 #ifndef ETCD_RPC_INTERNAL_REQUEST_H
 #define ETCD_RPC_INTERNAL_REQUEST_H
 
@@ -23,18 +24,18 @@
 /* The result of an internal request. The views are valid only during the callback. */
 struct internal_request_outcome {
     enum grpc_status status;
-    const char *error; /* the error message, including its prefix */
+    const char *error; /* the complete error message, including "etcdserver: " */
     struct view response;
     struct etcd_header header;
-    raft_index index; /* a read has seen all changes up to this entry */
+    raft_index index; /* for a read, the response reflects all entries up to this index */
 };
 /* The completion callback. It may begin the internal request again, or clear it. */
 typedef void internal_request_ended(void *owner, const struct internal_request_outcome *outcome);
 
 enum internal_request_state {
-    INTERNAL_REQUEST_DUE,     /* the next turn starts an attempt or checks a finished one */
+    INTERNAL_REQUEST_DUE,     /* an attempt is ready to start, or has just finished */
     INTERNAL_REQUEST_RUNNING, /* an attempt is in progress */
-    INTERNAL_REQUEST_PAUSED,  /* the request becomes due at the next tick */
+    INTERNAL_REQUEST_PAUSED,  /* waiting to retry, until the next internal_requests_tick */
     INTERNAL_REQUEST_IDLE
 };
 
@@ -52,8 +53,8 @@ struct internal_request {
     const struct rpc_method *method;
     enum internal_request_state state;
     struct rpc *rpc;         /* the RPC of the current attempt, or NULL */
-    bool may_be_applied;     /* an earlier attempt may have been applied */
-    struct time_spent spent; /* the total of all finished attempts */
+    bool may_be_applied;     /* true if an earlier attempt may have been applied */
+    struct time_spent spent; /* the time that all finished attempts took */
     TAILQ_ENTRY(internal_request) link;
 };
 

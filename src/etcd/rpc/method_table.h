@@ -17,8 +17,8 @@ struct method_table {
 const struct rpc_method *method_of_grpc_path(const struct method_table *table, struct view path);
 const struct rpc_method *method_of_gateway_path(const struct method_table *table, struct view path);
 
-/* Writes the error message for a gRPC or gateway path that has no method. The message describes
- * raftd's alternative to the call. */
+/* Writes the error message for a gRPC or gateway path that has no method. The message names the
+ * path, and refers to the list of supported methods in raftd-etcd(7). */
 void method_explain_missing(struct view path, char *text, size_t size);
 
 #endif

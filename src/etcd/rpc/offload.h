@@ -1,4 +1,8 @@
-/* offload.h -- runs the steps of an RPC that would delay the event loop in thread pools. */
+/* offload.h -- runs slow parts of an RPC's handler in thread pools, so that they do not delay the
+ * event loop.
+ *
+ * A "step" is one function of a handler (rpc.h). To "offload" a step is to run it in a pool
+ * thread. */
 #ifndef ETCD_RPC_OFFLOAD_H
 #define ETCD_RPC_OFFLOAD_H
 
@@ -13,8 +17,9 @@ void rpc_offload_member_change(struct rpc *r, rpc_step *step);
 /* Like rpc_offload, but uses the pool for backups. The request's later steps also run in that
  * pool. */
 void rpc_offload_backup(struct rpc *r, rpc_step *step);
-/* Offloads `step` once the client has received the responses so far. Call it from an offloaded step
- * or from a transport's `encode` function. */
+/* Offloads `step` once the client has received the responses so far. This lets a handler produce a
+ * long response at the client's pace. Call it from an offloaded step or from a transport's `encode`
+ * function. */
 void rpc_offload_when_sent(struct rpc *r, rpc_step *step);
 /* Makes the event loop run `step` next, with r->fetched empty. Call it from an offloaded step. */
 void rpc_continue_in_loop(struct rpc *r, rpc_step *step);

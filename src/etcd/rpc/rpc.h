@@ -2,18 +2,22 @@
  * gateway, from another member that forwarded it, or from this member itself.
  *
  * The event loop decodes the requests of an RPC one at a time, and calls the method's handler for
- * each. A handler is a chain of steps. Each step does one of three things, and returns:
+ * each. A handler is a chain of functions, called "steps". Each step does one of three things, and
+ * returns:
  *
  *     it responds                 rpc_output.h
  *     it fails the RPC            rpc_fail.h, or a check in rpc_permissions.h or rpc_errors.h
  *     it names the next step      rpc_waits.h, offload.h
  *
- * When a check returns false, the step must return. A step that offloads may also begin the
- * response, which the next step completes.
+ * When a check returns false, the step must return. A step is "offloaded" if it runs in a pool
+ * thread instead of the event loop (offload.h). A step may begin the response, and then offload the
+ * step that completes it.
  *
- * Steps run in the event loop and must not block, except for those passed to rpc_offload. A
- * transport takes output only when its client can receive it, so a slow client stalls its own RPCs
- * and uses no additional memory. transport.h declares the functions for transports. */
+ * Only offloaded steps may block.
+ *
+ * A "transport" delivers the requests and sends the responses, for example over gRPC (transport.h).
+ * It takes output only when its client can receive it, so a slow client stalls its own RPCs and
+ * uses no additional memory. */
 #ifndef ETCD_RPC_RPC_H
 #define ETCD_RPC_RPC_H
 
@@ -77,23 +81,29 @@ struct rpc_method {
     const struct pb_field *request, *response;
     rpc_step *handle;
     enum rpc_shape shape;
-    enum request_kind kind; /* /metrics reports REQUEST_KIND_WAIT if may_wait_for_ever is set */
+    /* The kind of request. If may_wait_for_ever is set, /metrics reports the method as
+     * REQUEST_KIND_WAIT instead. */
+    enum request_kind kind;
     /* Called instead of `handle` for a small write that exceeds a rate limit. If NULL, such a write
      * is rejected. */
     rpc_step *handle_beyond_limit;
-    bool needs_no_token;       /* no token is needed even if authentication is enabled */
-    bool is_renewal;           /* exempt from rate limits, so that users keep their locks */
-    bool is_local;             /* each member serves it itself; rejected if forwarded */
-    bool refuses_in_responses; /* see rpc_admits_unauthenticated */
-    /* The method's responses are the chunks of one result. The memory budget and the read timeout
-     * treat them as the parts of one response. */
+    bool needs_no_token; /* true if callable without logging in */
+    /* True for lease renewals, which are exempt from rate limits so that users keep their locks. */
+    bool is_renewal;
+    bool is_local; /* true if the method is never forwarded to the leader */
+    /* True if the handler rejects an unauthenticated client's requests in responses, and leaves the
+     * stream open (rpc_admits_unauthenticated). */
+    bool refuses_in_responses;
+    /* True if the method's responses are pieces ("chunks") of one result, as for RangeStream. The
+     * memory budget and the read timeout then treat them as one response. */
     bool is_chunked;
-    /* The call may wait indefinitely. The gateway therefore ends the call when its input ends, and
-     * a stopping server does not wait for it. */
+    /* True if the call may wait indefinitely, as for a lock. The gateway ends such a call when the
+     * client closes its side of the connection. A stopping server does not wait for such a call. */
     bool may_wait_for_ever;
-    /* pipeline_add if each request has one response and is independent of the others, otherwise
-     * NULL. This step receives the client's undecoded requests, and `handle` receives the request
-     * of each part (pipeline.h). */
+    /* Set to pipeline_add if the requests of a stream may run concurrently, and otherwise NULL.
+     * Each request must then have one response, and be independent of the others. This step is
+     * called instead of `handle`, and starts a separate RPC for the request. `handle` then runs in
+     * that RPC (pipeline.h). */
     rpc_step *pipeline;
 };
 
@@ -151,17 +161,20 @@ struct rpc_caller {
     uint64_t deadline_us;    /* a clock_now_us time, or 0 if the client set no deadline */
     struct user user;        /* set by request_begin */
     char ip[ADDRESS_IP_MAX]; /* the client's IP, for the history; also set if forwarded */
-    bool needs_leader;       /* etcd's "hasleader": fail the RPC while there is no leader */
+    /* True if the client sent etcd's "hasleader" option, so the RPC fails while there is no
+     * leader. */
+    bool needs_leader;
 };
 
 enum rpc_state {
     RPC_IDLE,      /* a step is running, or the RPC waits for input or for output space */
     RPC_WAITING,   /* waiting for a service call, for the leader, or for the handler to resume */
-    RPC_OFFLOADED, /* a pool thread is running a step, and owns the fields for handlers */
+    RPC_OFFLOADED, /* a pool thread runs a step, and owns the "fields for handlers" below */
     RPC_ENDED      /* only the remaining output has to be sent */
 };
 
-/* Callbacks that the module which makes an RPC wait passes to rpc.c. Both may be NULL. */
+/* Callbacks for one kind of wait, such as the wait for the leader's response. The module that
+ * starts the wait supplies them. Both may be NULL. */
 struct rpc_wait {
     rpc_step *tick;   /* called a few times per second */
     rpc_step *cancel; /* called if the RPC ends during the wait, but never while it is offloaded */
@@ -182,11 +195,13 @@ struct rpc_execution {
     struct inquiry *inquiry;       /* the inquiry that the RPC is waiting for, if any */
     struct password_job *hash_job; /* the password hash that the RPC is waiting for, if any */
     uint64_t users_version;        /* the user table version that the permission checks used */
-    bool has_inquired;             /* the RPC has made its one inquiry before a rejection */
+    bool has_inquired;             /* true if the RPC has made an inquiry; only one is allowed */
     bool call_is_read, call_is_linearizable;
-    bool has_current_users; /* a linearizable read finished before users_version was set */
+    /* True if a linearizable read finished before users_version was set. The permission checks then
+     * used current users, and need no repeat. */
+    bool has_current_users;
     struct memory_claim claim;
-    rpc_step *with_memory; /* the step to run once the memory claim is granted */
+    rpc_step *with_memory; /* the step to run once `claim` (front/memory.h) is granted */
     size_t wanted_bytes;   /* if not 0, the offloaded step reruns with a claim of this size */
     size_t read_bytes;     /* the memory that rpc_read_steps must claim for its output */
     size_t output_bytes;   /* the output size that rpc_write_with_output has measured */
@@ -194,16 +209,16 @@ struct rpc_execution {
     struct job job;
     enum rpc_pool pool;   /* the pool of the current or next offloaded step */
     struct budget budget; /* the work limit for all reads of the offloaded step */
-    bool outgrows_pool;   /* the offloaded step must run again, in the next pool */
+    bool outgrows_pool;   /* true if the offloaded step must run again, in the next pool */
     LIST_ENTRY(rpc) link; /* in etcd.clientless */
     uint64_t began_us;    /* when the current request began */
     size_t held_bytes;    /* this RPC's share of etcd.held_bytes */
-    bool is_admitted;     /* request_begin has admitted the RPC */
-    bool has_request;     /* a request has reached the handler */
-    bool is_resumable;    /* the stream has had a watch; see rpc_end_for_login */
-    bool writes;          /* the request changes the store, so it must not be sent twice */
-    /* The transport has released the RPC. The alignment keeps this flag out of the wide loads with
-     * which compilers read the flags above. */
+    bool is_admitted;     /* true once request_begin has admitted the RPC */
+    bool has_request;     /* true once a request has reached the handler */
+    bool is_resumable;    /* true once the stream has had a watch; see rpc_end_for_login */
+    bool writes;          /* true if the request is a write, which must not be sent twice */
+    /* True once the transport has called rpc_close. The field is aligned to avoid a data race: a
+     * compiler may read the flags above with one wide load, which must not include this field. */
     _Alignas(8) atomic_bool is_closed;
 };
 
@@ -214,10 +229,12 @@ struct rpc_input {
     uint64_t since_ms;    /* when the current request began to arrive */
     uint64_t received;    /* bytes received from the client so far */
     uint64_t progress_ms; /* when input last arrived, or a wait last ended */
-    size_t announced;     /* the size of a gateway request's body, or its limit; 0 if unknown */
-    size_t marked;        /* bytes after `taken` that had arrived by the last rpc_mark_input */
-    bool is_marked;       /* the current request had arrived in full by the last rpc_mark_input */
-    bool has_ended;       /* the client will send no more input */
+    /* The size of a gateway request's body, or the maximum size if the body is chunked; 0 if
+     * unknown. */
+    size_t announced;
+    size_t marked;  /* bytes after `taken` that had arrived by the last rpc_mark_input */
+    bool is_marked; /* true if rpc_mark_input has marked the current request */
+    bool has_ended; /* true if the client will send no more input */
 };
 
 /* The encoded responses. There are two buffers, so that the transport can send from one while an
@@ -227,18 +244,20 @@ struct rpc_output {
     struct bytes sending; /* the transport has taken the first `sent` bytes of this buffer */
     size_t sent;
     uint64_t progress_ms; /* when the client last read output, or had little left to read */
-    /* The connection's http_request_reading_until_ms (front/request.h), or 0 without a
-     * connection. */
+    /* The estimated time by which a slow client has read the output that has reached its machine
+     * (front/request.h). 0 if the RPC has no connection. */
     uint64_t reading_until_ms;
 };
 
-/* A response that is sent in parts. Each part consists of whole fields. */
+/* The state of a large response that is produced and sent in parts (rpc_output.h). Each part
+ * consists of whole protobuf fields. */
 struct rpc_parts {
     uint64_t size;       /* the protobuf size of the whole response; 0 if it has no parts */
-    uint64_t sent;       /* the total size of the parts or chunks before r->response */
-    bool is_last;        /* r->response is the last part */
+    uint64_t sent;       /* the total size of the parts or chunks sent so far */
+    bool is_last;        /* true if r->response is the last part */
     unsigned last_field; /* for the transport: the number of the last field sent so far */
-    /* The writer with which the gateway splits a long r->response into parts itself, or NULL. */
+    /* If r->response is complete but long, the gateway converts it to JSON piece by piece with this
+     * writer. Otherwise NULL. */
     struct json_writer *writer;
 };
 
@@ -251,17 +270,20 @@ struct rpc_forwarding {
     uint64_t sent_ms;            /* when the message was last sent */
     uint64_t repeat_ms;          /* delay from sent_ms until a read-only request is resent */
     uint64_t leader_seen_ms;     /* when `leader` was last known to be the leader */
-    /* The `next` argument of forward_consult_leader, or NULL if the leader serves the request. */
+    /* The step that forward_consult_leader runs afterwards. NULL after an ordinary forward_request,
+     * whose response goes straight to the client. */
     rpc_step *after_consulting;
-    bool has_met_non_leader; /* a member has returned GRPC_NOT_LEADER for this request */
+    bool has_met_non_leader; /* true once a member has returned GRPC_NOT_LEADER for this request */
 };
 
-/* The state of checking the user's permission for a lease. lease_permissions.c owns this struct. */
+/* The state of checking the user's permission for a lease. lease_permissions.c owns this struct.
+ * The ownership fields reflect the last read of the lease's record. */
 struct rpc_lease_check {
-    uint64_t id;         /* the ID of the lease that is being checked */
-    bool needs_key;      /* the lease is another user's, as of the last read of its record */
-    bool is_own;         /* the lease is the caller's, as of that read */
-    struct bytes owner;  /* the lease's owner, as of that read */
+    uint64_t id; /* the ID of the lease that is being checked */
+    /* True if the lease is another user's, so that only its keys can give the caller access. */
+    bool needs_key;
+    bool is_own;         /* true if the caller owns the lease */
+    struct bytes owner;  /* the name of the lease's owner */
     struct bytes others; /* the lease IDs still to check, as uint64_t in descending order */
     rpc_step *next;      /* the step to run when all leases of the request have passed */
 };
@@ -272,10 +294,11 @@ struct rpc_stats {
     uint64_t bytes_in, bytes_out;
     /* The status to count, even if the client has disconnected. */
     enum grpc_status status;
-    bool is_decoded;       /* rpc.request is valid */
-    bool is_response_sent; /* the transport has sent all output, and the status */
-    bool is_reset;         /* the transport has rejected the RPC without a status */
-    /* The RPC is part of a pipeline, and counts as a client's request. */
+    bool is_decoded;       /* true if rpc.request is valid */
+    bool is_response_sent; /* true once the transport has sent all output, and the status */
+    bool is_reset;         /* true if the transport has rejected the RPC without a status */
+    /* True if the RPC runs one request of a client's stream (pipeline.h). It then counts as a
+     * client's request, although it has no connection. */
     bool is_part;
     struct exceeded_limit exceeded_limit; /* the user's rate limit that rejected the RPC */
     struct bytes unknown_path;
@@ -293,7 +316,7 @@ struct rpc {
     /* Fields for handlers. */
     union rpc_request request;
     struct bytes request_bytes;    /* the request in protobuf, as received */
-    bool is_rewritten;             /* rpc_rewrite has replaced the client's request */
+    bool is_rewritten;             /* true if rpc_rewrite has replaced the client's request */
     struct service_result *result; /* the last wait's result; valid only in the following step */
     struct etcd_header header;     /* the response header, as of the last wait */
     uint64_t read_index;           /* the log index that the last wait's read reflects */
@@ -321,7 +344,8 @@ static inline bool rpc_is_offloaded(const struct rpc *r)
     return r->execution.state == RPC_OFFLOADED;
 }
 
-/* Returns whether the RPC is idle, which means that no request is waiting for its next step. */
+/* Returns whether the RPC is in RPC_IDLE: it has not ended, and its handler is neither waiting nor
+ * offloaded. */
 static inline bool rpc_is_idle(const struct rpc *r)
 {
     return r->execution.state == RPC_IDLE;
@@ -333,16 +357,17 @@ static inline bool rpc_has_ended(const struct rpc *r)
     return r->execution.state == RPC_ENDED;
 }
 
-/* Sets r->kept and r->hooks. Call it at most once for an RPC. */
+/* Attaches the handler's own state to the RPC, as r->kept, together with its callbacks. Call it at
+ * most once for an RPC. */
 void rpc_keep(struct rpc *r, const struct rpc_hooks *hooks, void *state);
 /* Replaces the RPC's only request with `request`, which must be for the same method, and runs the
  * handler again. The new request may point into the old request and into r->fetched. */
 void rpc_rewrite(struct rpc *r, const void *request);
-/* Marks the requests that have arrived in full but have not been handled yet. A wait that begins
- * after this call is recent enough for all marked requests, so the handler need not wait for
- * each. */
+/* Marks the stream's requests that have arrived in full but have not been handled yet. This lets
+ * them share one linearizable rpc_barrier. A barrier that begins after this call is later than
+ * every marked request, so a marked request needs no linearizable barrier of its own. */
 void rpc_mark_input(struct rpc *r);
-bool rpc_request_is_marked(const struct rpc *r); /* tests the current request */
+bool rpc_request_is_marked(const struct rpc *r); /* true if the current request is marked */
 /* Lets the RPC proceed as far as it can. This happens automatically after a step. Call it after
  * sending responses or failing the RPC outside a step or hook. */
 void rpc_advance(struct rpc *r);

@@ -6,13 +6,14 @@
 
 #include "etcd/rpc/rpc.h"
 
-/* Handles the errors of the last wait. Returns true if the handler should continue, which is when
- * r->result->code is SERVICE_OK, SERVICE_NOT_FOUND or SERVICE_CONDITION_FAILED. If only the leader
- * can serve the request, it forwards the request, and the leader's handler responds. For any other
- * code, it fails the RPC. */
+/* Checks r->result, the outcome of the RPC's last read or write. Returns true if the handler should
+ * continue, which is for SERVICE_OK, SERVICE_NOT_FOUND and SERVICE_CONDITION_FAILED. Otherwise the
+ * handler must return. If only the leader can serve the request, the request has then been
+ * forwarded to the leader. For any other code, the RPC has failed. */
 bool rpc_check_result(struct rpc *r);
-/* Returns whether this member is the leader. If it is not, the request is forwarded like a write.
- * Call it after a wait, for a change that only the leader makes. */
+/* Returns whether this member is the leader. If it is not, the request is forwarded to the leader,
+ * with the retry rules of a write. Call it after a read such as rpc_barrier, for a change that only
+ * the leader makes. */
 bool rpc_check_lead(struct rpc *r);
 
 #endif

@@ -1,5 +1,10 @@
-/* rpc_memory.h -- accounts for the memory of RPCs: each RPC's claim on the budget (front/memory.h),
- * and the total of all RPCs, which also bounds those that are too small to need a claim. */
+/* rpc_memory.h -- accounts for the memory of RPCs.
+ *
+ * A large RPC has a "claim", which is a reservation in the memory budget (front/memory.h). A small
+ * RPC needs no claim. To bound small RPCs as well, the memory of all RPCs is added up in
+ * etcd.held_bytes. That total may exceed the budget only by fixed amounts (etcd/limits.h).
+ *
+ * An RPC is "offloaded" while a function of its handler runs in a pool thread (offload.h). */
 #ifndef ETCD_RPC_RPC_MEMORY_H
 #define ETCD_RPC_RPC_MEMORY_H
 
@@ -8,26 +13,31 @@
 
 #include "etcd/rpc/rpc.h"
 
-/* The GRPC_INTERNAL message for an applied write whose response was dropped. The client must not
- * get "too many requests", which would mean that nothing was applied. */
+/* The error message, with the status GRPC_INTERNAL, for a write that was applied but whose response
+ * was dropped. The usual error for a lack of memory is "too many requests", but that would tell the
+ * client that nothing was applied. */
 #define RPC_RESPONSE_DROPPED "raftd has applied this request, but its response is too large"
 
 /* Returns the size of the memory claim that covers both the request and the response. */
 size_t rpc_claim_bytes(const struct rpc *r, size_t response_size);
-/* Claims the memory for a response of this size. If the result is false, an offloaded step must
- * return, and is run again when the memory is granted. */
+/* Claims the memory for a response of this size. Returns false if the memory is not available now.
+ * An offloaded function must then return, and is run again from its start when the memory is
+ * granted. */
 bool rpc_claim_response(struct rpc *r, size_t size);
-/* Returns the memory that the response occupies in all its forms. The RPC must not be offloaded. */
+/* Returns the total memory of the response's copies: as read from the store, as encoded, and as
+ * queued for sending. The RPC must not be offloaded. */
 size_t rpc_response_bytes(const struct rpc *r);
 /* Updates the RPC's memory claim and its share of etcd.held_bytes. The RPC must not be
  * offloaded. */
 void rpc_count_bytes(struct rpc *r);
-/* Returns whether all RPCs together have reached their memory limit. */
+/* Returns whether all RPCs together exceed the budget by RPC_OVER_BUDGET_MAX_BYTES or more. */
 bool rpc_memory_is_exhausted(const struct rpc *r);
-/* Returns whether an applied write may keep a response of this size, and fails the RPC if not. That
- * happens only if the response exceeds its claim while the budget is far exceeded. */
+/* Returns whether there is memory for a response of this size, to a write that has been applied. If
+ * not, it fails the RPC with RPC_RESPONSE_DROPPED. That happens only if the response is larger than
+ * the RPC's claim, and all RPCs together far exceed the budget. */
 bool rpc_may_keep_write_response(struct rpc *r, size_t size);
-/* Returns whether the RPC may keep the input that it has received, and fails the RPC if not. */
+/* Returns whether there is memory for the input that the RPC has received. If not, it fails the RPC
+ * with "too many requests". */
 bool rpc_may_keep_input(struct rpc *r);
 
 #endif

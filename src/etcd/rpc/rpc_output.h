@@ -1,4 +1,5 @@
-/* rpc_output.h -- queues a handler's responses in r->output until the transport takes them. */
+/* rpc_output.h -- queues a handler's responses in r->output until the transport (gRPC or the JSON
+ * gateway) sends them. A "step" is one function of a handler (rpc.h). */
 #ifndef ETCD_RPC_RPC_OUTPUT_H
 #define ETCD_RPC_RPC_OUTPUT_H
 
@@ -10,15 +11,17 @@
 
 #define RPC_STORE_CHANGED "the store of this member changed while the response was being sent: try again"
 
-/* Appends the header and `response`, a response struct of the RPC's method, to r->response. If
- * `response` is NULL, only the header is appended. r->response is sent when the step returns, so a
- * handler may append repeated fields after this call. */
+/* Encodes r->header and `response` into r->response. `response` must be the response struct of the
+ * RPC's method. If `response` is NULL, only the header is appended. r->response is sent when the
+ * step returns, so a handler may append repeated fields after this call. */
 void rpc_respond(struct rpc *r, const void *response);
 /* Sends r->response immediately, for a step that produces several responses. */
 void rpc_send(struct rpc *r);
-/* An RPC's only response may be sent in parts, with its fields in table order. After
- * rpc_begin_parts, each r->response that is sent is one part. After rpc_end_parts, r->response is
- * the last part. If the parts do not add up to `size`, the RPC fails. */
+/* These send a large response in parts, if rpc_can_send_parts allows it. That requires a client's
+ * call with a single response. Pass the response's total size to rpc_begin_parts. Each r->response
+ * that is sent from then on is one part. Call rpc_end_parts when r->response is the last part. The
+ * fields must be in the order of the message's table (messages.h). If the parts do not add up to
+ * `size`, the RPC fails. */
 bool rpc_can_send_parts(const struct rpc *r);
 void rpc_begin_parts(struct rpc *r, uint64_t size);
 void rpc_end_parts(struct rpc *r);
@@ -27,11 +30,12 @@ void rpc_end_parts(struct rpc *r);
 
 /* Returns whether the client has read enough of the output to allow another response. */
 bool rpc_output_has_space(const struct rpc *r);
-/* Returns whether both the unsent output and the memory limit allow another response. If not, check
- * again in the `drained` hook or at the next tick. */
+/* Like rpc_output_has_space, but also requires that RPCs have not exhausted their memory. If the
+ * result is false, check again in the RPC's `drained` or `tick` hook (struct rpc_hooks). */
 bool rpc_may_send(const struct rpc *r);
-/* Begins a response of `size` bytes in the client's own encoding. The handler appends the bytes to
- * rpc_encoded_output in any number of parts, and must send nothing else in the meantime. */
+/* Begins a response of `size` bytes that the handler encodes itself, in protobuf or JSON as the
+ * client requires. The handler appends the bytes to rpc_encoded_output in any number of parts, and
+ * must send nothing else in the meantime. */
 void rpc_begin_encoded(struct rpc *r, uint64_t size);
 struct bytes *rpc_encoded_output(struct rpc *r);
 

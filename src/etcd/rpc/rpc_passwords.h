@@ -10,8 +10,8 @@
 #include "base/bytes.h"
 #include "etcd/rpc/rpc.h"
 
-/* Starts an inquiry for an RPC that is about to be rejected (see request_inquire), and runs `next`
- * afterwards. Returns false without waiting if the RPC has already made an inquiry, or if an
+/* Starts an inquiry (see request_inquire) for an RPC that would otherwise be rejected, and runs
+ * `next` afterwards. Returns false without waiting if the RPC has already made an inquiry, or if an
  * inquiry would not help. */
 bool rpc_inquire(struct rpc *r, const struct new_request *request, rpc_step *next);
 

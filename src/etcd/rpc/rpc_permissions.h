@@ -13,12 +13,16 @@
 #define ETCD_NO_TOKEN "user name is empty"
 
 /* Returns whether the user has the permission for the key, or for the range if `range_end` is not
- * empty. An empty key without a range end means all keys. If the user lacks the permission, the RPC
- * fails, or waits for an inquiry and then runs its handler again. The handler also runs again if
- * the users change during one of its reads, so it must check permissions before anything else. */
+ * empty. An empty key without a range end means all keys. If the result is false, the handler must
+ * return. The RPC has then either failed, or is waiting for an inquiry, after which the handler
+ * runs again from its start.
+ *
+ * The handler also restarts if the users change during one of its reads. It must therefore check
+ * permissions before it does anything else. */
 bool rpc_may(struct rpc *r, enum permission_type permission, struct view key, struct view range_end);
 /* Like rpc_may, for the calls that etcd reserves for root, such as Compact and Defragment. Any user
- * from the users file passes, as in releases up to 0.3.0. The handler may require more. */
+ * from the users file passes, as in releases up to 0.3.0. The handler may check further permissions
+ * itself. */
 bool rpc_may_maintain(struct rpc *r);
 /* Logs a rejection as rpc_may does, for a handler that rejects a user in another way. */
 void rpc_log_refusal(const struct rpc *r);
@@ -34,16 +38,20 @@ void rpc_refuse_for_now(struct rpc *r);
  * present a different certificate. */
 bool rpc_needs_new_connection(const struct rpc *r);
 
-/* Returns whether a stream stays open for an unauthenticated client, because its handler rejects
- * each request in a response. Some clients log in again only after such a response. */
+/* Returns whether the stream stays open although its client is unauthenticated. The handler then
+ * rejects each request with a response, instead of failing the RPC. Some clients log in again only
+ * after such a response. */
 bool rpc_admits_unauthenticated(const struct rpc *r);
-/* Returns the reason to put in a rejecting response, for an unauthenticated client or for a user
- * who lacks a permission. */
+/* Returns the error text for a response that rejects one request of a stream. The text depends on
+ * whether the client is unauthenticated or lacks a permission. */
 const char *rpc_refusal_reason(const struct rpc *r);
-/* Fails a resumable stream with GRPC_UNAVAILABLE if its credentials have become invalid, and
- * returns whether it did. Clients then log in again and resume their watches, whereas they give up
- * a cancelled watch. A revoked client gets no watch on its next stream, so it retries only once.
- * Call it only after a permission check has failed. */
+/* Ends a Watch stream whose credentials have become invalid, and returns whether it did. Call it
+ * only after a permission check has failed.
+ *
+ * The stream fails with GRPC_UNAVAILABLE, which makes clients log in again and resume their
+ * watches. If the watches were cancelled instead, clients would give them up. This applies only to
+ * a stream that has had a watch. A client that has lost its access gets no watch on its next
+ * stream, and therefore does not retry for ever. */
 bool rpc_end_for_login(struct rpc *r);
 
 #endif

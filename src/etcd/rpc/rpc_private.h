@@ -25,10 +25,11 @@ void rpc_end_wait(struct rpc *r, const struct rpc_wait *wait);
  * been forwarded. */
 uint64_t rpc_forwarded_time_left(const struct rpc *r);
 
-/* Waits for a memory claim of size `bytes`, or fails the RPC. `next`, which may be NULL, runs when
- * the claim is granted. */
+/* Makes the RPC wait until it can reserve `bytes` in the memory budget (front/memory.h). Then runs
+ * `next`, which may be NULL. Fails the RPC if the wait times out. */
 void rpc_await_memory(struct rpc *r, uint64_t bytes, rpc_step *next);
-/* Charges the RPC's time from now on to `use` in its stopwatch. */
+/* Records that the RPC spends its time on `use` from now on, for the breakdown of its latency
+ * (base/stopwatch.h). */
 void rpc_switch_time(struct rpc *r, enum time_use use);
 
 #endif

@@ -8,13 +8,15 @@
 
 #include "etcd/rpc/rpc.h"
 
-/* Returns whether the RPC's only request, in r->request_bytes, is admitted. If not, the RPC must
- * begin rpc_rate_limits_wait, which fails it at the next tick. */
+/* Returns whether the rate limits admit the request in r->request_bytes, for a call with a single
+ * request. If not, the caller must pass rpc_rate_limits_wait to rpc_begin_wait. That wait fails the
+ * RPC at the event loop's next check of timeouts. */
 bool rpc_rate_limits_admit(struct rpc *r);
 extern const struct rpc_wait rpc_rate_limits_wait;
 
-/* Returns whether a stream's next request is admitted. If not, the request must wait for a later
- * tick. An error would instead end all watches of the stream, and clients do not recreate them. */
+/* Returns whether a stream's next request is admitted. If not, the request stays queued, and is
+ * tried again later. It is not rejected, because an error would end all watches of the stream, and
+ * clients do not recreate them. */
 bool rpc_rate_limits_admit_next(struct rpc *r);
 
 #endif

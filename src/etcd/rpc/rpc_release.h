@@ -4,8 +4,9 @@
 
 #include "etcd/rpc/rpc.h"
 
-/* Serves as a method's handle_beyond_limit. Runs the method's handler if a read shows that the
- * request releases a lock, and otherwise rejects it like any rate-limited request. */
+/* Handles a write that exceeds its user's rate limit, as the handle_beyond_limit of struct
+ * rpc_method. It reads the key or lease to find out whether the write releases a lock. If so, it
+ * runs the method's normal handler. Otherwise it rejects the write as rate-limited. */
 void rpc_release_admit(struct rpc *r);
 
 #endif

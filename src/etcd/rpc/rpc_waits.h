@@ -1,7 +1,8 @@
 /* rpc_waits.h -- the reads and writes for which an RPC waits (api_common/calls.h).
  *
- * The step `next` finds the outcome in r->result, r->header, r->read_index and r->fetched. It must
- * begin with rpc_check_result (rpc_errors.h). */
+ * These functions do not block. They start the operation, and the event loop calls `next`, the
+ * handler's next function, when the operation has finished. `next` finds the outcome in r->result,
+ * r->header, r->read_index and r->fetched. It must begin with rpc_check_result (rpc_errors.h). */
 #ifndef ETCD_RPC_RPC_WAITS_H
 #define ETCD_RPC_RPC_WAITS_H
 
@@ -19,9 +20,10 @@ void rpc_get_lease(struct rpc *r, uint64_t id, enum service_consistency consiste
 void rpc_barrier(struct rpc *r, enum service_consistency consistency, rpc_step *next);
 void rpc_write(struct rpc *r, const struct service_write *w, rpc_step *next);
 void rpc_write_steps(struct rpc *r, rpc_step *next); /* writes the transaction in r->txn_steps */
-/* rpc_suspend is for a handler that waits by its own means (rpc_keep), and may send responses in
- * the meantime. After responding or failing the RPC, the handler calls rpc_resume, which ends the
- * RPC and frees the kept state. */
+/* rpc_suspend makes the RPC wait for an event that the handler tracks itself, such as obtaining a
+ * lock. The handler must have attached its state with rpc_keep, and may send responses during the
+ * wait. Once it has responded or failed the RPC, it calls rpc_resume, which ends the RPC and frees
+ * that state. */
 void rpc_suspend(struct rpc *r);
 void rpc_resume(struct rpc *r);
 /* Returns whether rpc_get would probably wait for the disk, and so delay all clients (calls.h). */

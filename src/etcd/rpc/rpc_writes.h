@@ -4,8 +4,9 @@
 
 #include "etcd/rpc/rpc.h"
 
-/* Like rpc_write_steps, but first claims the memory for the output of the steps. If the claim is
- * not granted, the RPC fails and nothing is written. */
+/* Writes the transaction in r->txn_steps like rpc_write_steps (rpc_waits.h). It first reserves
+ * memory in the budget (front/memory.h) for the records that the transaction will return. If the
+ * memory is not granted, the RPC fails and nothing is written. */
 void rpc_write_with_output(struct rpc *r, rpc_step *next);
 
 #endif

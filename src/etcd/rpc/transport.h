@@ -23,18 +23,22 @@ struct etcd {
     struct api_context *api;
     const struct method_table *methods;
     struct pool pools[RPC_POOLS]; /* for rpc_offload */
-    /* The RPCs that no client connection owns. etcd.c calls rpc_tick for them. */
+    /* The RPCs without a client connection, such as those that other members have forwarded. etcd.c
+     * checks their timeouts with rpc_tick. */
     LIST_HEAD(rpc_list, rpc) clientless;
     /* The forwarded RPCs, hashed by message ID. */
     struct rpc_list awaiting_response[FORWARD_BUCKETS];
-    bool needs_flush;     /* forward.c has queued a message */
+    bool needs_flush;     /* true if forward.c has queued a message that is not sent yet */
     uint64_t last_number; /* the last result of rpc_unique_number */
-    /* Memory of all pipeline parts (pipeline.h). */
+    /* Memory of the RPCs that run the requests of streams concurrently (pipeline.h). */
     size_t pipelined_bytes;
-    /* Total size of all range_watch.partial buffers. */
+    /* Memory of the events that watches have collected for partly read revisions
+     * (range_watch.partial in watch_stream.h). */
     size_t partial_bytes;
-    bool is_outside_cluster; /* as of the last tick or gRPC connection */
-    /* Set by ticks; 0 while there is a leader. */
+    /* True if clients should use another server, for example because this one has not joined a
+     * cluster yet. It is updated periodically, and for each new gRPC connection. */
+    bool is_outside_cluster;
+    /* When a periodic check first found that there is no leader; 0 while there is a leader. */
     uint64_t leaderless_since_ms;
     struct internal_requests internal_requests;
     const struct request_type *request_types[REQUEST_TYPES_MAX]; /* one per row of `methods` */
@@ -44,9 +48,11 @@ struct etcd {
 };
 
 struct rpc_transport {
-    /* Appends r->response to `out` in the client's encoding, with each response of a stream in a
-     * frame. May run in a pool thread, and may empty r->response, which can be one part of a
-     * response (r->parts). NULL if there is no client, in which case the only response stays in
+    /* Appends r->response to `out` in the client's encoding. Each response of a stream goes in its
+     * own gRPC frame. r->response may be only one part of a large response (r->parts). The callback
+     * may run in a pool thread, and may empty r->response.
+     *
+     * NULL if the RPC has no client. Such an RPC has a single response, which stays in
      * r->response. */
     void (*encode)(struct rpc *r, struct bytes *out);
     /* Called when the RPC has output or has ended. The callback may close the RPC. */
@@ -54,7 +60,7 @@ struct rpc_transport {
     /* Called when no complete request is queued, so that the client may send more. NULL if all
      * input arrives at once. */
     rpc_step *request_input;
-    bool has_json; /* the client reads JSON, not protobuf */
+    bool has_json; /* true if the client reads JSON instead of protobuf */
 };
 
 static inline bool rpc_has_client(const struct rpc *r)
@@ -81,8 +87,8 @@ void rpc_set_client(struct rpc *r, const char *address, const char *ip);
 void rpc_set_timeout(struct rpc *r, struct view text);
 
 /* Identifies the user of a client's RPC from the credentials and the certificate, and fails the RPC
- * unless it is admitted. After the rpc_set functions, call either rpc_begin or rpc_submit exactly
- * once, even if the RPC has already failed. */
+ * unless it is admitted. After the setters above, call either rpc_begin or rpc_submit exactly once,
+ * even if the RPC has already failed. */
 void rpc_begin(struct rpc *r, struct view credentials, const struct certificate *certificate);
 /* Like rpc_begin, for an RPC without a client. Also adds the only request, and calls
  * rpc_advance. */
@@ -111,8 +117,8 @@ bool rpc_has_output(const struct rpc *r);
 /* Checks the RPC's timeouts. Returns false if the client sends or reads too slowly. The RPC may
  * have been closed when this function returns. */
 bool rpc_tick(struct rpc *r);
-/* Releases the transport's reference to the RPC, whether or not the RPC has ended. The memory stays
- * valid until the end of the event loop's turn. */
+/* Releases the transport's reference to the RPC, whether or not the RPC has ended. The struct stays
+ * valid until the end of the event loop's current iteration. */
 void rpc_close(struct rpc *r);
 
 #endif

@@ -1,7 +1,8 @@
 /* watch_encoding.h -- encodes the events of a watch in protobuf or in the gateway's JSON.
  *
- * A client may receive an event in many parts, so any byte range (window) of an event can be
- * encoded separately. The cost does not grow with the size of the values outside the window. */
+ * A large event is sent in many parts. To allow this, any byte range of the encoded event, called a
+ * "window", can be produced by itself. The bytes of a value that lie outside the window are skipped
+ * without being encoded. */
 #ifndef ETCD_WATCH_WATCH_ENCODING_H
 #define ETCD_WATCH_WATCH_ENCODING_H
 
@@ -23,12 +24,13 @@ struct watch_event {
 struct event_window {
     struct bytes *out;
     uint64_t begin, end;
-    bool is_first; /* the event is the first in its response */
+    bool is_first; /* true if the event is the first in its response */
 };
 
 struct watch_encoding {
-    /* Appends the head of a response. A response consists of the head, one or more events, and the
-     * tail. `fields` holds all fields of the response except the events, in protobuf. */
+    /* Appends the bytes that precede the events of a response. The response continues with one or
+     * more events, and ends with `tail`. `fields` holds all fields of the response except the
+     * events, in protobuf. */
     void (*append_head)(struct view fields, struct bytes *out);
     /* Appends a window of the event. Returns the size of the whole event, regardless of the
      * window. */

@@ -1,4 +1,5 @@
-/* watch_events.h -- turns a watch's changes from the feed into responses with events.
+/* watch_events.h -- reads a watch's changes from the feed (api_common/feed.h), and sends them to
+ * the client as events.
  *
  * A response is built only when the client has read the earlier ones, so a slow client uses no
  * memory. Its watch falls behind in the history, and is cancelled if the compact revision passes
@@ -12,10 +13,12 @@
 #include "api_common/feed.h"
 #include "etcd/watch/watch_stream.h"
 
-/* Gives the watch a turn, in which it sends its next events, in whole revisions. Returns whether
- * the watch has caught up with the feed's revision. The call may cancel and free the watch. */
+/* Sends the watch's next events, in whole revisions. One call does a limited amount of work, so
+ * that other clients are not delayed. Returns whether the watch has caught up with the latest
+ * revision that the feed knows. The call may cancel and free the watch. */
 bool watch_events_send(struct range_watch *w);
-/* Does the work of watch_events_send, as the `serve` callback of a watch in the feed. */
+/* The callback that the feed calls when the watch may have events. It calls watch_events_send, and
+ * then lets the RPC send the output. */
 void watch_events_serve(struct watch *in_feed, uint64_t until_us);
 
 /* Tells the client that the watch has ended, and frees the watch. `why` may contain a

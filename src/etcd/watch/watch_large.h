@@ -1,11 +1,16 @@
 /* watch_large.h -- sends a revision that is too large to be collected in memory.
  *
- * A revision is sent as one response, or as fragments with no other response in between, because
- * the Go client would otherwise drop the fragments that it has received. Both transports also send
- * the size of a response first. The watch therefore reads the revision from the feed twice. The
- * first pass measures the responses. In the second pass, the watch has exclusive use of its stream,
- * and encodes the responses as the client reads them. Only the event loop's thread may call these
- * functions. */
+ * A revision is sent as one response or, if the client allows it, as several responses called
+ * fragments. No other response may come between the fragments, or etcd's Go client would drop those
+ * that it has received.
+ *
+ * Both gRPC and the JSON gateway send the size of a response before its contents. The watch
+ * therefore reads the revision twice from the feed (api_common/feed.h). The first pass measures the
+ * responses. In the second pass, the watch has exclusive use of its stream, and encodes the
+ * responses as the client reads them.
+ *
+ * Each pass runs in "turns", which are limited amounts of work between which the event loop serves
+ * other clients. Only the event loop's thread may call these functions. */
 #ifndef ETCD_WATCH_WATCH_LARGE_H
 #define ETCD_WATCH_WATCH_LARGE_H
 
@@ -14,8 +19,8 @@
 #include "etcd/watch/watch_stream.h"
 
 enum large_result {
-    LARGE_GOES_ON,   /* the watch needs another turn, even after the last byte */
-    LARGE_WAITING,   /* the watch must wait until the feed makes it due */
+    LARGE_GOES_ON,   /* give the watch another turn; also returned after the last byte */
+    LARGE_WAITING,   /* the feed must read the history first, and then wakes the watch */
     LARGE_COMPACTED, /* the rest of the revision is no longer available from the feed */
     LARGE_TOO_LARGE  /* the revision does not fit in one response; nothing was sent */
 };

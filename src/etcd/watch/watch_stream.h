@@ -1,7 +1,10 @@
-/* watch_stream.h -- tracks the watches of one Watch RPC, and their positions in the feed.
+/* watch_stream.h -- tracks the watches of one Watch RPC, and their positions in the feed
+ * (api_common/feed.h), which supplies the changes.
  *
- * The feed wakes watches by key prefix, so each watch is registered in the feed with a prefix that
- * covers its whole range. Only the event loop's thread may call these functions. */
+ * The feed marks a watch as "due" when the watch may have output, and later gives it a "turn": a
+ * limited amount of work, in which it can send events. The feed matches changes by key prefix, so
+ * each watch is registered with a prefix that covers its whole range. Only the event loop's thread
+ * may call these functions. */
 #ifndef ETCD_WATCH_WATCH_STREAM_H
 #define ETCD_WATCH_WATCH_STREAM_H
 
@@ -26,17 +29,20 @@ struct range_watch {
     bool is_queued;
     uint64_t notify_at_ms; /* when a progress notification is due; UINT64_MAX means never */
 
-    /* The state of the open revision, which is the one that the watch is reading. */
-    uint64_t first_event;         /* the number of the change that yields the first event */
-    struct bytes partial;         /* the events that earlier turns have collected */
-    struct large_revision *large; /* NULL unless too large to collect (watch_large.h) */
+    /* The state of the "open" revision, which the watch has begun to read but has not finished. */
+    /* The position, among the revision's changes, of the first change that is an event for this
+     * watch. */
+    uint64_t first_event;
+    struct bytes partial; /* the events that earlier turns have collected */
+    /* Set if the revision is too large to collect in memory (watch_large.h), and otherwise NULL. */
+    struct large_revision *large;
 
     /* Parameters from the request that created the watch. */
     int64_t id;
     int64_t start_revision;
     int64_t filters; /* a bit for each enum etcd_watch_filter */
     bool wants_progress, takes_fragments;
-    uint8_t bounds[]; /* in_feed.keys points here */
+    uint8_t bounds[]; /* the range's key and end; in_feed.keys points here */
 };
 
 struct watch_stream {
@@ -51,7 +57,8 @@ struct watch_stream {
     /* The watch that is sending a large revision, or NULL. Other watches and requests wait for
      * it. */
     struct range_watch *sender;
-    /* The results of the last rpc_barrier, whose log index is in rpc.read_index. */
+    /* Before it creates a watch or reports progress, the stream waits for a recent store with
+     * rpc_barrier. These fields describe the last such wait. Its log index is in rpc.read_index. */
     uint64_t barrier_revision; /* the store's revision at the barrier */
     uint64_t barrier_ms;       /* when the barrier finished */
 };
@@ -63,22 +70,23 @@ struct range_watch *watch_stream_add(struct watch_stream *s, const struct etcd_w
                                      const struct txn_step *range, raft_index index,
                                      void (*serve)(struct watch *w, uint64_t until_us));
 void watch_stream_remove(struct range_watch *w); /* frees the watch; call watch_large_end first */
-/* Returns whether the watch may send now, which requires that the RPC has output space and no other
- * watch is the stream's sender. Otherwise the watch is made due when its turn comes. */
+/* Returns whether the watch may send now, which requires that the RPC has output space and that no
+ * other watch is sending a large revision. If not, the watch is queued, and is made due when it can
+ * send. */
 bool watch_stream_take_turn(struct range_watch *w);
-void watch_stream_claim(struct range_watch *w);   /* makes `w` the sender; call in its turn */
-void watch_stream_release(struct range_watch *w); /* clears the sender if it is `w` */
-/* Makes the sender due or, if there is none, the first watch that is waiting for output space. */
+void watch_stream_claim(struct range_watch *w);   /* sets stream->sender to `w`; call in its turn */
+void watch_stream_release(struct range_watch *w); /* clears stream->sender if it is `w` */
+/* Marks s->sender as due. If there is no sender, marks the first watch in s->queue instead. */
 void watch_stream_wake_next(struct watch_stream *s);
-/* Returns the bytes that a watch may produce in one turn, which is less when RPCs hold much
- * memory. */
+/* Returns the number of bytes that a watch may produce in one turn. The limit is lower while all
+ * RPCs together hold a lot of memory. */
 size_t watch_stream_turn_bytes(const struct watch_stream *s);
 /* Moves the events of the open revision to w->partial, at the end of a turn. Returns false if the
- * memory limit for the partial revisions of all watches does not allow this. */
+ * `partial` buffers of all watches together would exceed WATCH_PARTIAL_BYTES_MAX. */
 bool watch_stream_keep_partial(struct range_watch *w, struct bytes *events);
 struct bytes watch_stream_take_partial(struct range_watch *w);
-/* Sets *out to the watch's event for the change. Returns false if the watch's filters exclude
- * it. */
+/* Sets *out to the watch's event for the change. Returns false if the watch's filters exclude the
+ * change. */
 bool watch_stream_event(const struct range_watch *w, const struct key_change *change, struct watch_event *out);
 /* Records that the watch has sent a response, which postpones its next progress notification. */
 void watch_stream_record_response(struct range_watch *w);
