@@ -13,8 +13,8 @@ struct ctl {
     struct client client;  /* sends requests to the cluster */
 };
 
-/* Each of these functions has a row in the table in raftctl.c, against which its options and the
- * number of its operands have already been checked. Each returns the exit status. */
+/* Each of these functions runs one subcommand, and returns the exit status. The options and the
+ * number of operands have already been checked against the subcommand's row in raftctl.c. */
 int run_status(struct ctl *ctl);        /* status.c */
 int run_info(struct ctl *ctl);          /* info.c */
 int run_metrics(struct ctl *ctl);       /* info.c */

@@ -12,7 +12,7 @@
 
 #define ARGUMENT_BEFORE_SIZE 48 /* two 64-bit numbers, a full stop and a NUL */
 
-/* The value of a numeric option for which 0 is meaningful. */
+/* The value of a numeric option for which 0 is a valid value, and so cannot mean "not given". */
 struct amount {
     bool is_given;
     uint64_t value;
@@ -20,7 +20,7 @@ struct amount {
 
 /* The parsed arguments. The strings point into argv. */
 struct arguments {
-    const char *name; /* the subcommand's name, as in the table */
+    const char *name; /* the subcommand's name, as in the table in raftctl.c */
     char **operands;  /* the words after the name; NULL-terminated */
     int operand_count;
     char **command; /* the NULL-terminated words after "--", or NULL if there is no command */
@@ -37,13 +37,16 @@ struct arguments {
     const char *kind;         /* NULL if not given */
     struct when since, until; /* "" if not given */
     const char *before;       /* REVISION or REVISION.NUMBER; NULL if not given */
-    struct when before_when;  /* replaces `before` for BEFORE_IS_WHEN; "" if not given */
+    /* The value of -before for a subcommand with the flag BEFORE_IS_WHEN (subcommand.h), which does
+     * not use `before`; "" if not given. */
+    struct when before_when;
     uint64_t limit, revision; /* 0 if not given */
     const char *from;         /* NULL if not given */
     const char **excludes;    /* the value of every -exclude; NULL-terminated */
     bool prune, missing, in_parts, gitignore, check, show_secrets, follow, restart;
-    /* The start of every command that is printed for pasting: the environment variables that select
-     * this cluster, quoted for a shell, followed by "raftctl". This struct owns the string. */
+    /* The text that stands for "raftctl" in the commands that raftctl suggests to the user. It
+     * consists of the environment variables that select this cluster, quoted for a shell, followed
+     * by "raftctl". This struct owns the string. */
     char *invocation;
     struct when at, to; /* "" if not given */
 

@@ -1,5 +1,5 @@
-/* help.h -- prints raftctl's help, which is generated from the tables of subcommands and
- * options. */
+/* help.h -- prints raftctl's help, which is generated from the tables of subcommands and options. A
+ * subcommand may have several "forms", each with its own row in the table. */
 #ifndef CTL_ARGS_HELP_H
 #define CTL_ARGS_HELP_H
 

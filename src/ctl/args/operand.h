@@ -25,8 +25,8 @@ struct operand operand_parse_prefix(const struct arguments *args);
 /* Returns whether the prefix ends in the middle of a word, and so probably lacks a trailing
  * slash. */
 bool operand_ends_within_word(const struct operand *prefix);
-/* Adds a prefix= parameter to the path for each -prefix. If there are several, none may be
- * empty. */
+/* Adds a prefix= parameter to the request's path for each -prefix option. If there are several,
+ * none may be empty. */
 void operand_add_prefixes(const struct arguments *args, struct http_request *r);
 /* Adds the parameter NAME=TEXT, unless the text is NULL or empty. */
 void operand_add_parameter(struct http_request *r, const char *name, const char *text);

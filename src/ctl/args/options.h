@@ -75,8 +75,8 @@ struct ctl_option {
     const char *value;    /* the value's name in the help; NULL if the option takes no value */
     const char *text;     /* the description in the help */
     const char *variable; /* the equivalent environment variable, or NULL */
-    /* The option existed in an earlier release, so newer options must not make any of its
-     * abbreviations ambiguous. */
+    /* True if the option existed in an earlier release. An abbreviation that also matches a newer
+     * option then selects this option, so that existing scripts keep working. */
     bool keeps_abbreviations;
 };
 
@@ -99,8 +99,8 @@ struct user_input {
     /* Parsing stops at an invalid option. `error` is the error, and `wrong` is the option. */
     enum option_error error;
     const char *wrong;
-    /* An invalid or abbreviated option after the last word, which may have been meant as an
-     * operand. */
+    /* The last invalid or abbreviated option, if no non-option word follows it. Otherwise NULL. The
+     * user may have meant it as an operand that begins with a dash, such as a value for put. */
     const char *possible_operand;
 };
 

@@ -1,4 +1,5 @@
-/* subcommand.h -- a row of the table in raftctl.c: one form of a subcommand, with its help. */
+/* subcommand.h -- a row of the table of subcommands in raftctl.c, with its help. A subcommand has
+ * several rows, called forms, if it does different things for different numbers of operands. */
 #ifndef CTL_ARGS_SUBCOMMAND_H
 #define CTL_ARGS_SUBCOMMAND_H
 
@@ -12,13 +13,13 @@
 
 struct ctl;
 
-/* Flags of a subcommand. Without ALLOWS_COMMAND, NEEDS_COMMAND or -follow, the words after "--" are
- * additional operands. */
+/* Flags of a subcommand. With ALLOWS_COMMAND or NEEDS_COMMAND, or if -follow is given, the words
+ * after "--" are a command for raftctl to run. Otherwise they are additional operands. */
 enum trait {
     ALLOWS_COMMAND = 1 << 0,
     NEEDS_COMMAND = 1 << 1,
     ALLOWS_EMPTY_OPERAND = 1 << 2, /* the first operand is a prefix, and may be empty */
-    NEEDS_NO_SERVER = 1 << 3,      /* works offline, so connection files need not exist */
+    NEEDS_NO_SERVER = 1 << 3,      /* works offline; the token and TLS files need not exist */
     READS_INPUT = 1 << 4,          /* reads the value from standard input if it is omitted */
     NEEDS_PREFIX = 1 << 5,         /* requires -prefix or -all */
     NAMES_SERVERS = 1 << 6,        /* the operands, if there are any, replace -servers */
@@ -33,8 +34,8 @@ struct subcommand {
     const char *name;  /* one word, or two: "members add" */
     int (*run)(struct ctl *ctl);
     int min_operands, max_operands;
-    /* The options accepted besides the global ones. Unused elements are 0, which is a global
-     * option. */
+    /* The options accepted besides the global ones. Unused elements are 0. That is the ID of a
+     * global option, so they have no effect. */
     enum option_id options[SUBCOMMAND_OPTIONS_MAX];
     unsigned traits;     /* a set of enum trait flags */
     const char *usage;   /* the synopsis that follows the name, or NULL */

@@ -13,8 +13,9 @@ const char *suggest_subcommand(const struct subcommand *table, const char *first
 /* Returns an option with a similar name, or OPTION_NONE. Options that the subcommand `s` accepts
  * are preferred. `s` is NULL if the subcommand is unknown. */
 enum option_id suggest_option(struct view name, const struct subcommand *s);
-/* Returns the option of `s` that the user probably meant by an option that only other subcommands
- * accept, or OPTION_NONE. */
+/* Suggests a replacement for the option `input`, which exists but which the subcommand `s` does not
+ * accept. For example, it suggests -at for -revision. Returns OPTION_NONE if it has no
+ * suggestion. */
 enum option_id suggest_replacement(enum option_id input, const struct subcommand *s);
 
 #endif

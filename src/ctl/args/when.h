@@ -1,5 +1,5 @@
-/* when.h -- converts past revisions and times between user input and the parameters of
- * raftd-http(7).
+/* when.h -- converts a point in the past, which is a revision or a time, between the form that the
+ * user types or reads and the form that the HTTP API uses (raftd-http(7)).
  *
  * The user reads and types local time. "10m ago" is relative to this machine's clock, whereas the
  * times in the history come from the leader's clock. */
@@ -29,8 +29,9 @@ struct when_words {
  * if the argument is not a time. */
 struct when_words when_with_zone(const char *rfc_3339);
 
-/* when_print_understood prints the time and zone as raftctl has interpreted them, for a preview.
- * when_warn_if_future warns if the time is in the future. Both do nothing for a revision. */
+/* when_print_understood prints the time and zone as raftctl has interpreted them, so that the user
+ * can check them before confirming a change. when_warn_if_future warns if the time is in the
+ * future. Both do nothing for a revision. */
 void when_print_understood(const struct when *when);
 void when_warn_if_future(const struct when *when);
 

@@ -1,6 +1,8 @@
 /* zone.h -- this machine's time zone, and the zones that the user names in a time.
  *
- * A "reading" is the time that a clock shows, in ms since 1970 as if that clock were in UTC. */
+ * A "wall time" is an absolute time, in ms since 1970 UTC. A "reading" is the time that a clock in
+ * some zone shows, in the same unit: the wall time plus the zone's offset. For example, at the wall
+ * time 12:00 UTC, the reading in the zone +02:00 is 14:00. */
 #ifndef CTL_ARGS_ZONE_H
 #define CTL_ARGS_ZONE_H
 
@@ -18,8 +20,9 @@ bool zone_is_found(void);
  * empty view. */
 struct view zone_find_word(const char *text);
 
-/* These convert a reading in the zone `word` to wall-clock time, and back. An empty `word` means
- * this machine's zone. On ERR_INVALID, *why is set as in when_parse. */
+/* zone_wall_time_of converts a reading in the zone `word` to a wall time, and zone_reading_of does
+ * the reverse. An empty `word` means this machine's zone. On ERR_INVALID, *why continues a sentence
+ * that begins with the option's name. */
 int zone_wall_time_of(struct view word, uint64_t reading_ms, uint64_t *wall_ms, struct why *why);
 uint64_t zone_reading_of(struct view word, uint64_t wall_ms);
 

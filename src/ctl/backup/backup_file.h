@@ -14,7 +14,8 @@ struct backup_file {
     struct spool spool;
     uint64_t cluster, revision; /* 0 in a backup from another tool, which lacks these values */
     uint64_t keys, keys_of_prefix;
-    bool has_users; /* there are users, roles or rate limits, or authentication is enabled */
+    /* True if the backup has users, roles or rate limits, or enables authentication. */
+    bool has_users;
 
     struct view prefix;
     struct bytes leases;   /* the IDs and TTLs of the leases, sorted */
@@ -26,8 +27,8 @@ enum backup_use { BACKUP_TO_READ, BACKUP_TO_RESTORE };
 /* Reads and validates the whole file, or standard input for "-". Exits with EXIT_REFUSED if it is
  * not a valid backup. `prefix` must stay valid until backup_file_close. */
 void backup_file_open(struct backup_file *f, const char *path, struct view prefix, enum backup_use use);
-/* Sets *out to the prefix's next key, in key order, or returns false at the end. The record is
- * valid until the next call. */
+/* Sets *out to the next key that begins with f->prefix, in key order, or returns false at the end.
+ * The record is valid until the next call. */
 bool backup_file_next(struct backup_file *f, struct record *out);
 /* Returns the full TTL of a lease, or 0 if the backup has no lease with this ID. */
 uint64_t backup_file_lease_ttl_ms(const struct backup_file *f, uint64_t lease);

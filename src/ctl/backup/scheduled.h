@@ -7,9 +7,9 @@
 #include "ctl/ctl.h"
 
 /* Returns the backups that match -before and -revision, newest first, in an array that the caller
- * releases. Each element is an item of GET /backups, plus the "client" and "tls" fields of a server
- * that has the backup. A file in a shared directory may appear several times. Warns about members
- * that do not respond, and exits if none responds. */
+ * releases. Each element is an item of GET /backups. Two added fields, "client" and "tls", say how
+ * to reach a member that has the backup. If members share a backup directory, a file may appear
+ * once for each of them. Warns about members that do not respond, and exits if none responds. */
 json_t *scheduled_find(struct ctl *ctl);
 struct member_address scheduled_server(const json_t *backup);
 

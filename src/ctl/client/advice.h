@@ -10,11 +10,12 @@
 /* Describes the request that failed. */
 struct advice_context {
     bool is_read;
-    bool suggests_stale; /* the subcommand accepts -stale */
+    bool suggests_stale; /* true if the subcommand accepts -stale */
     bool has_token;
 };
 
-/* Returns the complete message for a member's error response, including its Raftd-Reason. */
+/* Returns the complete message for a member's error response, including the explanation in its
+ * Raftd-Reason header. */
 struct why advice_for(const struct http_response *response, struct advice_context context);
 
 #endif

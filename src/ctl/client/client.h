@@ -18,14 +18,14 @@
 struct client_options {
     char servers[CLIENT_SERVERS_MAX][ADDRESS_MAX]; /* HOST:PORT */
     unsigned server_count;
-    bool only_tls;                    /* nothing is sent to any member without TLS */
+    bool only_tls;                    /* if true, nothing is sent to any member without TLS */
     const char *ca_file;              /* if NULL, the system's CAs are trusted */
     const char *cert_file, *key_file; /* the client certificate and its key, or NULL */
     char token[TOKEN_SIZE];           /* "" if there is no token */
     const char *token_file;           /* read again when a member rejects the token */
-    const char *invocation;           /* as in struct arguments */
+    const char *invocation;           /* the start of suggested commands (args/command_line.h) */
     uint64_t timeout_ms;
-    bool suggests_stale; /* suggest -stale if a read fails for lack of a majority */
+    bool suggests_stale; /* true to suggest -stale if a read finds no majority */
 };
 
 struct client {
@@ -39,12 +39,18 @@ struct client {
 
 struct request {
     struct http_request http; /* http.limit_ms applies to each attempt */
-    bool at_most_once;        /* do not retry if the request may have been applied */
-    bool is_repeatable_write; /* an idempotent write: retry even if it may have been applied */
-    bool reads_past;          /* the request has "at", so the response must have Raftd-At */
-    bool is_part;             /* part of a larger job: waits out a rate limit despite -timeout */
-    uint64_t response_ms;     /* minimum time for an attempt, even beyond the deadline */
-    uint64_t deadline_ms;     /* clock_now_ms deadline for all attempts; 0 means -timeout */
+    /* If true, there is no retry once the request may have been applied. */
+    bool at_most_once;
+    /* True for an idempotent write, which is retried even if it may have been applied. */
+    bool is_repeatable_write;
+    /* True if the request reads a past revision. A response without the Raftd-At header is then not
+     * accepted. */
+    bool reads_past;
+    /* True if the request is one of several that belong together. After a rate limit error, it then
+     * waits and retries, even beyond -timeout. */
+    bool is_part;
+    uint64_t response_ms; /* minimum time for an attempt, even beyond the deadline */
+    uint64_t deadline_ms; /* clock_now_ms deadline for all attempts; 0 means -timeout */
 };
 
 enum outcome {
@@ -73,10 +79,12 @@ struct member_address {
     const char *address; /* HOST:PORT */
     bool tls;
 };
-/* Sends a request to one member, which need not be in the list of servers. Retries only with a new
- * token, or after a rate limit that ends within -timeout. */
+/* Sends a request to one member, which need not be in the list of servers. Retries in only two
+ * cases: if the token was rejected and the token file has a new one, or if a rate limit ends within
+ * -timeout. */
 void client_request_member(struct client *c, struct member_address member, const struct http_request *r);
-/* Returns the timeout for a request to which a member responds immediately. */
+/* Returns a short timeout, for requests that a running member handles without waiting. It is a
+ * fraction of -timeout, so that time is left to try other members. */
 uint64_t client_probe_ms(const struct client *c);
 
 #endif

@@ -57,11 +57,13 @@ struct http_request {
     struct view body;
     const char *body_type; /* the Content-Type, or NULL if the route does not require one */
     enum http_accept wants;
-    /* Shows the upload of `body`, or else the download of a stream; may be NULL. */
+    /* The progress line to update, or NULL. It counts the bytes of `body` that were sent or, for a
+     * request without a body, the bytes of a streamed response. */
     struct progress *progress;
     uint64_t limit_ms; /* the request's timeout, or a stream's idle timeout; 0 for none */
     /* If set, the body of a 200 response is streamed to this callback piece by piece. The stream
-     * may end at any byte, and only `has_broken_off` indicates that it is incomplete. */
+     * may be cut off at any byte. The callback is not told, so check the response's
+     * `has_broken_off` afterwards. */
     void (*take)(void *context, struct view piece);
     void *context;
 };
@@ -87,12 +89,12 @@ struct http_response {
     uint64_t lines_written;    /* Raftd-Written: the lines that a bulk write has written */
     uint64_t retry_after_s;    /* Retry-After */
     uint64_t max_value_size;   /* Raftd-Max-Value-Size, which is sent with a listing */
-    bool leaves_out_users;     /* Raftd-Users says that a backup omits the users */
-    bool has_broken_off;       /* a stream ended before its last byte */
+    bool leaves_out_users;     /* true if Raftd-Users says that a backup omits the users */
+    bool has_broken_off;       /* true if a stream ended before its last byte */
     char code[HTTP_CODE_MAX];  /* the error code, such as "no_leader" */
-    char cause[HTTP_CODE_MAX]; /* Raftd-Cause, or "" if the code needs no detail */
+    char cause[HTTP_CODE_MAX]; /* Raftd-Cause: a more specific code, or "" */
     struct why reason;         /* Raftd-Reason: which voters cannot be reached */
-    bool offers_secret;        /* a 401 response says that the cluster secret is also accepted */
+    bool offers_secret;        /* true if a 401 says that the cluster secret is accepted too */
     char leader[ADDRESS_MAX];  /* the HOST:PORT to which a 307 response redirects */
     bool leader_speaks_tls;
 };
@@ -101,8 +103,8 @@ struct http_response {
 void http_set_path(struct http_request *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void http_add_to_path(struct http_request *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void http_request_clear(struct http_request *r);
-/* These make the request conditional on the key's having this ETag, not having it, or not
- * existing. */
+/* These make the request conditional. In order, they require that the key has this ETag, that it
+ * does not have this ETag, or that it does not exist. */
 void http_set_if_match(struct http_request *r, uint64_t etag);
 void http_set_if_none_match(struct http_request *r, uint64_t etag);
 void http_set_if_absent(struct http_request *r);
@@ -112,7 +114,7 @@ void http_set_if_absent(struct http_request *r);
 void http_perform(const struct http_server *server, const struct http_request *r, struct http_response *response,
                   struct bytes *body);
 
-/* Resets *response to a failure that has only this `contact` and this message. */
+/* Sets *response to a failure with this `contact` and this message, and clears its other fields. */
 void http_fail(struct http_response *response, enum contact contact, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 

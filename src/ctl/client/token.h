@@ -23,7 +23,7 @@ void token_read(const char *path, char token[TOKEN_SIZE]);
 
 enum token_change {
     TOKEN_CHANGED,
-    TOKEN_UNCHANGED, /* also for a file that is not regular, and so cannot be read twice */
+    TOKEN_UNCHANGED, /* also for a pipe or other special file, which cannot be reread */
     TOKEN_MISSING    /* the file is unreadable or has no token, as while it is being replaced */
 };
 /* Replaces `token` if the file now has a different one. */

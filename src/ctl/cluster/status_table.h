@@ -5,7 +5,8 @@
 
 #include <jansson.h>
 
-/* The member that supplied the list. Only the leader knows how far each member is behind. */
+/* Whether the list of members came from the leader. Only the leader knows how far each member is
+ * behind. */
 enum status_source { STATUS_FROM_LEADER, STATUS_FROM_OTHER };
 
 void status_table_print(const json_t *members, enum status_source source, const char *invocation);

@@ -1,8 +1,10 @@
 /* directory.h -- a directory whose files represent the keys of a prefix. A key's "name" is the part
- * after the prefix, and is also the relative path of its file, byte for byte.
+ * after the prefix. The name is also the relative path of the key's file. For example, with the
+ * prefix app/, the key app/db/host has the file db/host.
  *
- * Symbolic links below the directory are never followed, and no valid name leads out of the
- * directory. On failure, these functions exit with EXIT_LOCAL_ERROR. */
+ * A name is "valid" if directory_name_error accepts it. A valid name cannot lead out of the
+ * directory, and symbolic links below the directory are never followed. On failure, these functions
+ * exit with EXIT_LOCAL_ERROR. */
 #ifndef CTL_FILES_DIRECTORY_H
 #define CTL_FILES_DIRECTORY_H
 
@@ -40,31 +42,33 @@ struct directory {
     struct bytes last_written;   /* the name of the file that was written last */
 };
 
-/* Returns the prefix from the command line. A prefix that ends in the middle of a word is rejected
- * unless -force is given. */
+/* Returns the prefix from the command line. A prefix that ends in the middle of a word probably
+ * lacks a trailing slash, and is rejected unless -force is given. */
 struct operand directory_parse_prefix(const struct arguments *args);
 /* Returns the reason why no file can have this name, or NULL if the name is valid. */
 const char *directory_name_error(struct view name);
 
-/* `filter` may be all zero. */
+/* Opens the directory, and lists its files recursively in f->entries. An all-zero `filter` excludes
+ * nothing. */
 void directory_open(struct directory *f, const char *path, struct directory_filter filter);
 void directory_close(struct directory *f);
 /* Returns the file's full path, escaped for a terminal. The result is valid until the next call. */
 const char *directory_format_path(struct directory *f, struct view name);
 
-/* Replaces *value with the file's contents. This and the following functions require a valid
- * name. */
+/* Replaces *value with the file's contents. `name` must be valid, here and in all functions
+ * below. */
 void directory_read(struct directory *f, struct view name, struct bytes *value);
 /* Returns whether directory_write would leave the file unchanged. */
 bool directory_has_value(struct directory *f, struct view name, struct view value);
-/* Exits with EXIT_REFUSED if no cluster accepts a value of this size. */
+/* Exits with EXIT_REFUSED if `size` exceeds the largest value that any cluster can store. */
 void directory_check_size(struct directory *f, struct view name, uint64_t size);
-/* Returns the leading part of `name`, or all of it, that exists but is not the directory or regular
- * file that the name requires. Returns an empty view if the file can be written. */
+/* Checks whether an existing entry prevents writing the file `name`, and returns that entry's name.
+ * For the name a/b/c, it returns a/b if that exists but is not a directory. It returns a/b/c if
+ * that exists but is not a regular file. Returns an empty view if nothing is in the way. */
 struct view directory_find_obstacle(struct directory *f, struct view name);
-/* Returns the leading part of `name`, or all of it, that the file system resolves to an entry with
- * a different spelling, for example because it ignores case. Returns an empty view if there is
- * none. */
+/* Checks whether the file system treats a component of `name` as equal to an existing entry that is
+ * spelled differently. Returns `name` up to that component, or an empty view if there is none. For
+ * example, if the file system ignores case and has a directory App, the result for app/x is app. */
 struct view directory_find_alias(struct directory *f, struct view name);
 
 enum directory_change { DIRECTORY_UNCHANGED, DIRECTORY_CREATED, DIRECTORY_REPLACED };
@@ -74,8 +78,9 @@ enum directory_change directory_write(struct directory *f, struct view name, str
 /* Removes a file, and any directories that become empty. `entries` does not change. */
 void directory_remove(struct directory *f, struct view name);
 
-/* These read and write the manifest file (manifest.h), whose name no key can have. Reading returns
- * false if the file does not exist. */
+/* These read and write the manifest with this ID, a file that lists the files of earlier exports
+ * (manifest.h). Its file name is reserved, so no key can overwrite it. Reading returns false if the
+ * file does not exist. */
 bool directory_read_manifest(struct directory *f, uint64_t id, struct bytes *text);
 void directory_write_manifest(struct directory *f, uint64_t id, struct view text);
 

@@ -20,13 +20,14 @@ struct manifest {
 
 void manifest_open(struct manifest *m, struct directory *directory, const struct operand *prefix);
 bool manifest_has(const struct manifest *m, const struct directory_entry *entry);
-/* Adds a file to this export. Call it before writing the file. A file to which someone else has
- * already given this value is not added. */
+/* Adds a file to this export. Call it before writing the file. The file is not added if it already
+ * has this value but no earlier export wrote it. Such a file belongs to someone else, and must
+ * never be pruned. */
 void manifest_add(struct manifest *m, struct view name, struct view value);
-/* Saves both the old and the new files in the manifest, in case the export fails. Call it before
- * changing any file. */
+/* Writes a manifest that lists the files of both this export and earlier ones. If the export fails
+ * halfway, a later export can then still prune all of them. Call it before changing any file. */
 void manifest_prepare(const struct manifest *m);
-/* Saves only the files of this export, and frees the manifest. */
+/* Writes a manifest that lists only the files of this export, and frees the memory of *m. */
 void manifest_commit(struct manifest *m);
 
 #endif

@@ -9,15 +9,15 @@
 #include "ctl/args/command_line.h"
 
 enum history_rows {
-    HISTORY_OF_KEY,   /* changes of one key, with "previous" */
+    HISTORY_OF_KEY,   /* changes of one key; each line also has the "previous" record */
     HISTORY_OF_KEYS,  /* changes of many keys, so each row also names its key */
     HISTORY_SUMMARIES /* one row for each revision */
 };
 
 struct history_table {
     enum history_rows rows;
-    bool with_diffs; /* print a diff below each change, instead of the start of its value */
-    /* The column widths, initially zero. A later page may widen a column. */
+    bool with_diffs; /* true to print a diff below each change, not the start of its value */
+    /* The column widths, initially zero. Each call of history_table_print may widen them. */
     int revision_width, user_width, client_width;
 };
 

@@ -1,5 +1,5 @@
-/* undo_offer.h -- tells the user how to undo a change, after a dry run has shown that the undo
- * works. */
+/* undo_offer.h -- tells the user how to undo a change, after checking with a dry run that the undo
+ * would work. */
 #ifndef CTL_HISTORY_UNDO_OFFER_H
 #define CTL_HISTORY_UNDO_OFFER_H
 

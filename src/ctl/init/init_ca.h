@@ -1,9 +1,9 @@
 /* init_ca.h -- the CA of raftctl init, and the certificates that it signs. All keys and
  * certificates are written as PEM. If OpenSSL fails, raftctl exits.
  *
- * One CA signs both member and client certificates. A certificate's purpose keeps the two apart: a
- * member's certificate is not accepted from a client, and a client's is not accepted from a
- * member. */
+ * One CA signs both member and client certificates. A certificate's purpose (its extended key
+ * usage) keeps the two apart: a member's certificate is not accepted from a client, and a client's
+ * is not accepted from a member. */
 #ifndef CTL_INIT_INIT_CA_H
 #define CTL_INIT_INIT_CA_H
 
@@ -36,8 +36,9 @@ void ca_write_key(const struct ca *a, struct bytes *out);
 void ca_write_certificate(const struct ca *a, struct bytes *out);
 bool ca_lasts_until(const struct ca *a, time_t end);
 
-/* Each of these generates a key, and appends its certificate followed by the key. Keeping both in
- * one file lets them be replaced atomically. */
+/* Each of these generates a key and a certificate for it that expires at `end`. It appends the
+ * certificate to `out`, followed by the key. Both go in one file, so that they can be replaced
+ * together atomically. */
 void ca_certify_server(const struct ca *a, const char *name, const struct server_hosts *hosts, time_t end,
                        struct bytes *out);
 void ca_certify_client(const struct ca *a, const char *name, time_t end, struct bytes *out);

@@ -1,9 +1,12 @@
 /* init_draft.h -- writes either all the files of one raftctl init run, or none of them.
  *
  * A draft collects the files in memory. draft_commit writes them to a temporary directory, and then
- * renames each into place. After a failure, it reverts the renames. Only SIGKILL can interrupt
- * this. Replaced files are moved first and directories last, so the same command can be run again
- * after a crash. On error, these functions exit with EXIT_LOCAL_ERROR. */
+ * renames each into place. If a rename fails, it reverts the earlier ones. It blocks signals, so
+ * only SIGKILL or a crash can leave the work half done.
+ *
+ * To allow for that case, existing files are replaced first, and new directories appear last. The
+ * user can then run the same command again, which would be refused if a new directory already
+ * existed. On error, these functions exit with EXIT_LOCAL_ERROR. */
 #ifndef CTL_INIT_INIT_DRAFT_H
 #define CTL_INIT_INIT_DRAFT_H
 
@@ -24,7 +27,8 @@ struct draft;
 
 /* Starts a draft for a directory that must not exist yet. */
 struct draft *draft_new(const char *dir);
-/* Starts a draft for an existing directory. Other runs wait until this draft is freed. */
+/* Starts a draft for an existing directory. It locks the directory, so other runs of raftctl init
+ * wait until this draft is freed. */
 struct draft *draft_open(const char *dir);
 void draft_free(struct draft *d);
 
@@ -35,11 +39,13 @@ void draft_read(const struct draft *d, const char *name, struct bytes *out); /* 
 
 /* Adds a subdirectory, which must not exist yet, to a draft from draft_open. */
 void draft_add_directory(struct draft *d, const char *name);
-/* Moves an existing directory into DRAFT_REPLACED. The draft must also replace a file. */
+/* Makes draft_commit move an existing directory into DRAFT_REPLACED. The same draft must also call
+ * draft_replace_file at least once. */
 void draft_retire_directory(struct draft *d, const char *name);
-/* Each of these returns an empty buffer, which the caller fills with the file's contents. A new
- * file must be in a new directory, and is accessible only to its owner. A replaced file keeps its
- * owner and mode, and its old contents are kept in DRAFT_REPLACED. */
+/* Each of these returns an empty buffer, which the caller fills with the file's contents. A file
+ * from draft_add_file must be in a directory that this draft creates, and is accessible only to its
+ * owner. A replaced file keeps its owner and mode, and its old contents are kept in
+ * DRAFT_REPLACED. */
 struct bytes *draft_add_file(struct draft *d, const char *name);
 struct bytes *draft_replace_file(struct draft *d, const char *name);
 

@@ -1,7 +1,8 @@
 /* init_layout.h -- the names of the files that raftctl init writes, and the contents of those that
  * are not keys or certificates. raftctl(1) lists the files for the user.
  *
- * The output directory is the only state that later runs have. Each of its subdirectories is
+ * Later runs of raftctl init know only what is in the output directory (the "top directory"). It
+ * has a subdirectory for each member's machine, and one for each client. Each subdirectory is
  * self-contained, so that any tool can copy or mount it. */
 #ifndef CTL_INIT_INIT_LAYOUT_H
 #define CTL_INIT_INIT_LAYOUT_H
@@ -41,9 +42,10 @@ void layout_write_env(const char *absolute_directory, struct bytes *out);
 /* Appends the options file `old`, with its member list replaced by `cluster`. Returns false if
  * `old` has no member list. */
 bool layout_update_options(struct view old, const struct machines *cluster, struct bytes *out);
-/* Appends, for a new member, the settings that were added or changed on all existing members, and
- * warns about those that were not changed on all. `files` holds the options file of each member in
- * `current`. */
+/* Appends the settings that a new member inherits from the existing members. These are settings
+ * that the operator has added or changed in the same way in every member's options file. Warns
+ * about other added or changed settings, which are not copied. `files` holds the options file of
+ * each member in `current`. */
 void layout_inherit_options(const struct machines *current, const struct view *files, struct bytes *out);
 
 #endif

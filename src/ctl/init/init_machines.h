@@ -14,9 +14,11 @@
 #include "wire/members.h"
 
 struct machine {
-    struct address address;      /* the address of the client port */
-    char directory[ADDRESS_MAX]; /* the host, as ssh accepts it; the member's name if local */
-    char name[MEMBER_NAME_MAX];  /* the member's name */
+    struct address address; /* the address of the client port */
+    /* The name of the machine's directory. It is the host as ssh accepts it or, for a member on a
+     * loopback address, the member's name. */
+    char directory[ADDRESS_MAX];
+    char name[MEMBER_NAME_MAX]; /* the member's name */
 };
 
 struct machines {
@@ -37,8 +39,9 @@ int machines_add(struct machines *list, const struct machine *m, struct why *why
 const struct machine *machines_find(const struct machines *list, const struct machine *m);
 /* Removes the machine that machines_find would return. Returns false if there is none. */
 bool machines_remove(struct machines *list, const struct machine *m);
-/* Returns whether the members are local: they have loopback addresses, and run in their directories
- * without the Debian package. A list never mixes local and remote members. */
+/* Returns whether the members are local, which means that they have loopback addresses. Local
+ * members run in the directories that raftctl init writes, without the Debian package. A list never
+ * mixes local and remote members. */
 bool machines_are_local(const struct machines *list);
 /* Appends "https://HOST:PORT,...". */
 void machines_format(const struct machines *list, struct bytes *out);

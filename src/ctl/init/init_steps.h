@@ -1,7 +1,9 @@
 /* init_steps.h -- prints the POSIX shell commands that the user must run after raftctl init.
  *
- * The commands copy the directories to machines that have the Debian package, or run local members
- * in place. raftd-operations(7) shows the commands, and tests/e2e/operations/init.sh runs them. */
+ * raftctl init writes a directory for each member. The commands copy these directories to the
+ * members' machines, which must have the Debian package. Members on loopback addresses are instead
+ * started in their directories. raftd-operations(7) shows the commands, and
+ * tests/e2e/operations/init.sh runs them. */
 #ifndef CTL_INIT_INIT_STEPS_H
 #define CTL_INIT_INIT_STEPS_H
 
@@ -23,15 +25,17 @@ void steps_init(struct steps *s, const char *dir, time_t end);
 void steps_clear(struct steps *s);
 /* Adds a paragraph. */
 void steps_say(struct steps *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* Adds an optional raftctl command that addresses this cluster regardless of the shell's
- * environment. Its words must not need quoting. The command is omitted from the -json output. */
+/* Adds a raftctl command that the user may want to run. The command selects this cluster itself, so
+ * it works regardless of the shell's environment. Its words must not need quoting. The command is
+ * omitted from the -json output. */
 void steps_suggest(struct steps *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 /* Adds commands that set up the shell, wait for the listed members, and show their status. */
 void steps_show_cluster(struct steps *s, const struct machines *list);
 /* Adds commands that install and start the members, and show the cluster's status. */
 void steps_start(struct steps *s, const struct machines *list);
-/* Adds commands that copy one file from each machine's directory to its running member. */
+/* Adds commands that copy the file `file` from each machine's directory to that machine, where the
+ * running member reloads it. */
 void steps_copy(struct steps *s, const struct machines *list, const char *file);
 /* Adds commands that write `cluster` to the options file on each machine in `list`, and keep the
  * file's other lines. */

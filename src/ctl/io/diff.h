@@ -10,8 +10,8 @@ struct diff_texts {
 
 /* Prints the diff. Each line is indented, and escaped for a terminal (visible.h). */
 void diff_print(struct diff_texts texts);
-/* Prints only the remarks about a byte-order mark (UTF-8 or UTF-16) and about CR LF, which editors
- * and git on Windows add silently. The values may be binary. */
+/* Prints no diff, but only remarks about a byte-order mark (UTF-8 or UTF-16) or CR LF line endings
+ * in the texts. Editors and git on Windows add these silently. The texts may be binary. */
 void diff_print_encoding(struct diff_texts texts);
 
 #endif

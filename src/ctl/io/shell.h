@@ -6,8 +6,10 @@
 
 /* Appends `word`, quoted for a shell as necessary. */
 void shell_quote(struct bytes *out, const char *word);
-/* A member's message may suggest a command that changes members or users. Returns a copy in which
- * that command begins with `invocation` and has its IPv6 address quoted. The caller frees it. */
+/* Returns a copy of a member's message, which the caller frees. The message may suggest a raftctl
+ * command that changes members or users. In the copy, such a command can be pasted into a shell:
+ * "raftctl" is replaced by `invocation`, which selects this cluster, and IPv6 addresses are
+ * quoted. */
 char *shell_adapt_message(const char *message, const char *invocation);
 
 #endif

@@ -1,6 +1,7 @@
-/* spool.h -- presents data of any size as one view. A file is mapped, and a stream is first copied
- * to an unnamed file in TMPDIR. raftctl can thus validate all the data before acting on it, and can
- * resend it to another member. On failure, these functions exit with EXIT_LOCAL_ERROR. */
+/* spool.h -- presents data of any size as one view. A regular file is mapped into memory. A stream,
+ * such as a pipe, is first copied to an unnamed file in TMPDIR. raftctl can thus validate all the
+ * data before acting on it, and can resend it to another member. On failure, these functions exit
+ * with EXIT_LOCAL_ERROR. */
 #ifndef CTL_IO_SPOOL_H
 #define CTL_IO_SPOOL_H
 
@@ -12,14 +13,15 @@ struct spool {
     int fd;
     int stream;          /* the descriptor that is still to be copied to `fd`, or -1 */
     uint64_t appended;   /* bytes appended so far */
-    bool is_in_memory;   /* `fd` is in memory because no directory was usable */
+    bool is_in_memory;   /* true if `fd` is a file in memory, for lack of a directory */
     struct view content; /* set on opening for a regular file, otherwise by spool_map */
 };
 
 /* Opens the user's file, or standard input for "-". */
 void spool_open_file(struct spool *s, const char *path);
-/* Returns a reader, which the caller frees, from the start of the user's file. A stream is copied
- * only as far as it is read, so invalid input is detected even if the stream never ends. */
+/* Returns a reader that starts at the beginning of the user's file. The caller frees it. A stream
+ * is copied only as far as it is read, so invalid input is detected even if the stream never
+ * ends. */
 struct reader *spool_reader(struct spool *s);
 
 /* Opens an empty spool. spool_append can serve as the `take` callback of struct http_request. */

@@ -12,7 +12,7 @@
 
 void visible_print(struct view text);                     /* prints part of a line; keeps tabs */
 void visible_print_text(const char *text);                /* like visible_print, for a C string */
-void visible_append(struct bytes *out, struct view text); /* for a column; also escapes tabs */
+void visible_append(struct bytes *out, struct view text); /* for a table cell; also escapes tabs */
 /* Prints the text in quotes, escaping newlines, tabs, quotes and backslashes as in C. If the text
  * has more than `max` characters, it prints only the beginning, followed by the size. */
 void visible_print_quoted(struct view text, size_t max);

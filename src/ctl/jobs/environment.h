@@ -5,9 +5,10 @@
 #include "base/bytes.h"
 #include "ctl/ctl.h"
 
-/* Reads all prefixes at one revision, and merges their variables into the inherited ones. Returns
- * NAME=VALUE strings with their NULs, sorted by name, so equal environments have equal bytes. Ends
- * the process unless the kernel would accept the result. */
+/* Reads the keys of every -prefix at one revision, and turns each key into a variable. These are
+ * merged with the variables that raftctl has inherited. The result is a series of NUL-terminated
+ * NAME=VALUE strings. They are sorted by name, so two results can be compared byte by byte. Exits
+ * if the environment would exceed the kernel's size limits. */
 struct bytes environment_read(struct ctl *ctl);
 /* Returns an array for execve that points into `environment`. The caller frees the array. */
 char **environment_split(const struct bytes *environment);

@@ -1,9 +1,10 @@
-/* follow.h -- repeats an update whenever keys under some prefixes may have changed, for run
- * -restart and export -follow.
+/* follow.h -- runs the caller's `update` callback whenever keys under some prefixes may have
+ * changed. raftctl run -restart and raftctl export -follow use it.
  *
  * An update runs in a child process, so it may block, and may exit on an error like any subcommand.
  * If the first update fails, raftctl exits with its status. Later failures are reported once and
- * retried. An update also runs when nothing has changed, so the caller has to compare. */
+ * retried. An update may also run although no key has changed, so the caller must detect changes by
+ * comparing the results. */
 #ifndef CTL_JOBS_FOLLOW_H
 #define CTL_JOBS_FOLLOW_H
 
@@ -23,10 +24,10 @@ struct follow {
     void (*update)(struct follow *f);
     sigset_t signals; /* signals to report as events; they remain blocked after follow_close */
 
-    bool has_succeeded;  /* at least one update has succeeded */
+    bool has_succeeded;  /* true once an update has succeeded */
     struct bytes output; /* the data from follow_output in the last update, even a failed one */
 
-    pid_t *watchers; /* one process per prefix; 0 if it is not running */
+    pid_t *watchers; /* for each prefix, the process that watches it, or 0 */
     pid_t updater;   /* the process that runs the update; 0 if none is running */
     int output_fd, messages_fd;
     struct bytes messages; /* standard error of the last update */
@@ -38,14 +39,17 @@ struct follow {
 struct follow_event {
     enum { FOLLOW_UPDATED, FOLLOW_FAILED, FOLLOW_SIGNAL, FOLLOW_CHILD_EXITED } kind;
     siginfo_t signal; /* set for FOLLOW_SIGNAL */
-    pid_t child;      /* for FOLLOW_CHILD_EXITED: a job, or an orphan if raftctl is process 1 */
-    int exit_status;  /* the exit status of `child` */
+    /* For FOLLOW_CHILD_EXITED, the process that has exited. It is the user's command, or an orphan
+     * that raftctl has adopted as process 1 of a container. */
+    pid_t child;
+    int exit_status; /* the exit status of `child` */
 };
 
 void follow_open(struct follow *f);
 /* Waits for an event. After FOLLOW_UPDATED or FOLLOW_FAILED, no update runs until the next call. */
 struct follow_event follow_next(struct follow *f);
-/* Sends data to `output` in the parent process. Call it from the `update` callback. */
+/* Sends data from an update's child process to the parent, which finds it in f->output. Call it
+ * from the `update` callback. */
 void follow_output(const struct follow *f, struct view data);
 void follow_close(struct follow *f);
 

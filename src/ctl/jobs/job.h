@@ -14,25 +14,26 @@ enum job_session {
     JOB_IN_OWN_SESSION  /* the job's process ID is also its session ID and process group ID */
 };
 
-/* Sets RAFTD_KEY and RAFTD_ETAG in `environ`. */
+/* Sets the environment variables RAFTD_KEY and RAFTD_ETAG, which later jobs inherit. */
 void job_set_key(const char *key, uint64_t etag);
 /* Starts `command` with the environment `variables` and no blocked signals. A script without "#!"
  * is run by sh. Returns the process ID, or prints an error and returns JOB_NOT_STARTED. */
 pid_t job_start(char **command, char **variables, enum job_session session);
-/* Signals the job and its descendants, and waits for them. Returns false if any had to be
- * killed. */
+/* Sends `signal` to the job and its descendants, and waits for them to exit. Any that remain after
+ * `grace_ms` get SIGKILL, and the result is then false. */
 bool job_stop(pid_t job, int signal, uint64_t grace_ms);
 int job_exit_status(int wait_status); /* converts the status as a shell does */
 
-/* Returns SIGCHLD and the termination signals, except those that raftctl ignores, as under
- * nohup. */
+/* Returns the set of SIGCHLD and the termination signals. A signal that raftctl is set to ignore,
+ * such as SIGHUP under nohup, is left out. */
 sigset_t job_signals(void);
 /* Runs `command` and returns its exit status, or exits if the command cannot be started. The caller
- * must have blocked job_signals. A termination signal stops the job and remains pending, and the
- * result is then 0. */
+ * must have blocked the signals from job_signals. If raftctl receives a termination signal, this
+ * function stops the job and returns 0. The signal is left pending for the caller. */
 int job_run(char **command);
-/* Terminates raftctl with one of job_signals. Unlike an exit status, a signal interrupts a shell's
- * loop, and counts as a clean stop for a service manager. */
+/* Terminates raftctl by `signal`, which must be one of job_signals. A shell loop that runs raftctl
+ * then stops too, and a service manager sees a clean stop. An exit status would have neither
+ * effect. */
 _Noreturn void job_exit_by_signal(int signal);
 
 #endif

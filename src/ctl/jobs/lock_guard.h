@@ -1,5 +1,6 @@
-/* lock_guard.h -- a lock's guard kills the job before the lock can expire. The guard is a separate
- * process, so it acts even if raftctl hangs, is stopped or is killed. */
+/* lock_guard.h -- the guard of raftctl lock. It kills the job (the user's command) before the lock
+ * can expire. The guard is a separate process, so it acts even if raftctl hangs, is stopped or is
+ * killed. */
 #ifndef CTL_JOBS_LOCK_GUARD_H
 #define CTL_JOBS_LOCK_GUARD_H
 

@@ -1,9 +1,10 @@
-/* process_tree.h -- a job and the processes that it has started, which must terminate together.
+/* process_tree.h -- a job (the user's command) and the processes that it has started, which must
+ * terminate together.
  *
  * A process group is not sufficient: timeout(1) and shells with job control create their own
  * groups, and sudo creates a session. The processes are therefore found in /proc. The tree consists
- * of the job, the session that the job leads, and all their descendants. It excludes a daemon,
- * which has both left the session and lost its parent. */
+ * of the job, the processes in the job's session if it has its own, and all their descendants. It
+ * excludes a daemon, which has both left the session and lost its parent. */
 #ifndef CTL_JOBS_PROCESS_TREE_H
 #define CTL_JOBS_PROCESS_TREE_H
 

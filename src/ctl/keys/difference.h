@@ -2,7 +2,8 @@
  * the wanted keys with the current keys, shows the difference, asks for confirmation, and sends the
  * changes as one transaction.
  *
- * A key that has a TTL or a lease on either side is skipped and reported, as in an undo. */
+ * A key is skipped and reported if it has a TTL or a lease, either in the cluster or in the source.
+ * raftctl undo does the same. */
 #ifndef CTL_KEYS_DIFFERENCE_H
 #define CTL_KEYS_DIFFERENCE_H
 
@@ -24,15 +25,16 @@ struct wanted_keys {
     void *context;
 
     enum txn_conditions conditions;
-    bool only_missing; /* existing keys are neither written nor checked */
-    bool prunes;       /* the other keys of the prefix are deleted */
+    bool only_missing; /* if true, only keys that are missing from the cluster are written */
+    bool prunes;       /* if true, the prefix's keys that the source lacks are deleted */
     /* Returns the reason why the source cannot contain this key, or NULL if it can. A key that the
      * source cannot contain is not deleted. The callback itself may be NULL. */
     const char *(*cannot_have)(void *context, struct view key);
-    /* Pruning requires -force if the source has none of the current keys, because it may be the
-     * wrong source. */
+    /* If true, deleting keys requires -force when the source and the cluster have no key in common.
+     * The user has then probably named the wrong source. */
     bool must_share_a_key;
-    /* The source has only files such as .gitkeep, so any deletion needs -force. */
+    /* True if the source has only placeholder files such as .gitkeep. Deleting any key then
+     * requires -force. */
     bool has_only_placeholders;
 };
 

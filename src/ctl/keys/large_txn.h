@@ -1,8 +1,9 @@
-/* large_txn.h -- collects changes to any number of keys in a temporary file, for POST /txn. Each
- * change is conditional on its key still having the record's revision (0 if the key does not
- * exist).
+/* large_txn.h -- collects changes to any number of keys in a temporary file, for POST /txn. The
+ * caller passes each change as a struct record, whose `revision` is the key's current revision, or
+ * 0 if the key does not exist. The change applies only if the key still has that revision.
  *
- * Changes that exceed the limits of one transaction start a new part. */
+ * If the changes exceed the limits of one transaction, they are split into "parts". Each part is
+ * sent as a separate transaction. */
 #ifndef CTL_KEYS_LARGE_TXN_H
 #define CTL_KEYS_LARGE_TXN_H
 
@@ -29,7 +30,7 @@ struct txn_lines {
 
 enum txn_conditions {
     TXN_CONDITIONAL,
-    TXN_FORCEABLE, /* like TXN_CONDITIONAL, but a conflict suggests -force and -missing */
+    TXN_FORCEABLE, /* likewise, but the message for a conflict suggests -force and -missing */
     TXN_FORCED     /* no condition is sent */
 };
 
@@ -45,8 +46,8 @@ struct large_txn {
 void large_txn_open(struct large_txn *t, enum txn_conditions conditions);
 void large_txn_set(struct large_txn *t, const struct record *r);
 void large_txn_delete(struct large_txn *t, const struct record *r);
-/* Adds a condition without a change. Such conditions are sent only if everything fits in one
- * part. */
+/* Requires that a key still has the record's revision, without changing the key. Such conditions
+ * are sent only if they and all the changes fit in one transaction. */
 void large_txn_check(struct large_txn *t, const struct record *r);
 /* Returns whether the changes so far exceed one transaction. */
 bool large_txn_needs_parts(const struct large_txn *t);
@@ -55,9 +56,9 @@ void large_txn_report_longest(const struct large_txn *t);
 /* Finishes the transaction after the last key. Returns the number of parts, or 0 if nothing
  * changes. */
 size_t large_txn_finish(struct large_txn *t);
-/* Sends the parts and prints the revision of each. Exits if a part fails. Unless `prefix` is NULL,
- * the first part requires that no key with the prefix has been written after the revision
- * `seen`. */
+/* Sends the parts and prints the revision of each. Exits if a part fails. If `prefix` is not NULL,
+ * the first part has an additional condition: no key with that prefix may have been written after
+ * the revision `seen`. */
 void large_txn_send(const struct large_txn *t, struct ctl *ctl, const struct operand *prefix, uint64_t seen);
 void large_txn_close(struct large_txn *t);
 

@@ -1,5 +1,6 @@
 /* preview.h -- prints the planned change of each key as the key is processed, and then the totals.
- * Without -diff, it prints only the first keys, and no long values. */
+ * Without -diff, it lists at most PREVIEW_KEYS_MAX keys for each kind of change, and omits long
+ * values. */
 #ifndef CTL_KEYS_PREVIEW_H
 #define CTL_KEYS_PREVIEW_H
 
@@ -18,7 +19,7 @@ enum fate {
     FATE_CHANGED,
     FATE_DELETED,
     FATE_SKIPPED,
-    FATE_UNCHANGED, /* these keys and FATE_KEPT keys are only counted, not listed */
+    FATE_UNCHANGED, /* such keys are only counted, not listed; the same goes for FATE_KEPT */
     FATE_KEPT,      /* the key stays, but -prune would delete it */
     FATES
 };
@@ -26,11 +27,12 @@ enum fate {
 struct preview {
     const struct arguments *args;
     uint64_t counts[FATES];
-    struct bytes named[FATE_UNCHANGED]; /* for -json: the array items of each listed fate */
-    struct bytes key;                   /* a buffer for the percent-encoded key */
+    /* For -json: the JSON array items that name the keys, for each enum fate that is listed. */
+    struct bytes named[FATE_UNCHANGED];
+    struct bytes key; /* a buffer for the percent-encoded key */
 };
 
-/* Returns whether a preview must mask the value of this key. */
+/* Returns whether a preview must hide the value of this key, because its name suggests a secret. */
 bool preview_masks(const struct arguments *args, struct view key);
 
 void preview_init(struct preview *p, const struct arguments *args);

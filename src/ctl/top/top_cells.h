@@ -10,7 +10,7 @@
 struct cell {
     const json_t *row; /* an item of a list in the GET /activity response */
     const char *field;
-    long window_ms; /* the time window of that response; never 0 */
+    long window_ms; /* the period that the response's counts cover; never 0 */
 };
 typedef void cell_writer(struct bytes *out, struct cell c);
 

@@ -18,7 +18,7 @@ enum alignment {
 
 struct grid_column {
     enum alignment alignment;
-    unsigned min_width; /* the minimum width, as long as the table fits */
+    unsigned min_width; /* the minimum width, unless the table would then be too wide */
 };
 
 struct grid {

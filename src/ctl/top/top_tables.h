@@ -22,7 +22,7 @@ struct top_view {
     unsigned tables;      /* the tables to show, as one bit for each enum top_table */
     size_t rows_max;      /* the row limit of each table except the members table */
     unsigned width;       /* in terminal columns, or GRID_ANY_WIDTH */
-    unsigned height;      /* lines for all tables together, if possible; or TOP_ANY_HEIGHT */
+    unsigned height;      /* the lines that all tables together should fit in, or TOP_ANY_HEIGHT */
 };
 
 void top_tables_append(struct bytes *out, const json_t *activity, const struct top_view *view);
