@@ -1,8 +1,9 @@
-/* children.h -- the member processes of raftd dev, and their logs. Members are numbered from 0.
- * Their files are node.N, node.N.log and node.N.pid, with N from 1, as in scripts/members.sh.
+/* children.h -- the member processes of raftd dev, and their logs. In these functions, the members
+ * a, b, c and so on have the numbers 0, 1, 2. Their files are node.N, node.N.log and node.N.pid,
+ * where N is that number plus 1, as in scripts/members.sh.
  *
- * Any thread may call these functions. An error is ERR_INVALID, and *why continues a sentence that
- * begins with the member's name. */
+ * Any thread may call these functions. A function that fails returns ERR_INVALID, and *why then
+ * continues a sentence that begins with the member's name. */
 #ifndef DEV_CHILDREN_H
 #define DEV_CHILDREN_H
 
@@ -29,7 +30,7 @@ struct child {
 struct children {
     const char *dir;
     uint16_t first_port;
-    bool terminal;             /* the output has colours and a prompt */
+    bool terminal;             /* true if the output has colours and a prompt */
     struct observer *observer; /* NULL if the members outlive this process (-detach) */
 
     pthread_mutex_t lock; /* guards the list */
@@ -44,8 +45,8 @@ void children_show_logs(struct children *all);
 void children_say(const struct children *all, unsigned member, const char *line);
 
 enum child_state children_state(struct children *all, unsigned member);
-/* Starts a member, which is killed when the calling thread ends. A member in the state CHILD_ABSENT
- * joins the cluster. */
+/* Starts a member's process. The process is killed when the calling thread ends. If the member is
+ * not in the cluster yet (CHILD_ABSENT), it joins the cluster. */
 int children_start(struct children *all, unsigned member, struct why *why);
 /* Sends the signal `number` to a member. For SIGKILL and SIGTERM, waits until the process exits. */
 int children_signal(struct children *all, unsigned member, int number, struct why *why);

@@ -1,4 +1,5 @@
-/* command.h -- the commands of raftd dev, which come from its prompt or from the lesson. */
+/* command.h -- the commands of raftd dev, which come from its prompt or from the lesson, a web page
+ * that animates Raft. */
 #ifndef DEV_COMMAND_H
 #define DEV_COMMAND_H
 

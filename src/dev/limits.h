@@ -1,4 +1,7 @@
-/* limits.h -- limits and tuning of raftd dev. */
+/* limits.h -- limits and tuning of raftd dev.
+ *
+ * The "lesson" is a web page that animates the cluster. A "viewer" is one open copy of that page. A
+ * "step" is one event that is sent to the viewers, such as an input to a member's Raft core. */
 #ifndef DEV_LIMITS_H
 #define DEV_LIMITS_H
 
@@ -11,9 +14,12 @@
 #define DEV_LISTEN_POLL_MS   10   /* poll interval until a member listens */
 #define DEV_LISTEN_POLLS_MAX 1000 /* maximum number of polls until a member listens */
 #define DEV_TURN_MS          50   /* poll interval for the logs */
-#define DEV_HELP_TURN        30   /* the turn that prints the help, after the startup logs */
-#define DEV_PACKETS_A_TURN   64   /* channel packets read before the network runs again */
-#define DEV_LINE_MAX         200  /* bytes of a command */
+/* The number of log polls after which the help is printed, so that it follows the startup logs. */
+#define DEV_HELP_TURN 30
+/* The members' reports (net/dev_channel.h) that are read before their connections are served
+ * again. */
+#define DEV_PACKETS_A_TURN 64
+#define DEV_LINE_MAX       200 /* bytes of a command */
 
 #define NETWORK_CONNECTIONS_MAX 128         /* member connections; further ones are closed */
 #define NETWORK_READ_BYTES      (64u << 10) /* bytes per read */
@@ -24,13 +30,16 @@
 #define LESSON_THREADS       "16"       /* threads for the viewers and their commands */
 #define LESSON_BACKLOG_BYTES (8u << 20) /* unsent steps at which a viewer must reconnect */
 #define LESSON_SEND_MS       40         /* interval at which a viewer is sent the new steps */
-/* Log entries whose terms a step includes. Must match COLUMNS in lesson/logs.js. */
+/* A step shows the terms of this many of a member's last log entries. It must match COLUMNS in
+ * lesson/logs.js. */
 #define LESSON_LOG_ENTRIES 12
-/* Link latency is this fraction of the election timeout. Messages are slow enough to see, and a
- * round trip is still shorter than the heartbeat interval. */
+/* While the lesson is open, each message is delayed by the election timeout divided by this number.
+ * Messages are then slow enough to see, and a round trip is still shorter than the heartbeat
+ * interval. */
 #define LESSON_LATENCY_PART 8
-/* The end of a connection is delayed by this many latencies, so that election timers expire
- * first, as in the paper. */
+/* When a member's connection closes, its peer learns of that only after this many message delays,
+ * which is three election timeouts. The lesson therefore shows elections that begin with a timeout,
+ * as in the Raft paper. */
 #define LESSON_CLOSE_LATENCIES (3 * LESSON_LATENCY_PART)
 
 _Static_assert(START_LEAD_MS < DEV_LISTEN_POLLS_MAX * DEV_LISTEN_POLL_MS, "the first member has time to elect itself");

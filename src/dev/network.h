@@ -20,7 +20,8 @@ struct network {
 };
 
 struct network_route {
-    unsigned from, to; /* `to` is DEV_MEMBERS_MAX or more for a member started by hand */
+    /* Member numbers. `to` is DEV_MEMBERS_MAX or more if raftd dev did not start that member. */
+    unsigned from, to;
 };
 
 /* Adds a connection, and takes ownership of its non-blocking descriptors. fds[0] leads to the

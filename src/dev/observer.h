@@ -1,6 +1,12 @@
-/* observer.h -- the thread of raftd dev that reads the channel (net/dev_channel.h). It runs the
- * network, keeps a copy of each member's Raft core, and streams the steps of the lesson to viewers.
- * Any thread may call these functions. */
+/* observer.h -- the thread of raftd dev that observes the members.
+ *
+ * The members report every input of their Raft cores on one socket, the "channel"
+ * (net/dev_channel.h). The thread reads the channel, and passes each input to its own copy of that
+ * member's core. It also forwards the data between the members (network.h).
+ *
+ * The "lesson" is a web page that animates the cluster, and a "viewer" is one open copy of that
+ * page. The thread sends the viewers a "step", a JSON object, for each input and for each struct
+ * action. Any thread may call these functions. */
 #ifndef DEV_OBSERVER_H
 #define DEV_OBSERVER_H
 
@@ -23,14 +29,16 @@ struct action {
 struct observer *observer_open(uint16_t first_port); /* exits on failure */
 void observer_close(struct observer *o);             /* call after all viewers have been removed */
 int observer_channel(const struct observer *o);      /* returns the end that members write to */
-/* Sends the action through the channel, which orders it among the members' inputs. This call is
- * also how a link is cut or restored. */
+/* Reports an action to the thread. The report goes through the channel, so viewers see it in the
+ * correct order relative to the members' inputs. For ACTION_CUT and ACTION_RESTORE, the thread also
+ * performs the action. */
 void observer_announce(const struct observer *o, struct action action);
 
-/* Starts a stream with the cluster's current state. Returns NULL if there are too many viewers. */
+/* Adds a viewer, whose first step describes the cluster's current state. Returns NULL if there are
+ * too many viewers. */
 struct viewer *observer_add_viewer(struct observer *o);
-/* Moves the viewer's new steps to *out, as JSON Lines. The last line has only the time. Returns
- * false if the viewer has fallen too far behind. */
+/* Moves the viewer's new steps to *out, as JSON Lines. It adds a last line that contains only the
+ * current time. Returns false if the viewer has fallen too far behind. */
 bool observer_read(struct observer *o, struct viewer *v, struct bytes *out);
 void observer_remove_viewer(struct observer *o, struct viewer *v);
 

@@ -1,4 +1,5 @@
-/* step.h -- the state and the inputs of a Raft core as JSON. lesson/timeline.js has the types. */
+/* step.h -- converts the state and the inputs of a Raft core to JSON, for the web page that
+ * animates Raft. lesson/timeline.js describes the JSON objects. */
 #ifndef DEV_STEP_H
 #define DEV_STEP_H
 
@@ -7,8 +8,8 @@
 #include "raft/input.h"
 
 json_t *step_state(const struct raft *r);
-/* Passes the input to the core, and returns the input, its events and the resulting state as
- * JSON. */
+/* Passes the input to the core. Returns a JSON object with the input, the events that it caused,
+ * and the core's new state. */
 json_t *step_take(struct raft *r, const struct raft_input *in);
 
 #endif
