@@ -21,17 +21,22 @@ struct apis_options {
     uint16_t port;
     const struct endpoint *endpoints; /* if there are any, they replace `bind` and `port` */
     unsigned endpoint_count;
-    enum profile profile; /* the client port's profile; only raftd's own includes the etcd API */
+    /* The API that the client port serves (base/profile.h). Only PROFILE_RAFTD includes the etcd
+     * API. */
+    enum profile profile;
     const char *admin_bind;
-    uint16_t admin_port;    /* serves only the administrative routes; 0 for none */
-    struct address metrics; /* the -metrics address; host "" means all addresses, and port 0 none */
+    uint16_t admin_port; /* serves only the administrative routes; 0 for none */
+    /* The -metrics address. The host "" means all addresses, and port 0 disables the metrics
+     * port. */
+    struct address metrics;
     unsigned workers;
     struct http_limits limits;
     /* Ownership passes to apis_start, even if the start fails. NULL disables TLS. */
     struct tls_context *tls;
     struct users *users; /* must outlive the APIs */
     struct api_options api;
-    /* If not NULL, called once the ports are bound. Connections wait until it has returned 0. */
+    /* If not NULL, called once the ports are bound. Clients can already connect, but are served
+     * only after the callback has returned 0. */
     int (*before_serving)(struct node *node);
 };
 

@@ -12,8 +12,9 @@
 /* Files that are read together. */
 struct file_watch {
     const char *paths[FILE_WATCH_PATHS]; /* unused elements are NULL */
-    uint64_t read_stamp;                 /* the files' stat fingerprint when last read */
-    uint64_t seen_stamp;                 /* the fingerprint at the last poll */
+    /* A fingerprint of the files' stat(2) results when they were last read. */
+    uint64_t read_stamp;
+    uint64_t seen_stamp; /* the fingerprint at the last poll */
     uint64_t seen_since_ms;
 };
 

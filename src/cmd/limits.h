@@ -11,7 +11,7 @@
 #include "raft/limits.h"
 #include "server/join/limits.h"
 
-/* ---- defaults that several options, or profiles, share ---- */
+/* ---- defaults that several options, or API profiles, share ---- */
 
 /* Default of -join-timeout. */
 #define JOIN_TIMEOUT_MS 30000
@@ -26,14 +26,16 @@
 /* Defaults of -backup-every and -backup-keep. */
 #define BACKUP_EVERY_MS 3600000
 #define BACKUP_KEEP     24
-/* Daily and weekly backups kept unless -backup-keep or their own options are given. Data loss may
- * be noticed only after a holiday. */
+/* Defaults of -backup-keep-daily and -backup-keep-weekly. If -backup-keep is given, both default to
+ * 0 instead. Old backups are kept because data loss may be noticed only after a holiday. */
 #define BACKUP_KEEP_DAILY  7
 #define BACKUP_KEEP_WEEKLY 4
-/* Maximum for -backup-keep, and for the daily and weekly counts. Every backup and GET /backups
- * lists the whole directory. */
+/* Maximum for -backup-keep, and for the daily and weekly counts. The limit exists because each new
+ * backup, and each GET /backups, reads the whole backup directory. */
 #define BACKUP_KEEP_MAX 10000
-/* Entries between raftexample's snapshots, and entries kept after a snapshot. */
+/* etcd's sample program raftexample takes a snapshot after this many entries, and keeps as many
+ * entries afterwards. In the profile that imitates it, -log-max-entries defaults to twice this
+ * number. */
 #define RAFTEXAMPLE_SNAPSHOT_ENTRIES 10000
 
 _Static_assert(JOIN_ATTEMPT_MS < JOIN_TIMEOUT_MS, "a join that times out is tried again");
@@ -41,13 +43,15 @@ _Static_assert(OPTIONS_JOIN_MAX > RAFT_MEMBERS_MAX * ADDRESS_MAX, "a list has ro
 
 /* ---- startup ---- */
 
-/* Time for a single member to elect itself before it listens, so that clients can write as soon as
- * the port is open. */
+/* Time that the only voter of a cluster waits to become leader before it opens its client port.
+ * Clients can then write as soon as the port is open. */
 #define START_LEAD_MS 2000
-/* Time for which a new cluster listens for an old one before it serves: five default heartbeats.
- * A member that is started as etcd listens for an election timeout instead. */
+/* Time for which a new single-member cluster waits before it serves clients: five default heartbeat
+ * intervals. Meanwhile, an older cluster that expects its own member at this address can make
+ * itself known. A member that is started as etcd waits for an election timeout instead. */
 #define START_LISTEN_MS 500
-/* Delay that lets an invited server respond to the invitation before it stops to join. */
+/* A leader can invite an empty server to join its cluster. The server then shuts down its own
+ * member, and joins. This delay lets it respond to the invitation first. */
 #define START_INVITED_MS 50
 /* Maximum size of the -env-file, and of a variable name in it. */
 #define ENV_FILE_MAX_BYTES (1 << 20)
@@ -60,13 +64,17 @@ _Static_assert(2 * (RAFT_MEMBERS_MAX - 1) < HTTP_OTHER_FILES,
 
 /* Longest shutdown, as guaranteed by raftd(8). */
 #define STOP_MS 5000
-/* Total time for the first three shutdown steps: transferring leadership, waiting until no client
- * has connected for STOP_QUIET_MS, and waiting for the requests in progress. */
+/* Total time for the first three steps of a shutdown:
+ * - transferring leadership;
+ * - waiting until no request has arrived for STOP_QUIET_MS;
+ * - waiting for the requests in progress. */
 #define STOP_DRAIN_MS 3000
-/* Timeouts for transferring leadership, and for waiting until clients stop connecting. */
+/* Timeouts of the first step (the leadership transfer) and the second step (the wait for requests
+ * to stop arriving). */
 #define STOP_TRANSFER_MS 1200
 #define STOP_RETIRE_MS   1000
-/* Quiet period. Other members still redirect clients to a leader that has just stepped down. */
+/* Time without a new request that ends the second step. The wait is needed because other members
+ * briefly keep redirecting clients to a leader that has stepped down. */
 #define STOP_QUIET_MS 300
 /* Time after the first three steps for the responses to reach their clients. */
 #define STOP_LAST_RESPONSES_MS 1000
@@ -94,23 +102,26 @@ _Static_assert(FILES_POLL_MS < 1000 && START_INVITED_MS < 1000, "they are given 
 
 /* ---- the heap ---- */
 
-/* The mmap threshold at startup. LMDB allocates megabytes of which it touches little. The threshold
- * is fixed because glibc raises it when the first such block is freed, and then takes such blocks
- * from the heap and clears them. */
+/* The size from which malloc uses mmap (M_MMAP_THRESHOLD), during startup. LMDB allocates blocks of
+ * several megabytes but touches little of them, so they cost little memory if they are mapped. By
+ * default, glibc would raise the threshold when the first such block is freed. It would then take
+ * later blocks from the heap and clear them, which touches every page. */
 #define MMAP_THRESHOLD_BYTES (128 << 10)
-/* The mmap threshold once the stores are open. A value of a megabyte is allocated a dozen times on
- * its way through the members. Mapping, clearing and unmapping each block took more than half of
- * the time of a PUT. */
+/* The mmap threshold once the log and the store are open. It is higher, so that large values come
+ * from the heap. A value of a megabyte is allocated a dozen times on its way through the members.
+ * With the lower threshold, mapping, clearing and unmapping those blocks took more than half of the
+ * time of a PUT. */
 #define MMAP_OPEN_BYTES (8 << 20)
-/* Free heap that is kept before memory is returned to the kernel. Values of a megabyte are as fast
- * with 6 MB as with 16. */
+/* Free heap that is kept before memory is returned to the kernel. Keeping 16 MB instead did not
+ * speed up requests with values of a megabyte. */
 #define HEAP_KEPT_FREE_BYTES (6 << 20)
 
 _Static_assert(OPTIONS_VALUE_SIZE_DEFAULT < MMAP_OPEN_BYTES, "usual values come from the heap");
 
 /* ---- restore, recover and verify ---- */
 
-/* Bytes of address space for log and store, unless they are larger. */
+/* Size of LMDB's memory map for the log and for the store. A file that is already larger is mapped
+ * in full. */
 #define OFFLINE_MAX_SIZE ((uint64_t)256 << 30)
 /* Concurrent readers of the store. */
 #define OFFLINE_READERS 8
@@ -120,13 +131,16 @@ _Static_assert(OPTIONS_VALUE_SIZE_DEFAULT < MMAP_OPEN_BYTES, "usual values come 
 
 /* Memory for sorting the keys of an etcd snapshot. */
 #define ETCD_FILE_SORT_BYTES (4u << 20)
-/* Bytes that may follow the snapshot's pages: etcd extends its file by 16 MiB at a time. */
+/* Unused bytes that an etcd snapshot file may have after its last database page. etcd extends its
+ * file by 16 MiB at a time. */
 #define ETCD_FILE_UNUSED_BYTES (32u << 20)
 /* File size below which the import is too brief to show progress. */
 #define ETCD_FILE_QUIET_BYTES (8u << 20)
-/* Progress per output line, unless stderr is a terminal, where a single line is updated. */
+/* If stderr is not a terminal, a progress line is printed after every this many percent. On a
+ * terminal, a single line is updated instead. */
 #define ETCD_FILE_PERCENT_PER_LINE 10u
-/* Number of records exceeding a raftd limit that are listed, and the bytes shown of each key. */
+/* If records in an etcd snapshot exceed a limit of raftd, this many of them are listed. The second
+ * constant is the number of bytes shown of each key. */
 #define ETCD_FILE_OVER_LIMIT_LISTED 20u
 #define ETCD_FILE_KEY_QUOTED_BYTES  100u
 

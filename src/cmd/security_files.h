@@ -1,7 +1,8 @@
-/* security_files.h -- loads and reloads a server's secret, certificates and users file.
+/* security_files.h -- loads and reloads a server's cluster secret, certificates and users file.
  *
- * If a changed file is rejected, the old contents stay in use and a condition is raised. Only the
- * main thread may call these functions. */
+ * A "node" is the running member (server/node.h), which a process may close and open again, for
+ * example to join a cluster. If a changed file is rejected, the old contents stay in use and a
+ * condition is raised. Only the main thread may call these functions. */
 #ifndef CMD_SECURITY_FILES_H
 #define CMD_SECURITY_FILES_H
 
@@ -20,14 +21,17 @@ struct certificate_files {
     struct file_watch watch;
     const char *path, *options; /* the file and option names to use in messages */
     struct validity dates;      /* the validity period of the certificate in use */
-    int64_t reload_at_s;        /* when a pending new certificate becomes valid, or 0 */
+    /* If a new certificate was not loaded because it is not valid yet, the time at which it becomes
+     * valid. Otherwise 0. */
+    int64_t reload_at_s;
 };
 
 struct security_files {
     struct options *options;
     struct secret secret;
     struct users *users;
-    /* Why the last reload of the users file failed, or "". Like the users, it outlives a node. */
+    /* Why the last reload of the users file failed, or "". It is stored here so that it survives
+     * when the node is reopened. */
     struct why users_refusal;
     struct tls_context *tls; /* owned here until the HTTP server takes it; NULL without TLS */
     struct tls_info tls_info;
@@ -39,12 +43,13 @@ struct security_files {
 int security_files_init(struct security_files *f, struct options *o, struct why *why);
 void security_files_clear(struct security_files *f);
 /* Reads the secret and the certificates. Call it before each node is opened. A certificate is
- * accepted regardless of its validity period, because the member may be needed for a quorum or for
- * a backup. */
+ * accepted even if it has expired or is not valid yet, because the member may be needed for a
+ * quorum or for a backup. */
 int security_files_load(struct security_files *f, struct why *why);
 /* For raftd -check: loads every file as a start would, and reports each error to `v`. */
 void security_files_check(struct options *o, struct verify *v);
-/* Raises the conditions of a node that has just been opened. */
+/* Raises the conditions that concern these files, such as an expiring certificate, on a node that
+ * has just been opened. */
 void security_files_report(struct security_files *f, struct node *n);
 void security_files_reload(struct security_files *f, struct node *n, struct http *http);
 /* Reloads the files that have changed, and updates the expiry conditions. Call it periodically. */

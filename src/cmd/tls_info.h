@@ -19,8 +19,8 @@ struct tls_info {
     struct tls_ca_validity of_clients, of_members;
 };
 
-/* Collects the information. `server` holds -tls-cert and -tls-client-ca, and `trust` holds -tls-ca.
- * Either may be NULL. */
+/* Returns the information about the certificates in two TLS contexts. `server` holds -tls-cert and
+ * -tls-client-ca, and `trust` holds -tls-ca. Either may be NULL. */
 struct tls_info tls_info_of(const struct options *o, struct tls_context *server, const struct tls_context *trust);
 /* Raises or clears the node's conditions about these certificates. */
 void tls_info_report(const struct tls_info *f, const struct options *o, int64_t now_s, struct node *n);

@@ -6,10 +6,11 @@
 #include "base/err.h"
 #include "base/options.h"
 
-/* Selects the profile and parses its options. The command line (`-x v`, `-x=v`, `--x v`, `--x=v`)
- * overrides the environment (RAFTD_PEER_PORT=... for -peer-port), which overrides the defaults. The
- * strings point into argv, the environment and *out itself, so *out must not be moved. On
- * ERR_INVALID, *why is the line to print before exiting with status 64. */
+/* Selects the profile (the client API, see base/profile.h) and parses the options of that profile.
+ * The command line (`-x v`, `-x=v`, `--x v`, `--x=v`) overrides the environment
+ * (RAFTD_PEER_PORT=... for -peer-port), which overrides the defaults. The strings point into argv,
+ * the environment and *out itself, so *out must not be moved. On ERR_INVALID, *why is the line to
+ * print before exiting with status 64. */
 int options_parse(int argc, char **argv, struct options *out, struct why *why);
 /* Validates the options and sets the derived ones. This is the last step of options_parse. */
 int options_complete(struct options *o, struct why *why);

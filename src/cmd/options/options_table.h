@@ -1,4 +1,5 @@
-/* options_table.h -- the options of each profile, for the parser and for -help. */
+/* options_table.h -- the table of options, for the parser and for -help. The set of options depends
+ * on the profile, which is the client API that the server offers (base/profile.h). */
 #ifndef CMD_OPTIONS_OPTIONS_TABLE_H
 #define CMD_OPTIONS_OPTIONS_TABLE_H
 
@@ -15,7 +16,8 @@
 /* For KIND_TIME, a number without a unit is in milliseconds. KIND_LONG_TIME requires a unit. */
 enum option_kind { KIND_TEXT, KIND_NUMBER, KIND_SIZE, KIND_TIME, KIND_LONG_TIME, KIND_FLAG };
 
-/* Marks a numeric option as not given, until options_complete, if 0 is a valid value for it. */
+/* The initial value of a numeric option for which 0 is a valid value, and so cannot mean "not
+ * given". options_complete replaces it with the real default. */
 #define OPTION_UNSET UINT64_MAX
 
 struct option {
@@ -26,7 +28,9 @@ struct option {
     const char *argument; /* the argument's name in -help; NULL for a flag */
     uint64_t min, max, default_value;
     const char *text, *alias; /* the help text, and an alternative name or NULL */
-    const char *default_text; /* a text option's default, or how -help shows a numeric default */
+    /* The default of a KIND_TEXT option. For a numeric option, the text that -help shows as its
+     * default. */
+    const char *default_text;
 };
 
 /* These iterate over a profile's options in the order of -help, and return NULL at the end. */
