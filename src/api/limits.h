@@ -85,7 +85,7 @@ _Static_assert(UNDO_IN_TEXT_MAX <= UNDO_NAMED_MAX, "the sentence names the first
 #define OLD_TOKEN_USES_MAX 2000
 
 _Static_assert((LAST_USES_MAX + OLD_TOKEN_USES_MAX) * LAST_USE_BYTES < SURVEY_RESPONSE_MAX_BYTES / 2,
-               "a reply keeps room for the activity");
+               "a response keeps space for the activity");
 
 /* ---- /activity and the console ---- */
 
@@ -99,6 +99,6 @@ _Static_assert((LAST_USES_MAX + OLD_TOKEN_USES_MAX) * LAST_USE_BYTES < SURVEY_RE
  * leases. */
 #define ACTIVITY_BARRIER_MS (SERVICE_SURVEY_MS / 2)
 
-_Static_assert(SLOW_REQUESTS_KEPT <= ACTIVITY_ROWS_MAX, "the list has room for all slow requests of a member");
+_Static_assert(SLOW_REQUESTS_KEPT <= ACTIVITY_ROWS_MAX, "the list has space for all slow requests of a member");
 
 #endif

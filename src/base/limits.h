@@ -34,7 +34,7 @@ _Static_assert(OPTIONS_VALUE_SIZE_DEFAULT <= OPTIONS_VALUE_SIZE_MAX, "the defaul
 /* Bytes of queued lines. Further lines are dropped. */
 #define LOG_QUEUE_BYTES (64 * 1024)
 
-_Static_assert(2 * LOG_FIELD_MAX < LOG_MESSAGE_SIZE, "two fields leave room in a message");
+_Static_assert(2 * LOG_FIELD_MAX < LOG_MESSAGE_SIZE, "two fields leave space in a message");
 _Static_assert(6 * LOG_MESSAGE_SIZE < LOG_LINE_BYTES, "a message with each byte escaped fits into a line");
 _Static_assert(LOG_LINE_BYTES <= LOG_QUEUE_BYTES, "the longest line fits into the empty queue");
 

@@ -39,7 +39,7 @@
 #define RAFTEXAMPLE_SNAPSHOT_ENTRIES 10000
 
 _Static_assert(JOIN_ATTEMPT_MS < JOIN_TIMEOUT_MS, "a join that times out is tried again");
-_Static_assert(OPTIONS_JOIN_MAX > RAFT_MEMBERS_MAX * ADDRESS_MAX, "a list has room for the largest cluster");
+_Static_assert(OPTIONS_JOIN_MAX > RAFT_MEMBERS_MAX * ADDRESS_MAX, "a list has space for the largest cluster");
 
 /* ---- startup ---- */
 

@@ -86,7 +86,7 @@ _Static_assert(SERVICE_DEADLINE_MS + NODE_APPLIER_WAIT_MAX_MS < UNDO_RESPONSE_MS
 #define MEMBERS_BODY_MAX_BYTES 1000
 
 _Static_assert(MEMBER_NAME_MAX + 2 * ADDRESS_MAX < MEMBERS_BODY_MAX_BYTES,
-               "a request has room for a name and its addresses");
+               "a request has space for a name and its addresses");
 _Static_assert(MEMBERS_BODY_MAX_BYTES <= JSON_BODY_MAX_BYTES, "a member takes each such request");
 
 /* raftctl import sends its input in parts of this size, which is as much as a leader replicates at
@@ -130,7 +130,7 @@ _Static_assert(HTTP_BODY_MS + IMPORT_PART_BYTES / HTTP_BYTES_A_MS + SERVICE_DEAD
 /* Keys printed for each group of keys that an undo changes. */
 #define UNDO_PRINTED_KEYS_MAX 5
 
-_Static_assert(UNDO_PRINTED_KEYS_MAX <= UNDO_NAMED_MAX, "the answer names the keys that are printed");
+_Static_assert(UNDO_PRINTED_KEYS_MAX <= UNDO_NAMED_MAX, "the response names the keys that are printed");
 
 #define PROGRESS_REFRESH_MS 100  /* refresh interval of the progress line on a terminal */
 #define TOP_REFRESH_MS      2000 /* refresh interval of top */
@@ -153,7 +153,7 @@ _Static_assert(UNDO_PRINTED_KEYS_MAX <= UNDO_NAMED_MAX, "the answer names the ke
 
 _Static_assert(API_WATCH_PROGRESS_MS < WATCH_SILENCE_MAX_MS,
                "a member repeats the revision before the watch gives it up");
-_Static_assert(RECORD_TTL_MIN_MS <= LOCK_DEFAULT_TTL_MS, "a member takes the default time to live");
+_Static_assert(RECORD_TTL_MIN_MS <= LOCK_DEFAULT_TTL_MS, "a member takes the default TTL");
 
 /* ---- run and export -follow ---- */
 

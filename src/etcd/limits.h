@@ -25,7 +25,7 @@
 
 _Static_assert(ETCD_REQUEST_BYTES <= OPTIONS_VALUE_SIZE_DEFAULT,
                "a member takes by default each value that etcd takes");
-_Static_assert(3 * COMMAND_KEY_MAX < ETCD_REQUEST_KEYS_BYTES, "a request has room for the longest key, three times");
+_Static_assert(3 * COMMAND_KEY_MAX < ETCD_REQUEST_KEYS_BYTES, "a request has space for the longest key, three times");
 _Static_assert(ETCD_REQUEST_KEYS_BYTES <= ETCD_REQUEST_MARGIN_BYTES,
                "a larger -max-value-size allows no smaller request");
 _Static_assert(OPTIONS_VALUE_SIZE_MAX + ETCD_REQUEST_MARGIN_BYTES < FRAME_QUEUE_MAX,
@@ -89,7 +89,7 @@ _Static_assert(3 * ETCD_TXN_DEPTH_MAX < GATEWAY_DEPTH_MAX, "the gateway takes th
 _Static_assert(RPC_OVER_BUDGET_INPUT_BYTES < RPC_OVER_BUDGET_MAX_BYTES, "small rpcs go on when large ones are refused");
 _Static_assert(OPTIONS_VALUE_SIZE_MAX + ETCD_REQUEST_MARGIN_BYTES < RPC_OVER_BUDGET_INPUT_BYTES,
                "an idle member takes the largest request");
-_Static_assert(PIPELINE_STREAM_MAX_BYTES < PIPELINE_MEMBER_MAX_BYTES, "one stream leaves room for others");
+_Static_assert(PIPELINE_STREAM_MAX_BYTES < PIPELINE_MEMBER_MAX_BYTES, "one stream leaves space for others");
 
 /* ---- long responses ---- */
 
@@ -127,7 +127,7 @@ _Static_assert(PIPELINE_STREAM_MAX_BYTES < PIPELINE_MEMBER_MAX_BYTES, "one strea
 #define POOL_BACKUP_THREADS (SERVICE_BACKUPS_MAX + 1)
 
 _Static_assert(POOL_SHORT_WORK_MAX < POOL_MEDIUM_WORK_MAX, "a read that begins again gets further");
-_Static_assert(POOL_BACKUP_THREADS <= POOL_THREADS_MAX, "a pool has room for the thread that refuses backups");
+_Static_assert(POOL_BACKUP_THREADS <= POOL_THREADS_MAX, "a pool has space for the thread that refuses backups");
 
 /* ---- forwarding to the leader ---- */
 
@@ -205,7 +205,7 @@ _Static_assert(WATCH_AMPLE_HELD_BYTES < RPC_OVER_BUDGET_INPUT_BYTES, "turns get 
 /* Internal requests per iteration of the event loop, before it serves other clients. */
 #define TURN_INTERNAL_REQUESTS_MAX 256
 
-_Static_assert(1000 * LEASE_TTL_MIN_S >= RECORD_TTL_MIN_MS, "a lease has a valid time to live");
+_Static_assert(1000 * LEASE_TTL_MIN_S >= RECORD_TTL_MIN_MS, "a lease has a valid TTL");
 _Static_assert(FORWARD_DEADLINE_MS < INTERNAL_REQUEST_RETRY_LIMIT_MS,
                "an internal request that times out is tried again");
 _Static_assert(INTERNAL_REQUEST_RETRY_LIMIT_MS <= LOCK_WITHDRAWAL_RETRY_LIMIT_MS,

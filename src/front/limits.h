@@ -144,7 +144,7 @@ _Static_assert(HTTP_PRESSED_MS + HTTP_TICK_MS < MEMORY_WAIT_MS, "a wait outlasts
 #define PUSHER_BATCHES           4  /* batches per pusher, so it never waits for the event loop */
 #define PUSHER_YIELD_INTERVAL_US 50 /* minimum interval between a pusher's sched_yield calls */
 
-_Static_assert(PUSHERS_MIN <= POOL_THREADS_MAX, "a pool has room for the pushers");
+_Static_assert(PUSHERS_MIN <= POOL_THREADS_MAX, "a pool has space for the pushers");
 
 #define WORKER_SILENT_MS       1000  /* civetweb's timeout for one read or write */
 #define WORKER_WRITE_MAX_BYTES 16384 /* bytes written per civetweb call */

@@ -87,6 +87,6 @@ _Static_assert(RETENTION_FREEING_MS < SERVICE_DEADLINE_MS, "a write can wait for
 
 #define EVENT_SERVERS_MAX 760 /* bytes of a member list; a longer list is truncated */
 
-_Static_assert(EVENT_SERVERS_MAX < LOG_MESSAGE_SIZE, "the list leaves room in its message");
+_Static_assert(EVENT_SERVERS_MAX < LOG_MESSAGE_SIZE, "the list leaves space in its message");
 
 #endif

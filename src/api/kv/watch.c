@@ -66,7 +66,7 @@ static void begin_with_listing(struct exchange *x)
 
 /* ---- from a revision on ---- */
 
-static void refuse_as_gone(struct exchange *x)
+static void refuse_as_compacted(struct exchange *x)
 {
     struct service_result *result = &x->scratch->result;
 
@@ -82,7 +82,7 @@ static void refuse_as_gone(struct exchange *x)
 static void begin_at_revision(struct exchange *x)
 {
     if (!feed_admits(&x->api->watches.feed, x->watch_since)) {
-        refuse_as_gone(x);
+        refuse_as_compacted(x);
         return;
     }
     begin_response(x);

@@ -193,7 +193,7 @@ bool long_read_has_reached(const struct long_read *l, uint64_t index, struct ser
 }
 
 /* `lacks` begins the sentence. */
-static void refuse_as_gone(const char *lacks, struct service_result *r)
+static void refuse_as_compacted(const char *lacks, struct service_result *r)
 {
     const bool has_time = r->metadata.compact_time_ms != 0;
 
@@ -208,7 +208,7 @@ bool long_read_has_changes_of(uint64_t revision, struct service_result *r)
     CHECK(revision > 0);
     if (metadata_can_follow(&r->metadata, revision - 1))
         return true;
-    refuse_as_gone("the history does not contain the changes of that revision", r);
+    refuse_as_compacted("the history does not contain the changes of that revision", r);
     return false;
 }
 
@@ -227,6 +227,6 @@ bool long_read_resolve_as_of(struct long_read *l, struct service_as_of at, struc
 
     if (err != ERR_NOT_FOUND)
         return long_read_check(l, err, view_of(NULL, 0), r);
-    refuse_as_gone("the history has been compacted", r);
+    refuse_as_compacted("the history has been compacted", r);
     return false;
 }

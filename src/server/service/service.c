@@ -209,7 +209,7 @@ bool service_try_again(struct node *n, enum service_code code, raft_time until)
 }
 
 /* Returns how many tries are left. */
-static unsigned look_for_room(struct shared *s, struct cost cost, unsigned tries)
+static unsigned poll_for_space(struct shared *s, struct cost cost, unsigned tries)
 {
     /* The snapshotter is about to look at the disk, or a commit of the store may free pages. */
     const bool may_find_more = s->space.check_at == 0 || s->store.applied != s->store.published;
@@ -228,7 +228,7 @@ void service_poll_for_space(struct node *n, struct cost cost, unsigned *tries)
 {
     struct shared *s = service_lock_with_space(n);
 
-    *tries = look_for_room(s, cost, *tries);
+    *tries = poll_for_space(s, cost, *tries);
     node_unlock(n, &s);
 }
 

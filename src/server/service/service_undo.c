@@ -182,7 +182,7 @@ static struct cost cost_of(const struct service_undo_plan *plan, uint64_t growth
 
 /* The store has held these records before, so -max-db-size need only have room for them in full
  * pages. The disk must have it in any case. */
-static enum service_undo_space look_for_room(struct node *n, const struct service_undo_plan *plan, uint64_t *bound)
+static enum service_undo_space poll_for_space(struct node *n, const struct service_undo_plan *plan, uint64_t *bound)
 {
     const struct undo_plan *effect = &plan->effect;
     const uint64_t with_margin = effect->bytes + SERVICE_UNDO_MARGIN_BYTES;
@@ -201,11 +201,11 @@ static enum service_undo_space look_for_room(struct node *n, const struct servic
 static enum service_undo_space await_room(struct node *n, const struct service_undo_plan *plan, uint64_t *bound)
 {
     const raft_time until = clock_now_ms() + SERVICE_UNDO_SPACE_MS;
-    enum service_undo_space room = look_for_room(n, plan, bound);
+    enum service_undo_space room = poll_for_space(n, plan, bound);
 
     while (room == UNDO_LACKS_SPACE && clock_now_ms() < until) {
         pause_for_room();
-        room = look_for_room(n, plan, bound);
+        room = poll_for_space(n, plan, bound);
     }
     return room;
 }

@@ -83,8 +83,8 @@ _Static_assert(TAIL_WINDOW_BYTES + OPTIONS_VALUE_SIZE_MAX + RECORD_KEY_MAX < TAI
  * command. */
 #define ELAPSED_PERIOD_MS 30000
 
-_Static_assert(COUNTDOWNS_SLOT_MS < RECORD_TTL_MIN_MS, "the wheel is finer than the shortest time to live");
-_Static_assert(ELAPSED_PERIOD_MS < COUNTDOWNS_SHORT_MS, "the counter is logged within each long time to live");
+_Static_assert(COUNTDOWNS_SLOT_MS < RECORD_TTL_MIN_MS, "the wheel is finer than the shortest TTL");
+_Static_assert(ELAPSED_PERIOD_MS < COUNTDOWNS_SHORT_MS, "the counter is logged within each long TTL");
 
 /* ---- space for log and history ---- */
 
@@ -246,6 +246,6 @@ _Static_assert(SNAPSHOT_WINDOW_MIN <= SNAPSHOT_WINDOW_FIRST && SNAPSHOT_WINDOW_F
  * group. */
 #define TIMELINE_EVENTS_KEPT 200u
 
-_Static_assert(STALL_MS % STALL_POLL_MS == 0, "a stall is counted in looks");
+_Static_assert(STALL_MS % STALL_POLL_MS == 0, "a stall is counted in polls");
 
 #endif

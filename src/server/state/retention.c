@@ -47,7 +47,7 @@ static uint64_t ceiling_now(const struct shared *s, const struct standing *st)
 }
 
 /* A disk that fills reports less and less, so the best figure is kept for as long as a wait. */
-static void note_room(const struct shared *s, raft_time now, struct standing *st, uint64_t capacity)
+static void record_space(const struct shared *s, raft_time now, struct standing *st, uint64_t capacity)
 {
     const uint64_t ceiling = plus(s->store.metadata.kept.bytes, capacity);
 
@@ -78,7 +78,7 @@ static void review_member(struct shared *s, raft_time now, raft_id id, const str
     const bool is_near_limit = is_short(s, report) || report->capacity / 2 < kept;
 
     if (!is_short(s, report))
-        note_room(s, now, st, report->capacity);
+        record_space(s, now, st, report->capacity);
     else if (st->short_since == 0)
         st->short_since = now;
     const bool has_waited = st->short_since != 0 && now >= st->short_since + RETENTION_WAIT_MS;

@@ -33,14 +33,14 @@ struct cost space_in_flight(const struct shared *s)
 }
 
 /* A member with less space is full. */
-static uint64_t least_room(const struct space *space)
+static uint64_t min_space(const struct space *space)
 {
     return MAX(MIN(space->largest, space->measured.for_all_sets / SPACE_FULL_PART), SPACE_FULL_MIN_BYTES);
 }
 
 static void budget_member(const struct space *space, struct space_budget *b)
 {
-    const uint64_t wanted = least_room(space);
+    const uint64_t wanted = min_space(space);
 
     b->is_full = space->was_full;
     b->is_exhausted = space->retry_write_at != 0 || space->retry_apply_at != 0;
@@ -128,28 +128,28 @@ static struct space_report budget_history(const struct shared *s)
 /* ---- the disks of a majority ---- */
 
 /* As in struct kv_space. */
-struct disk_room {
+struct disk_space {
     uint64_t on_disk, for_delete;
 };
 
-static struct disk_room own_room(const struct shared *s)
+static struct disk_space own_space(const struct shared *s)
 {
-    return (struct disk_room){s->space.measured.on_disk, s->space.measured.for_delete};
+    return (struct disk_space){s->space.measured.on_disk, s->space.measured.for_delete};
 }
 
 /* It follows from the growth that the follower reports (budget_history), which is 0 shortly before
  * its disk is full. One that has never reported counts as having room. */
-static struct disk_room follower_room(const struct shared *s, const struct peer *p, const struct raft_progress *state)
+static struct disk_space follower_space(const struct shared *s, const struct peer *p, const struct raft_progress *state)
 {
     const uint64_t growth = p->space.counts_until != 0 ? p->space.theirs.growth : UINT64_MAX;
     const uint64_t spare = MIN(growth, UINT64_MAX / 8) * SPACE_PAGE_OVERHEAD;
-    const uint64_t unreported = state->full ? 0 : least_room(&s->space) + SPACE_PEER_RESERVE_BYTES;
+    const uint64_t unreported = state->full ? 0 : min_space(&s->space) + SPACE_PEER_RESERVE_BYTES;
 
-    return (struct disk_room){spare + unreported, 2 * spare + SPACE_PEER_BALLAST_BYTES};
+    return (struct disk_space){spare + unreported, 2 * spare + SPACE_PEER_BALLAST_BYTES};
 }
 
 /* Keeps the most room first. This runs for every write, and qsort is slow for so few items. */
-static void insert_room(struct disk_room *sorted, unsigned count, struct disk_room room)
+static void insert_space(struct disk_space *sorted, unsigned count, struct disk_space room)
 {
     for (; count > 0 && sorted[count - 1].on_disk < room.on_disk; count--)
         sorted[count] = sorted[count - 1];
@@ -158,11 +158,11 @@ static void insert_room(struct disk_room *sorted, unsigned count, struct disk_ro
 
 /* The least room among this leader and the followers that it needs for a majority. The disk of a
  * member that does not answer is of no use. */
-static struct disk_room majority_room(const struct shared *s)
+static struct disk_space majority_space(const struct shared *s)
 {
     const struct members *all = &s->membership.latest;
     const raft_time now = s->requests.clock.now_us / 1000;
-    struct disk_room min = own_room(s), followers[RAFT_MEMBERS_MAX] = {{0}};
+    struct disk_space min = own_space(s), followers[RAFT_MEMBERS_MAX] = {{0}};
     unsigned count = 0;
 
     for (const struct member *m = all->list; m < all->list + all->count; m++) {
@@ -170,15 +170,15 @@ static struct disk_room majority_room(const struct shared *s)
         struct raft_progress state;
 
         if (p != NULL && raft_progress(s->raft, now, m->id, &state) && state.active)
-            insert_room(followers, count++, follower_room(s, p, &state));
+            insert_space(followers, count++, follower_space(s, p, &state));
     }
     count = MIN(count, member_voters(all) / 2);
     for (unsigned i = 0; i < count; i++) {
         min.on_disk = MIN(min.on_disk, followers[i].on_disk);
         min.for_delete = MIN(min.for_delete, followers[i].for_delete);
     }
-    CHECK(min.on_disk <= own_room(s).on_disk); /* S4 */
-    CHECK(min.for_delete <= own_room(s).for_delete);
+    CHECK(min.on_disk <= own_space(s).on_disk); /* S4 */
+    CHECK(min.for_delete <= own_space(s).for_delete);
     return min;
 }
 
@@ -194,12 +194,13 @@ void space_record_measurement(struct shared *s, const struct kv_space *measured)
     CHECK(measured->for_set <= measured->on_disk); /* S2, S8: the quota can only lower the offer */
     s->space.measured = *measured;
     s->retention.own = budget_history(s);
-    atomic_store_explicit(&s->space.negligible, majority_room(s).on_disk / SPACE_NEGLIGIBLE_PART, memory_order_relaxed);
+    atomic_store_explicit(&s->space.negligible, majority_space(s).on_disk / SPACE_NEGLIGIBLE_PART,
+                          memory_order_relaxed);
 }
 
 /* A leader admits no more than fits. A follower has to stop its leader while it can still apply
  * what it has logged. */
-static uint64_t room_after_backlog(const struct shared *s)
+static uint64_t space_after_backlog(const struct shared *s)
 {
     const struct kv_space *m = &s->space.measured;
 
@@ -214,7 +215,7 @@ void space_record_check(struct shared *s, const struct kv_space *measured)
     s->space.unmeasured = 0;
     /* Half of what the log has and could have: that holds while it grows, until the next look. */
     s->space.log_share = measured->disk_left / 2 + s->log.bytes / 2;
-    is_full = room_after_backlog(s) < space_budget(s).full_below;
+    is_full = space_after_backlog(s) < space_budget(s).full_below;
     if (is_full == s->space.was_full)
         return;
     s->space.was_full = is_full;
@@ -258,7 +259,7 @@ void space_promise(struct shared *s, raft_index index, struct cost cost)
 
 /* The bytes that a disk lacks for a write, after those that are `ahead` of it. A delete may take
  * half of what is left, so that there is always space for a smaller one. */
-static uint64_t disk_lacks(struct disk_room room, struct cost cost, struct cost ahead)
+static uint64_t disk_lacks(struct disk_space room, struct cost cost, struct cost ahead)
 {
     if (cost.written > 0)
         return 2 * minus(cost_per_file(cost_sum(cost, ahead)), room.on_disk);
@@ -279,7 +280,7 @@ static bool fits(const struct shared *s, struct cost cost, struct cost ahead)
         return false;
     if (cost.stored > 0 && (!b.takes_sets || !raft_quorum_has_space(s->raft)))
         return false;
-    return !exceeds_limit(&b, cost, ahead) && disk_lacks(majority_room(s), cost, ahead) == 0;
+    return !exceeds_limit(&b, cost, ahead) && disk_lacks(majority_space(s), cost, ahead) == 0;
 }
 
 bool space_has(const struct shared *s, struct cost cost)
@@ -312,5 +313,5 @@ bool space_take_from_history(struct shared *s, struct cost cost)
     const struct space_budget b = space_budget(s);
 
     return !exceeds_limit(&b, cost, no_cost) &&
-           retention_displace(s, disk_lacks(own_room(s), cost, space_in_flight(s)));
+           retention_displace(s, disk_lacks(own_space(s), cost, space_in_flight(s)));
 }

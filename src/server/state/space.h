@@ -31,7 +31,7 @@
  *     that is short of space commits early, and each commit frees the pages that were copied.
  * S4  space_has admits a write only if it fits in addition to the writes in flight. It must fit on
  *     the leader, and on enough responsive followers to form a majority; those with the most space
- *     are considered (majority_room). A put must also fit within the leader's quota. The caller
+ *     are considered (majority_space). A put must also fit within the leader's quota. The caller
  *     queues or proposes the entry without releasing the mutex, so two writes are never admitted
  *     against the same space.
  * S5  Puts leave space for deletes. Only a delete is offered the reserve and the ballast, and it

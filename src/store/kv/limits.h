@@ -93,13 +93,12 @@ _Static_assert(KV_DUMP_REST_MS < 1000, "it is given as tv_nsec");
  * this many bytes. The rest of the list is left for the changes themselves. */
 #ifndef KV_PREVIOUS_BYTES_MAX /* the simulator's values are small */
 #define KV_PREVIOUS_BYTES_MAX (CHANGES_BYTES_MAX / 4)
+#endif
 /* ---- salvage: copying the intact records of a corrupt store (kv_salvage.h) ---- */
 
 /* Bytes of records that are held in memory, and then written to the new store in one
  * transaction. */
 #define KV_SALVAGE_BATCH_BYTES (8u << 20)
-
-#endif
 
 /* ---- writing the history ---- */
 
