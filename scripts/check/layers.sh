@@ -18,10 +18,10 @@ base:
 wire:   base/* raft/raft.h raft/field.h raft/input.h
 net:    base/* raft/raft.h wire/*
 store:  base/* raft/raft.h wire/*
-etcd_files: base/* wire/* store/disk/file.h
+etcd_files: base/* wire/* store/disk/dump_file.h store/disk/file.h
 server/state:   base/* raft/raft.h wire/* net/secret.h store/kv/kv_store.h store/kv/auth_mirror.h server/service/service.h server/service/condition.h server/service/service_events.h
 server/tasks:   base/* raft/raft.h raft/input.h wire/* net/* store/log/log_store.h store/kv/kv_store.h store/kv/auth_mirror.h store/kv/kv_cost.h store/kv/history/kv_history.h store/disk/dump_file.h store/disk/file.h store/backup_directory.h server/task.h server/event.h server/state/*
-server/service: base/* raft/raft.h wire/* net/* store/log/log_store.h store/kv/kv_store.h store/kv/auth_mirror.h store/kv/kv_cost.h store/kv/history/kv_history.h store/kv/history/kv_catch_up.h store/kv/history/kv_pages.h store/kv/kv_range.h store/disk/dump_file.h store/backup_directory.h store/datadir.h server/node.h server/event.h server/state/* server/join/join.h
+server/service: base/* raft/raft.h wire/* etcd_files/export.h etcd_files/import.h net/* store/log/log_store.h store/kv/kv_store.h store/kv/auth_mirror.h store/kv/kv_cost.h store/kv/history/kv_history.h store/kv/history/kv_catch_up.h store/kv/history/kv_pages.h store/kv/kv_range.h store/disk/dump_file.h store/backup_directory.h store/datadir.h server/node.h server/event.h server/state/* server/join/join.h
 server/join:    base/* raft/raft.h wire/* net/* store/datadir.h server/node.h server/task.h server/state/shared.h server/service/service.h server/service/service_auth.h server/service/service_json.h
 server: base/* raft/raft.h raft/input.h wire/* net/* store/disk/ballast.h store/log/log_store.h store/kv/kv_store.h store/kv/auth_mirror.h store/disk/dump_file.h store/datadir.h server/state/* server/tasks/recorder.h server/service/service.h server/join/*
 front:  base/* net/certificate.h net/http_head.h net/socket.h net/tls.h
@@ -29,9 +29,9 @@ auth:   base/* wire/* net/certificate.h front/loop.h front/pool.h
 api_common: base/* wire/* '"$of_auth"' net/certificate.h net/http_list.h server/service/service.h server/service/service_auth.h '"$of_front"'
 api:    base/* wire/* net/http_list.h server/service/service.h server/service/service_auth.h server/service/service_events.h server/service/service_history.h server/service/service_json.h server/service/service_leases.h server/service/service_range.h server/service/service_survey.h api_common/* '"$of_auth $of_front"'
 etcd:   base/* wire/* server/service/service.h server/service/service_auth.h server/service/service_range.h api_common/* '"$of_auth $of_front"'
-cmd:    base/* raft/raft.h raft/input.h wire/* store/* etcd_files/* net/dev_channel.h net/secret.h net/socket.h net/tls.h net/http_call.h net/peer_tls.h net/validity.h front/http.h api_common/context.h auth/users.h api/api.h etcd/etcd.h server/node.h server/event.h server/replay.h server/service/service.h server/service/service_auth.h server/join/join.h
+cmd:    base/* raft/raft.h raft/input.h wire/* store/* etcd_files/* net/dev_channel.h net/secret.h net/socket.h net/tls.h net/http_call.h net/peer_tls.h net/validity.h front/http.h api_common/context.h auth/passwords.h auth/users.h api/api.h etcd/etcd.h server/node.h server/event.h server/replay.h server/service/service.h server/service/service_auth.h server/join/join.h
 dev:    base/* raft/input.h wire/limits.h wire/recording.h store/disk/file.h net/dev_channel.h net/http_call.h net/socket.h api/page_file.h server/replay.h cmd/options/options.h cmd/subcommand.h
-ctl:    */limits.h base/* wire/base64.h wire/command.h wire/dump.h wire/key.h wire/jsonl/jsonl.h wire/reader.h wire/record.h wire/members.h wire/auth/permission.h
+ctl:    */limits.h base/* etcd_files/import.h store/disk/file.h wire/base64.h wire/command.h wire/dump.h wire/key.h wire/jsonl/jsonl.h wire/reader.h wire/record.h wire/members.h wire/auth/permission.h
 '
 
 # header outside libc: the only files that may include it.
@@ -44,11 +44,11 @@ curl/curl.h: src/ctl/*
 yaml.h:     src/cmd/as_etcd/config_file.c
 lmdb.h:     src/store/*
 xxhash.h:   src/base/checksum.c
-openssl/evp.h: src/etcd/admin/maintenance.c src/net/secret.c src/etcd_files/import.c src/wire/base64.c src/wire/dump.c src/wire/reader.c src/auth/accounts.c src/auth/credentials.c src/ctl/init/init_ca.c src/wire/content.c src/base/chain.c
+openssl/evp.h: src/cmd/offline/convert.c src/etcd/admin/maintenance.c src/net/secret.c src/etcd_files/import.c src/wire/base64.c src/wire/dump.c src/wire/reader.c src/auth/accounts.c src/auth/credentials.c src/ctl/init/init_ca.c src/wire/content.c src/base/chain.c
 openssl/crypto.h: src/net/secret.c src/auth/users_file.c src/auth/login_cache.c src/auth/passwords.c
 openssl/ssl.h: src/net/tls.c src/net/tls_private.h src/net/peer_tls.c src/ctl/client/http.c
 openssl/err.h: src/base/chain.c src/net/tls.c src/net/peer_tls.c src/net/certificate.c src/ctl/init/init_ca.c
-crypt.h:    src/auth/passwords.c src/cmd/as_etcd/etcd_takeover.c
+crypt.h:    src/auth/passwords.c
 netdb.h:    src/net/*
 '
 
@@ -61,7 +61,7 @@ wire:       base raft
 net:        base wire
 store:      base raft wire
 etcd_files: base raft wire store
-server:     base raft wire net store
+server:     base raft wire net store etcd_files
 front:      base net
 auth:       base wire net front
 api_common: base wire net server front auth

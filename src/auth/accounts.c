@@ -36,10 +36,9 @@ void accounts_hash_token(struct view token, uint8_t hash[AUTH_TOKEN_HASH_SIZE])
     CHECK_ALLOC(EVP_Digest(token.data, token.size, hash, NULL, sha256, NULL) == 1);
 }
 
-/* Only an import gives a user the first generation. */
 bool accounts_is_inactive(const struct accounts *all, const struct account *user)
 {
-    return user->record.generation == AUTH_FIRST_REVISION && !all->status.is_on && all->status.disabled_revision == 0;
+    return auth_user_is_inactive(&user->record, all->status.is_on, all->status.disabled_revision);
 }
 
 /* The two numbers end it with a new password or a new user of the name, and when authentication

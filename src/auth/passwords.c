@@ -482,3 +482,25 @@ void passwords_free(struct passwords *all)
     login_cache_free(all->cache);
     free(all);
 }
+
+bool password_hash_now(struct view password, struct bytes *out)
+{
+    char text[PASSWORD_MAX_BYTES + 1] = "", salt[CRYPT_GENSALT_OUTPUT_SIZE];
+    struct crypt_data *work = NULL;
+    const char *hash = NULL;
+    bool is_hashed = false;
+
+    if (password.size > 0 && password.size < sizeof text)
+        memcpy(text, password.data, password.size);
+    if (strlen(text) != password.size)
+        return false;
+    if (crypt_gensalt_rn(BCRYPT_MADE, PASSWORD_COST, NULL, 0, salt, sizeof salt) == NULL)
+        return false;
+    work = xcalloc(1, sizeof *work);
+    hash = crypt_rn(text, salt, work, sizeof *work);
+    is_hashed = hash != NULL;
+    if (is_hashed)
+        bytes_append_text(out, hash);
+    free(work);
+    return is_hashed;
+}

@@ -46,4 +46,8 @@ struct password_job *password_hash(struct passwords *all, struct view password, 
 /* Cancels a job without calling `ended`. */
 void password_abandon(struct password_job *job);
 
+/* Appends the bcrypt hash of a password, computing it in the calling thread. It is for commands
+ * that serve no clients. Returns false if the password is too long or contains a zero byte. */
+bool password_hash_now(struct view password, struct bytes *out);
+
 #endif

@@ -39,6 +39,8 @@ struct etcd_conventions {
     bool logs_ready;
     /* Health checks accept the parameters `verbose` and `exclude`. */
     bool has_health_parameters;
+    /* The Snapshot call returns etcd's format. -snapshot-format overrides this default. */
+    bool sends_etcd_snapshots;
 };
 
 /* Mutual TLS between members. */
@@ -91,7 +93,8 @@ struct options {
     uint64_t progress_notify_ms;
     bool verbose, debug, trace;
     const char *log_format_name;
-    const char *env_file; /* NULL: none */
+    const char *snapshot_format; /* "raftd" or "etcd"; NULL means the default */
+    const char *env_file;        /* NULL: none */
     bool version, help, check;
     const char *datadir;
     /* With -cluster, `join` lists all members except this one. Their order depends on the profile

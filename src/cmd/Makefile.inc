@@ -18,10 +18,15 @@ raftd_SOURCES = \
 	src/cmd/file_watch.h \
 	src/cmd/limits.h \
 	src/cmd/main.c \
+	src/cmd/offline/convert.c \
+	src/cmd/offline/datadir_backup.c \
+	src/cmd/offline/datadir_backup.h \
 	src/cmd/offline/etcd_file.c \
 	src/cmd/offline/etcd_file.h \
 	src/cmd/offline/new_cluster.c \
 	src/cmd/offline/new_cluster.h \
+	src/cmd/offline/progress.c \
+	src/cmd/offline/progress.h \
 	src/cmd/offline/recover.c \
 	src/cmd/offline/recover.h \
 	src/cmd/offline/replay.c \

@@ -6,7 +6,6 @@
 #include <stdint.h>
 
 #include "base/limits.h"
-#include "etcd_files/limits.h"
 #include "front/limits.h"
 #include "raft/limits.h"
 #include "server/join/limits.h"
@@ -129,22 +128,16 @@ _Static_assert(OPTIONS_VALUE_SIZE_DEFAULT < MMAP_OPEN_BYTES, "usual values come 
 #define RECOVER_BATCH_ENTRIES 128u
 #define RECOVER_BATCH_BYTES   (4u << 20)
 
-/* Memory for sorting the keys of an etcd snapshot. */
-#define ETCD_FILE_SORT_BYTES (4u << 20)
-/* Unused bytes that an etcd snapshot file may have after its last database page. etcd extends its
- * file by 16 MiB at a time. */
-#define ETCD_FILE_UNUSED_BYTES (32u << 20)
-/* File size below which the import is too brief to show progress. */
-#define ETCD_FILE_QUIET_BYTES (8u << 20)
+#define CONVERT_PIECE_BYTES (1u << 20) /* bytes that raftd convert writes at a time */
+/* File size below which an import or export is too brief to show progress. */
+#define PROGRESS_QUIET_BYTES (8u << 20)
 /* If stderr is not a terminal, a progress line is printed after every this many percent. On a
  * terminal, a single line is updated instead. */
-#define ETCD_FILE_PERCENT_PER_LINE 10u
+#define PROGRESS_PERCENT_PER_LINE 10u
 /* If records in an etcd snapshot exceed a limit of raftd, this many of them are listed. The second
  * constant is the number of bytes shown of each key. */
 #define ETCD_FILE_OVER_LIMIT_LISTED 20u
 #define ETCD_FILE_KEY_QUOTED_BYTES  100u
-
-_Static_assert(SORTER_PAIR_MAX < ETCD_FILE_SORT_BYTES, "the memory for sorting holds the largest pair");
 
 /* ---- started as etcd ---- */
 

@@ -170,9 +170,11 @@ int main(int argc, char **argv)
     char *const *etcd_words = as_etcd_arguments(argc, argv);
     if (etcd_words != NULL)
         return run_as_etcd(etcd_words, &options);
-    /* "dev" is a likely name of a directory: it is the command unless it is a DATADIR. */
+    /* Earlier releases took "dev" and "convert" as names of directories, so a DATADIR wins. */
     if (argc > 1 && strcmp(argv[1], "dev") == 0 && access("dev/raftd", F_OK) != 0)
         return dev_main(argc - 1, argv + 1);
+    if (argc > 1 && strcmp(argv[1], "convert") == 0 && access("convert/raftd", F_OK) != 0)
+        return convert_main(argc - 1, argv + 1);
     if (argc > 1 && strcmp(argv[1], "recover") == 0)
         return recover_main(argc - 1, argv + 1);
     if (argc > 1 && strcmp(argv[1], "replay") == 0)

@@ -132,7 +132,7 @@ raftctl_SOURCES = \
 	src/ctl/users/user.h \
 	src/ctl/users/user_list.c
 raftctl_CFLAGS = $(AM_CFLAGS) $(CURL_CFLAGS) $(RAFTD_SRC_CFLAGS)
-raftctl_LDADD = libwire.a libbase.a $(CURL_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS)
+raftctl_LDADD = libetcd_files.a libstore.a libwire.a libbase.a $(CURL_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS)
 dist_man1_MANS = man/raftctl.1
 bashdir = $(datadir)/bash-completion/completions
 dist_bash_DATA = scripts/completion/raftctl

@@ -106,6 +106,9 @@ _Static_assert(PIPELINE_STREAM_MAX_BYTES < PIPELINE_MEMBER_MAX_BYTES, "one strea
  * responses. */
 #define GATEWAY_WHOLE_MAX_BYTES (4u << 20)
 #define GATEWAY_PART_BYTES      (256u << 10)
+/* Time for which Snapshot waits for a quorum before it sends the member's own data. It covers an
+ * election with etcd's default timeout, and is shorter than etcdctl's usual timeout of 5 s. */
+#define SNAPSHOT_QUORUM_MS 3000
 /* Backup bytes per response. */
 #define BACKUP_BLOB_BYTES (256u << 10)
 

@@ -7,25 +7,15 @@
 #include <sys/param.h>
 
 #include "base/codec.h"
+#include "etcd_files/bbolt_format.h"
 #include "etcd_files/limits.h"
 #include "store/disk/file.h"
 #include "wire/reader.h"
 
-#define FORMAT         2u
-#define PAGE_SIZE_MIN  128u
-#define PAGE_SIZE_MAX  (1u << 20)
-#define PAGE_HEAD_SIZE 16u
-#define ELEMENT_SIZE   16u
-#define BUCKET_SIZE    16u
-#define HEAD_SUMMED    56u /* bytes of a head before its checksum */
-#define HEAD_SIZE      (PAGE_HEAD_SIZE + HEAD_SUMMED + 8u)
-#define HEADS          2u
-#define KEY_MAX        32768u
-#define KIND_BRANCH    1u
-#define KIND_LEAF      2u
-#define FLAG_BUCKET    1u
-#define FNV_BASIS      UINT64_C(0xcbf29ce484222325)
-#define FNV_PRIME      UINT64_C(0x100000001b3)
+#define PAGE_SIZE_MIN 128u
+#define PAGE_SIZE_MAX (1u << 20)
+#define HEAD_SIZE     (BBOLT_PAGE_HEAD_SIZE + BBOLT_META_SUMMED + 8u)
+#define KEY_MAX       32768u
 
 bool bbolt_fail(struct bbolt *b, int err, const char *error)
 {
@@ -74,40 +64,17 @@ bool bbolt_read(struct bbolt *b, struct bbolt_extent part, struct bytes *out)
 
 /* ---- the heads ---- */
 
-struct head {
-    uint32_t magic, format, page_size, flags;
-    uint64_t root, counter, free_list, pages, transaction, checksum;
-};
-
-static uint64_t fnv(struct view bytes)
-{
-    uint64_t hash = FNV_BASIS;
-
-    for (size_t i = 0; i < bytes.size; i++)
-        hash = (hash ^ bytes.data[i]) * FNV_PRIME;
-    return hash;
-}
-
-static bool read_head(struct bbolt *b, uint64_t offset, struct head *h)
+static bool read_head(struct bbolt *b, uint64_t offset, struct bbolt_meta *h)
 {
     uint8_t bytes[HEAD_SIZE] = {0};
-    struct codec c = codec_decoder(view_of(bytes + PAGE_HEAD_SIZE, HEAD_SIZE - PAGE_HEAD_SIZE));
+    struct codec c = codec_decoder(view_of(bytes + BBOLT_PAGE_HEAD_SIZE, HEAD_SIZE - BBOLT_PAGE_HEAD_SIZE));
 
     if (!read_into(b, (struct bbolt_extent){offset, sizeof bytes}, bytes))
         return false;
-    codec_u32(&c, &h->magic);
-    codec_u32(&c, &h->format);
-    codec_u32(&c, &h->page_size);
-    codec_u32(&c, &h->flags);
-    codec_u64(&c, &h->root);
-    codec_u64(&c, &h->counter);
-    codec_u64(&c, &h->free_list);
-    codec_u64(&c, &h->pages);
-    codec_u64(&c, &h->transaction);
-    codec_u64(&c, &h->checksum);
-    if (h->magic != READER_BBOLT_MAGIC || h->checksum != fnv(view_of(bytes + PAGE_HEAD_SIZE, HEAD_SUMMED)))
+    bbolt_meta_walk(&c, h);
+    if (h->magic != READER_BBOLT_MAGIC || h->checksum != bbolt_meta_checksum(bytes + BBOLT_PAGE_HEAD_SIZE))
         return bbolt_corrupt(b, offset, "the checksum of a meta page is wrong");
-    if (h->format != FORMAT)
+    if (h->format != BBOLT_FORMAT)
         return bbolt_fail(b, ERR_FORMAT, "this version of raftd does not support its bbolt format");
     if (h->page_size < PAGE_SIZE_MIN || h->page_size > PAGE_SIZE_MAX || h->pages > UINT64_MAX / h->page_size)
         return bbolt_corrupt(b, offset, "the size or the number of its pages is invalid");
@@ -117,8 +84,8 @@ static bool read_head(struct bbolt *b, uint64_t offset, struct head *h)
 /* Both heads must be right. With one alone, nobody could tell whether the last writes are lost. */
 bool bbolt_init(struct bbolt *b, int fd, uint64_t size)
 {
-    struct head first = {0}, second = {0};
-    const struct head *later = NULL;
+    struct bbolt_meta first = {0}, second = {0};
+    const struct bbolt_meta *later = NULL;
 
     *b = (struct bbolt){.fd = fd};
     if (!read_head(b, 0, &first) || !read_head(b, first.page_size, &second))
@@ -168,14 +135,14 @@ static uint64_t end_of(struct bbolt_extent e)
 
 static struct element element_at(const struct tree_node *n, unsigned i)
 {
-    const size_t at = PAGE_HEAD_SIZE + (size_t)i * ELEMENT_SIZE;
+    const size_t at = BBOLT_PAGE_HEAD_SIZE + (size_t)i * BBOLT_ELEMENT_SIZE;
     const uint8_t *bytes = n->front.data + at;
     const uint8_t *of_key = n->is_leaf ? bytes + 4 : bytes;
     struct element e = {.key = {n->extent.offset + at + codec_get_u32(of_key), codec_get_u32(of_key + 4)}};
 
     e.value.offset = end_of(e.key);
     if (n->is_leaf) {
-        e.is_bucket = (codec_get_u32(bytes) & FLAG_BUCKET) != 0;
+        e.is_bucket = (codec_get_u32(bytes) & BBOLT_FLAG_BUCKET) != 0;
         e.value.size = codec_get_u32(bytes + 12);
     } else {
         e.child = codec_get_u64(bytes + 8);
@@ -186,7 +153,7 @@ static struct element element_at(const struct tree_node *n, unsigned i)
 /* bbolt leaves no gaps in a node, so a wrong count, distance or size shows as one. */
 static bool check_elements(struct bbolt *b, struct tree_node *n)
 {
-    const uint64_t table_size = PAGE_HEAD_SIZE + (uint64_t)n->count * ELEMENT_SIZE;
+    const uint64_t table_size = BBOLT_PAGE_HEAD_SIZE + (uint64_t)n->count * BBOLT_ELEMENT_SIZE;
     uint64_t next = n->extent.offset + table_size;
 
     if (table_size > n->extent.size)
@@ -207,7 +174,7 @@ static bool read_page(struct bbolt *b, uint64_t page, struct tree_node *n)
 {
     uint64_t more = 0;
 
-    if (page < HEADS || page >= b->pages)
+    if (page < BBOLT_META_PAGES || page >= b->pages)
         return bbolt_corrupt(b, n->extent.offset, "it refers to a page that does not exist");
     n->extent = (struct bbolt_extent){page * b->page_size, b->page_size};
     if (!bbolt_read(b, n->extent, &n->front))
@@ -221,7 +188,7 @@ static bool read_page(struct bbolt *b, uint64_t page, struct tree_node *n)
 
 static bool read_inner_leaf(struct bbolt *b, struct bbolt_extent leaf, struct tree_node *n)
 {
-    if (leaf.size < PAGE_HEAD_SIZE)
+    if (leaf.size < BBOLT_PAGE_HEAD_SIZE)
         return bbolt_corrupt(b, leaf.offset, "a bucket has no page");
     n->extent = leaf;
     return bbolt_read(b, (struct bbolt_extent){leaf.offset, MIN(leaf.size, b->page_size)}, &n->front);
@@ -237,8 +204,8 @@ static bool read_node(struct bbolt *b, struct bbolt_bucket tree, struct tree_nod
         return false;
     kind = codec_get_u16(n->front.data + 8);
     n->count = codec_get_u16(n->front.data + 10);
-    n->is_leaf = kind == KIND_LEAF;
-    if (!n->is_leaf && (kind != KIND_BRANCH || is_inner || n->count == 0))
+    n->is_leaf = kind == BBOLT_KIND_LEAF;
+    if (!n->is_leaf && (kind != BBOLT_KIND_BRANCH || is_inner || n->count == 0))
         return bbolt_corrupt(b, n->extent.offset, "a page is neither a branch nor a leaf");
     return check_elements(b, n);
 }
@@ -314,7 +281,7 @@ bool bbolt_find(struct bbolt *b, struct bbolt_bucket bucket, struct view key, st
 
 bool bbolt_find_bucket(struct bbolt *b, const char *name, struct bbolt_bucket *out)
 {
-    uint8_t bytes[BUCKET_SIZE] = {0};
+    uint8_t bytes[BBOLT_BUCKET_SIZE] = {0};
     struct element e;
 
     if (!find_element(b, b->root, view_of_text(name), &e))

@@ -12,15 +12,15 @@
 #include "base/checksum.h"
 #include "base/options.h"
 #include "etcd_files/bbolt.h"
+#include "etcd_files/buckets.h"
+#include "etcd_files/import_stream.h"
 #include "etcd_files/limits.h"
 #include "etcd_files/sorter.h"
 #include "store/disk/file.h"
 #include "wire/entry.h"
 #include "wire/protobuf.h"
 
-#define REVISION_SIZE 17u
-#define CHANGE_AT     9u /* in a revision: the number of the change in it */
-#define MS_PER_S      1000
+#define MS_PER_S 1000
 
 /* The first byte of a key of the sorter, so that leases follow all keys. The value of a key is a
  * struct bbolt_extent, or empty if it is deleted; that of a lease is its time in milliseconds. */
@@ -28,8 +28,9 @@ enum { SORTED_KEY, SORTED_LEASE };
 
 struct import {
     struct import_options options;
-    struct import_info facts;
-    struct bbolt file; /* it has the error of the import */
+    struct import_info info;
+    struct dump_file *copy; /* of options.stream, or NULL */
+    struct bbolt file;      /* it has the error of the import */
     struct bbolt_bucket leases;
     struct import_auth *auth;
     struct sorter *sorter;
@@ -40,33 +41,16 @@ struct import {
     uint64_t known_lease; /* the last one that was found */
     uint64_t excesses;
 
+    struct bbolt_bucket extra_bucket;
+    struct extra_header extra_header;
+    uint64_t fingerprint; /* of what has been read so far */
+    struct bytes extra_value;
+
     enum { DUMP_NOT_BEGUN, DUMP_BEGUN, DUMP_ENDED } stage;
     struct dump_encoder encoder;
     struct bytes encoded;
     size_t encoded_given; /* to the reader */
 };
-
-struct key_value {
-    struct view key;
-    int64_t created, revision, version;
-    struct view value;
-    int64_t lease;
-};
-
-static const struct pb_field key_value_fields[] = {{.number = 1, .type = PB_BYTES},
-                                                   {.number = 2, .type = PB_INT},
-                                                   {.number = 3, .type = PB_INT},
-                                                   {.number = 4, .type = PB_INT},
-                                                   {.number = 5, .type = PB_BYTES},
-                                                   {.number = 6, .type = PB_INT},
-                                                   {.number = 0}};
-
-struct lease {
-    int64_t id, ttl_s;
-};
-
-static const struct pb_field lease_fields[] = {
-    {.number = 1, .type = PB_INT}, {.number = 2, .type = PB_INT}, {.number = 0}};
 
 static uint64_t get_big_endian(const uint8_t *bytes)
 {
@@ -76,9 +60,12 @@ static uint64_t get_big_endian(const uint8_t *bytes)
     return be64toh(number);
 }
 
-static void report(const struct import *i, enum import_step step, uint64_t done, uint64_t total)
+static void report(struct import *i, enum import_step step, uint64_t done, uint64_t total)
 {
-    i->options.on_progress(i->options.context, step, (unsigned)(MIN(done, total) * 100 / total));
+    if (i->options.cancel != NULL && atomic_load(i->options.cancel))
+        (void)bbolt_fail(&i->file, ERR_STOPPED, "the server is stopping");
+    if (i->options.on_progress != NULL)
+        i->options.on_progress(i->options.context, step, (unsigned)(MIN(done, total) * 100 / total));
 }
 
 /* Takes the result of a function of the sorter. */
@@ -126,8 +113,55 @@ static bool check_checksum(struct import *i)
     if (!view_equal(bytes_view(&i->read), view_of(digest, sizeof digest)))
         return bbolt_fail(&i->file, ERR_CORRUPT,
                           "it is corrupt: the SHA-256 at its end does not match its content; save or copy it again");
-    i->facts.has_checksum = true;
+    i->info.has_checksum = true;
     return true;
+}
+
+/* ---- the extra bucket ---- */
+
+/* The bucket counts as stale until check_extra has compared the fingerprint. */
+static bool read_extra_header(struct import *i)
+{
+    struct bbolt_extent extent;
+
+    if (!bbolt_find_bucket(&i->file, EXTRA_BUCKET, &i->extra_bucket))
+        return i->file.err == 0;
+    if (!bbolt_find(&i->file, i->extra_bucket, view_of_text(EXTRA_HEADER), &extent) ||
+        !bbolt_read(&i->file, extent, &i->read))
+        return i->file.err == 0;
+    if (!pb_decode(extra_header_fields, bytes_view(&i->read), &i->extra_header) ||
+        MAX((uint64_t)i->extra_header.index, (uint64_t)i->extra_header.term) >= RESTORED_POSITION_LIMIT)
+        return bbolt_corrupt(&i->file, extent.offset, "the header of raftd's bucket is invalid");
+    i->info.extra = IMPORT_EXTRA_STALE;
+    return true;
+}
+
+static void check_extra(struct import *i, const struct redo_auth *newer)
+{
+    if (i->info.extra == IMPORT_EXTRA_NONE || i->extra_header.format != EXTRA_FORMAT)
+        return;
+    if (i->fingerprint + import_auth_fingerprint(&i->file, newer) == (uint64_t)i->extra_header.fingerprint)
+        i->info.extra = IMPORT_EXTRA_USED;
+}
+
+/* Returns all zeros if there is no usable entry. The owner is valid until the next call. */
+static struct extra_lease find_extra_lease(struct import *i, uint64_t id)
+{
+    const uint64_t number = htobe64(id);
+    uint8_t key[1 + sizeof number] = EXTRA_LEASE;
+    struct extra_lease lease = {.ttl_ms = 0};
+    struct bbolt_extent extent;
+
+    memcpy(key + 1, &number, sizeof number);
+    if (i->info.extra != IMPORT_EXTRA_USED || !bbolt_find(&i->file, i->extra_bucket, view_of(key, sizeof key), &extent))
+        return lease;
+    if (!bbolt_read(&i->file, extent, &i->extra_value))
+        return lease;
+    if (pb_decode(extra_lease_fields, bytes_view(&i->extra_value), &lease) && lease.ttl_ms > 0 &&
+        (uint64_t)lease.ttl_ms <= RECORD_TTL_MAX_MS)
+        return lease;
+    (void)bbolt_corrupt(&i->file, extent.offset, "a lease in raftd's bucket is invalid");
+    return (struct extra_lease){.ttl_ms = 0};
 }
 
 /* ---- from the buckets to the sorter ---- */
@@ -135,17 +169,18 @@ static bool check_checksum(struct import *i)
 /* Raises the store's revision to the one in these bytes. */
 static bool note_revision(struct import *i, struct view bytes, uint64_t offset)
 {
-    if (bytes.size < REVISION_SIZE || bytes.data[8] != '_' || get_big_endian(bytes.data) >= RESTORED_POSITION_LIMIT)
+    if (bytes.size < BUCKET_REVISION_SIZE || bytes.data[8] != '_' ||
+        get_big_endian(bytes.data) >= RESTORED_POSITION_LIMIT)
         return bbolt_corrupt(&i->file, offset, "a revision is invalid");
-    i->facts.revision = MAX(i->facts.revision, get_big_endian(bytes.data));
+    i->info.revision = MAX(i->info.revision, get_big_endian(bytes.data));
     return true;
 }
 
 static bool decode_key_value(struct view bytes, struct record *out)
 {
-    struct key_value kv;
+    struct bucket_key_value kv;
 
-    if (!pb_decode(key_value_fields, bytes, &kv) || kv.key.size == 0)
+    if (!pb_decode(bucket_key_value_fields, bytes, &kv) || kv.key.size == 0)
         return false;
     *out = (struct record){.key = kv.key,
                            .value = kv.value,
@@ -160,7 +195,7 @@ static bool has_possible_numbers(const struct import *i, const struct record *r)
 {
     if (r->version == 0 || r->version > RECORD_VERSION_MAX)
         return false;
-    return r->created > 0 && r->created <= r->revision && r->revision <= i->facts.revision;
+    return r->created > 0 && r->created <= r->revision && r->revision <= i->info.revision;
 }
 
 /* A key beyond the limit does no harm if it is deleted later, so it is sorted, too: by its
@@ -181,31 +216,36 @@ static bool sort(struct import *i, uint8_t kind, struct view key, struct view va
 /* etcdutl snapshot restore --bump-revision leaves it, and no compaction removes it. */
 static bool is_bump(const struct bbolt_pair *pair)
 {
-    if (pair->key.size != REVISION_SIZE || pair->value.size != 0)
+    if (pair->key.size != BUCKET_REVISION_SIZE || pair->value.size != 0)
         return false;
-    return get_big_endian(pair->key.data + CHANGE_AT) == 0;
+    return get_big_endian(pair->key.data + BUCKET_CHANGE_AT) == 0;
 }
 
 static bool visit_change(void *context, const struct bbolt_pair *pair)
 {
     struct import *i = context;
-    const struct bbolt_extent place = {pair->value_offset, pair->value.size};
-    const bool is_deletion = pair->key.size == REVISION_SIZE + 1 && pair->key.data[REVISION_SIZE] == 't';
+    const struct bbolt_extent extent = {pair->value_offset, pair->value.size};
+    const bool is_deletion = pair->key.size == BUCKET_REVISION_SIZE + 1 && pair->key.data[BUCKET_REVISION_SIZE] == 't';
     struct record r;
 
-    if (!note_revision(i, pair->key, place.offset))
+    if (!note_revision(i, pair->key, extent.offset))
         return false;
     if (is_bump(pair))
         return true;
+    if (is_deletion && i->info.extra != IMPORT_EXTRA_NONE &&
+        get_big_endian(pair->key.data) <= (uint64_t)i->extra_header.revision)
+        return true; /* the export has added it, for a key that never existed */
+    i->fingerprint += extra_fingerprint("key", pair->key, view_of(NULL, 0));
     if (!decode_key_value(pair->value, &r))
-        return bbolt_corrupt(&i->file, place.offset, "a change of a key cannot be decoded");
-    i->facts.old_revisions++;
+        return bbolt_corrupt(&i->file, extent.offset, "a change of a key cannot be decoded");
+    i->info.old_revisions++;
     report(i, IMPORT_REVISIONS, i->file.pages_read, i->file.pages);
     if (is_deletion)
         return sort(i, SORTED_KEY, r.key, view_of(NULL, 0));
-    if (pair->key.size != REVISION_SIZE || r.revision != get_big_endian(pair->key.data) || !has_possible_numbers(i, &r))
-        return bbolt_corrupt(&i->file, place.offset, "the revisions or the version of a key are invalid");
-    return sort(i, SORTED_KEY, r.key, view_of(&place, sizeof place));
+    if (pair->key.size != BUCKET_REVISION_SIZE || r.revision != get_big_endian(pair->key.data) ||
+        !has_possible_numbers(i, &r))
+        return bbolt_corrupt(&i->file, extent.offset, "the revisions or the version of a key are invalid");
+    return sort(i, SORTED_KEY, r.key, view_of(&extent, sizeof extent));
 }
 
 /* A lease begins with its full time, as after a restart of etcd. */
@@ -213,10 +253,10 @@ static bool visit_lease(void *context, const struct bbolt_pair *pair)
 {
     struct import *i = context;
     uint8_t buffer[RECORD_LEASE_KEY_SIZE];
-    struct lease lease;
+    struct bucket_lease lease;
     uint64_t ttl_ms = 0;
 
-    if (pair->key.size != sizeof lease.id || !pb_decode(lease_fields, pair->value, &lease))
+    if (pair->key.size != sizeof lease.id || !pb_decode(bucket_lease_fields, pair->value, &lease))
         return bbolt_corrupt(&i->file, pair->value_offset, "a lease cannot be decoded");
     if (lease.id == 0 || (uint64_t)lease.id != get_big_endian(pair->key.data) ||
         lease.ttl_s > (int64_t)(RECORD_TTL_MAX_MS / MS_PER_S))
@@ -226,22 +266,22 @@ static bool visit_lease(void *context, const struct bbolt_pair *pair)
 }
 
 /* It leaves its errors in i->file; a missing bucket or key is none. */
-static bool read_setting(struct import *i, const char *bucket_name, const char *key, struct bbolt_extent *place)
+static bool read_setting(struct import *i, const char *bucket_name, const char *key, struct bbolt_extent *extent)
 {
     struct bbolt_bucket bucket;
 
     return bbolt_find_bucket(&i->file, bucket_name, &bucket) &&
-           bbolt_find(&i->file, bucket, view_of_text(key), place) && bbolt_read(&i->file, *place, &i->read);
+           bbolt_find(&i->file, bucket, view_of_text(key), extent) && bbolt_read(&i->file, *extent, &i->read);
 }
 
 static bool read_compactions(struct import *i)
 {
     /* A compaction may have removed the last changes, if they were deletions. */
     static const char *const compactions[] = {"scheduledCompactRev", "finishedCompactRev"};
-    struct bbolt_extent place;
+    struct bbolt_extent extent;
 
     for (size_t n = 0; n < sizeof compactions / sizeof compactions[0]; n++) {
-        if (read_setting(i, "meta", compactions[n], &place) && note_revision(i, bytes_view(&i->read), place.offset))
+        if (read_setting(i, "meta", compactions[n], &extent) && note_revision(i, bytes_view(&i->read), extent.offset))
             i->compact_revision = MAX(i->compact_revision, get_big_endian(i->read.data));
     }
     return i->file.err == 0;
@@ -259,25 +299,25 @@ static bool sort_all(struct import *i)
         return false;
     if (!bbolt_walk(&i->file, changes, visit_change, i) || !bbolt_walk(&i->file, i->leases, visit_lease, i))
         return false;
-    return sorter_works(i, sorter_finish(i->sorter));
+    return sorter_works(i, sorter_rewind(i->sorter));
 }
 
 /* ---- from the sorter to the dump ---- */
 
 /* The row's views are valid until the next read, or permanently if the file is mapped. */
-static bool read_key(struct import *i, struct bbolt_extent place, struct redo_row *row)
+static bool read_key(struct import *i, struct bbolt_extent extent, struct redo_row *row)
 {
     struct view bytes;
     struct record r;
 
     if (i->options.redo != NULL)
-        bytes = view_of(i->options.redo->db.data + place.offset, (size_t)place.size);
-    else if (bbolt_read(&i->file, place, &i->read))
+        bytes = view_of(i->options.redo->db.data + extent.offset, (size_t)extent.size);
+    else if (bbolt_read(&i->file, extent, &i->read))
         bytes = bytes_view(&i->read);
     else
         return false;
     if (!decode_key_value(bytes, &r) || !has_possible_numbers(i, &r))
-        return bbolt_corrupt(&i->file, place.offset, "it has changed while it was read");
+        return bbolt_corrupt(&i->file, extent.offset, "it has changed while it was read");
     *row = (struct redo_row){.name.key = r.key,
                              .exists = true,
                              .value = r.value,
@@ -285,14 +325,14 @@ static bool read_key(struct import *i, struct bbolt_extent place, struct redo_ro
                              .revision = r.revision,
                              .version = r.version,
                              .lease = r.lease};
-    i->facts.old_revisions--;
+    i->info.old_revisions--;
     return true;
 }
 
 /* Returns false at the end, or after an error. */
 static bool take_sorted(struct import *i, struct redo_row *row)
 {
-    struct bbolt_extent place;
+    struct bbolt_extent extent;
     struct sorter_pair pair;
     const int err = sorter_next(i->sorter, &pair);
 
@@ -306,8 +346,8 @@ static bool take_sorted(struct import *i, struct redo_row *row)
         memcpy(&row->ttl_ms, pair.value.data, sizeof row->ttl_ms);
         return true;
     }
-    memcpy(&place, pair.value.data, sizeof place);
-    return read_key(i, place, row);
+    memcpy(&extent, pair.value.data, sizeof extent);
+    return read_key(i, extent, row);
 }
 
 static bool apply_wal(struct import *i)
@@ -315,7 +355,7 @@ static bool apply_wal(struct import *i)
     struct redo_row row;
 
     i->redo = redo_new(i->options.redo, i->options.scratch);
-    i->redo->revision = i->facts.revision;
+    i->redo->revision = i->info.revision;
     i->redo->compact_revision = i->compact_revision;
     redo_load(i->redo, &i->file);
     while (take_sorted(i, &row)) {
@@ -326,73 +366,127 @@ static bool apply_wal(struct import *i)
         i->file.err = redo_run(i->redo, &i->file.why);
     if (i->file.err != 0)
         return false;
-    i->facts.revision = i->redo->revision;
+    i->fingerprint += i->redo->revision - i->info.revision; /* the WAL's changes make it differ */
+    i->info.revision = i->redo->revision;
     i->redone = redo_table_all(i->redo->table);
     return true;
 }
 
-static void begin_dump(struct import *i)
+static bool open_file(struct import *i)
 {
-    struct dump_header *h = NULL;
+    struct import_options *o = &i->options;
 
-    if (!bbolt_init(&i->file, i->options.fd, i->options.size) || !check_checksum(i))
-        return;
-    if (!sort_all(i) || !read_compactions(i))
-        return;
-    if (i->options.redo != NULL && !apply_wal(i))
-        return;
-    i->auth = import_auth_read(&i->file, i->redo != NULL ? i->redo->auth : NULL, &i->facts.auth);
-    if (i->file.err != 0)
-        return;
-    h = xcalloc(1, sizeof *h);
-    h->position = (struct raft_pos){.index = i->facts.revision, .term = 1};
-    h->metadata.format = FORMAT_HISTORY;
-    if (auth_metadata_is_used(&i->facts.auth.metadata)) {
-        h->metadata.format = FORMAT_USERS;
-        h->metadata.auth = i->facts.auth.metadata;
+    if (o->stream != NULL) {
+        i->copy = dump_file_new(o->scratch);
+        i->file.err = import_stream_copy(o->stream, i->copy, o->scratch, &i->file.why);
+        o->fd = dump_file_descriptor(i->copy);
+        o->size = dump_file_size(i->copy);
     }
-    metadata_restart(&h->metadata, i->facts.revision, 0);
+    i->info.size = o->size;
+    return i->file.err == 0 && bbolt_init(&i->file, o->fd, o->size);
+}
+
+static void encode_header(struct import *i)
+{
+    struct dump_header *h = xcalloc(1, sizeof *h);
+
+    h->position = (struct raft_pos){.index = i->info.revision, .term = 1};
+    h->metadata.format = FORMAT_HISTORY;
+    if (auth_metadata_is_used(&i->info.auth.metadata)) {
+        h->metadata.format = FORMAT_USERS;
+        h->metadata.auth = i->info.auth.metadata;
+    }
+    metadata_restart(&h->metadata, i->info.revision, 0);
+    if (i->info.extra == IMPORT_EXTRA_USED) {
+        h->cluster = (uint64_t)i->extra_header.cluster;
+        h->position.index = MAX(h->position.index, (uint64_t)i->extra_header.index);
+        h->position.term = MAX(h->position.term, (uint64_t)i->extra_header.term);
+        dump_set_auth_mode(h, (enum auth_mode)MIN((uint64_t)i->extra_header.auth_mode, AUTH_MODE_UNKNOWN));
+    }
     i->encoder = dump_encode_header(h, &i->encoded);
     i->stage = DUMP_BEGUN;
     free(h);
 }
 
+static void begin_dump(struct import *i)
+{
+    if (!open_file(i) || !check_checksum(i) || !read_extra_header(i))
+        return;
+    if (!sort_all(i) || !read_compactions(i))
+        return;
+    if (i->options.redo != NULL && !apply_wal(i))
+        return;
+    const struct redo_auth *newer = i->redo != NULL ? i->redo->auth : NULL;
+
+    check_extra(i, newer);
+    if (i->info.extra == IMPORT_EXTRA_USED)
+        i->auth = import_auth_read_extra(&i->file, &i->extra_header, &i->info.auth);
+    else
+        i->auth = import_auth_read(&i->file, newer, &i->info.auth);
+    if (i->file.err == 0)
+        encode_header(i);
+}
+
 static bool has_lease(struct import *i, uint64_t id)
 {
     const uint64_t key = htobe64(id);
-    struct bbolt_extent place;
+    struct bbolt_extent extent;
 
     if (i->redo != NULL)
         return redo_table_lease(i->redo->table, id) != NULL;
-    if (id != i->known_lease && !bbolt_find(&i->file, i->leases, view_of(&key, sizeof key), &place))
+    if (id != i->known_lease && !bbolt_find(&i->file, i->leases, view_of(&key, sizeof key), &extent))
         return false;
     i->known_lease = id;
     return true;
+}
+
+static void restore_own_ttl(struct import *i, struct record *r)
+{
+    if (r->lease == i->known_lease) /* a generated lease never becomes known */
+        return;
+    const struct extra_lease extra = find_extra_lease(i, r->lease);
+
+    if (extra.is_generated == 0)
+        return;
+    r->lease = 0;
+    r->ttl_ms = (uint64_t)extra.ttl_ms;
 }
 
 static void encode_key(struct import *i, struct record r)
 {
     if (r.key.size > COMMAND_KEY_MAX || r.value.size > OPTIONS_VALUE_SIZE_MAX) {
         i->excesses++;
-        i->options.on_over_limit(i->options.context, &r);
+        if (i->options.on_over_limit != NULL)
+            i->options.on_over_limit(i->options.context, &r);
     }
     if (i->excesses > 0) /* the other keys are only checked */
         return;
+    if (r.lease != 0)
+        restore_own_ttl(i, &r);
     /* etcd, too, keeps such a key for good. */
     if (r.lease != 0 && !has_lease(i, r.lease)) {
         r.lease = 0;
-        i->facts.lost_leases++;
+        i->info.lost_leases++;
     }
-    i->facts.keys++;
-    i->facts.largest_value = MAX(i->facts.largest_value, r.value.size);
+    i->info.keys++;
+    i->info.largest_value = MAX(i->info.largest_value, r.value.size);
     dump_encode_record(&i->encoder, &r);
 }
 
 static void encode_lease(struct import *i, struct view key, uint64_t ttl_ms)
 {
-    dump_encode_record(&i->encoder,
-                       &(struct record){.key = key, .is_lease = true, .revision = i->facts.revision, .ttl_ms = ttl_ms});
-    i->facts.leases++;
+    const struct extra_lease extra = find_extra_lease(i, record_lease_id(key));
+    struct record lease = {.key = key, .is_lease = true, .revision = i->info.revision, .ttl_ms = ttl_ms};
+
+    if (extra.is_generated != 0)
+        return;
+    /* With another TTL it is a new lease that reuses the ID. */
+    if (bucket_ttl_s((uint64_t)extra.ttl_ms) == bucket_ttl_s(ttl_ms) && extra.owner.size <= ORIGIN_TEXT_MAX) {
+        lease.ttl_ms = (uint64_t)extra.ttl_ms;
+        lease.value = extra.owner;
+    }
+    dump_encode_record(&i->encoder, &lease);
+    i->info.leases++;
 }
 
 static void encode_row(struct import *i, const struct redo_row *row)
@@ -436,7 +530,7 @@ static void continue_dump(struct import *i)
         encode_row(i, &row);
     else if (i->file.err == 0)
         end_dump(i);
-    i->options.on_progress(i->options.context, IMPORT_KEYS, sorter_percent_taken(i->sorter));
+    report(i, IMPORT_KEYS, sorter_percent_taken(i->sorter), 100);
 }
 
 static size_t from_import(struct reader *r, void *out, size_t size)
@@ -467,8 +561,11 @@ struct import *import_new(const struct import_options *options)
     struct import *i = xcalloc(1, sizeof *i);
 
     i->options = *options;
-    i->facts.revision = 1; /* that of an etcd without any write */
+    if (options->sort_memory == 0)
+        i->options.sort_memory = SORTER_MEMORY_BYTES;
+    i->info.revision = 1; /* that of an etcd without any write */
     bytes_init(&i->sorted_key, BYTES_NO_LIMIT);
+    bytes_init(&i->extra_value, BYTES_NO_LIMIT);
     bytes_init(&i->read, BYTES_NO_LIMIT);
     bytes_init(&i->encoded, BYTES_NO_LIMIT);
     return i;
@@ -484,6 +581,8 @@ void import_free(struct import *i)
     redo_free(i->redo);
     sorter_free(i->sorter);
     bytes_clear(&i->sorted_key);
+    dump_file_free(i->copy);
+    bytes_clear(&i->extra_value);
     bytes_clear(&i->read);
     bytes_clear(&i->encoded);
     free(i);
@@ -496,5 +595,5 @@ struct reader *import_reader(struct import *i)
 
 const struct import_info *import_info(const struct import *i)
 {
-    return &i->facts;
+    return &i->info;
 }

@@ -2,20 +2,16 @@
  * keys, its leases, and its users and roles.
  *
  * The snapshot is a bbolt file (bbolt.h). etcdctl snapshot save appends a SHA-256, which the file
- * member/snap/db lacks. The import reads the following buckets, whose integers are big-endian:
+ * member/snap/db lacks. buckets.h describes the content. If raftd has exported the snapshot, and
+ * etcd has not changed it, the import also restores what the extra bucket holds.
  *
- *     key     u64 revision, "_", u64 number of the change in it, and "t" for a deletion
- *             -> the protobuf KeyValue of etcd's API, which for a deletion has only the key;
- *             or an empty value, for the revision to which an etcd restore has jumped
- *     lease   u64 id -> protobuf: 1 id, 2 TTL in seconds
- *     meta    scheduledCompactRev, finishedCompactRev -> a revision as in `key`
- *     auth, authUsers, authRoles   see import_auth.h
- *
- * The changes are thus in chronological order, whereas a dump needs the last change of each key, in
- * key order. The import sorts the keys together with the file offsets of their values, and reads
+ * The changes of keys are in chronological order, whereas a dump needs the last change of each key,
+ * in key order. The import sorts the keys together with the file offsets of their values, and reads
  * the values afterwards. */
 #ifndef ETCD_FILES_IMPORT_H
 #define ETCD_FILES_IMPORT_H
+
+#include <stdatomic.h>
 
 #include "etcd_files/import_auth.h"
 #include "etcd_files/redo.h"
@@ -26,19 +22,33 @@ enum import_step { IMPORT_CHECKSUM, IMPORT_REVISIONS, IMPORT_KEYS };
 struct import_options {
     int fd; /* a regular file; the caller keeps ownership */
     uint64_t size;
+    /* Unless this is NULL, the snapshot is the rest of this input, and `fd` and `size` are
+     * unused. */
+    struct reader *stream;
     const struct redo_source *redo; /* WAL entries to apply to the file's data; may be NULL */
-    const char *scratch;            /* for file_create_nameless */
-    size_t sort_memory;             /* bytes */
-    /* Called very often. */
+    const char *scratch;            /* the path prefix for temporary files */
+    size_t sort_memory;             /* bytes; 0 means SORTER_MEMORY_BYTES */
+    const atomic_bool *cancel;      /* the import fails once this is true; may be NULL */
+    /* Called very often; may be NULL. */
     void (*on_progress)(void *context, enum import_step step, unsigned percent);
-    /* Called for each current key that exceeds a limit. The import then fails when it finishes. */
+    /* Called for each current key that exceeds a limit; may be NULL. The import then fails when it
+     * finishes. */
     void (*on_over_limit)(void *context, const struct record *record);
     void *context;
+};
+
+/* The state of the extra bucket (buckets.h). */
+enum import_extra {
+    IMPORT_EXTRA_NONE,  /* the data has never been in raftd */
+    IMPORT_EXTRA_STALE, /* etcd has changed the data since raftd exported it */
+    IMPORT_EXTRA_USED
 };
 
 /* Information about the import. It is complete once the reader has reached the end. */
 struct import_info {
     bool has_checksum;
+    enum import_extra extra;
+    uint64_t size;     /* the size of the snapshot, as soon as the import has begun */
     uint64_t revision; /* the revision of etcd's store */
     uint64_t keys, leases;
     uint64_t old_revisions; /* changes that are not the current value of a key */

@@ -14,7 +14,7 @@
 struct import_auth {
     struct bbolt *file;
     const struct redo_auth *newer;
-    struct import_auth_info *facts;
+    struct import_auth_info *info;
     struct record **records; /* of record_copy */
     size_t count, capacity;
     size_t role_count; /* the first records are the roles, sorted */
@@ -73,8 +73,8 @@ static bool add(struct import_auth *a, struct auth_key key, struct view value)
 {
     const struct record r = {.key = auth_key_view(&key), .value = value, .revision = RECORD_REVISION};
 
-    auth_count_record(&a->facts->metadata.totals, &r);
-    if (a->facts->metadata.totals.bytes > AUTH_STATE_MAX_BYTES)
+    auth_count_record(&a->info->metadata.totals, &r);
+    if (a->info->metadata.totals.bytes > AUTH_STATE_MAX_BYTES)
         return bbolt_fail(
             a->file, ERR_TOO_LONG,
             "it has more users and roles than raftd supports: delete some in etcd, and save another snapshot");
@@ -90,7 +90,7 @@ static bool add_record(struct import_auth *a, const struct auth_record *r)
 {
     bytes_reset(&a->value);
     auth_record_encode(r, &a->value);
-    auth_census_add(&a->facts->taken, r->kind);
+    auth_census_add(&a->info->taken, r->kind);
     return add(a, auth_key_of(r->kind, r->name), bytes_view(&a->value));
 }
 
@@ -118,7 +118,7 @@ static bool take_permission(struct import_auth *a, struct view encoded)
     if (in.type >= AUTH_READ && in.type <= AUTH_READWRITE && auth_permission_is_valid(&p))
         auth_permissions_append(&a->given, &p);
     else
-        a->facts->invalid_permissions++;
+        a->info->invalid_permissions++;
     return true;
 }
 
@@ -139,7 +139,7 @@ static bool visit_role(void *context, const struct bbolt_pair *pair)
     r.permissions = sort_given(a, AUTH_LIST_OF_PERMISSIONS);
     if (auth_name_is_valid(r.name) && r.permissions.size <= AUTH_LIST_MAX_BYTES)
         return add_record(a, &r);
-    a->facts->too_large.roles++;
+    a->info->too_large.roles++;
     return true;
 }
 
@@ -165,7 +165,7 @@ static bool add_user(struct import_auth *a, const struct auth_record *user)
     struct view role;
 
     if (user->password.size == 0)
-        a->facts->without_password++;
+        a->info->without_password++;
     for (struct view rest = user->roles; auth_names_take(&rest, &role);) {
         if (!add(a, auth_key_of_holder(role, user->name), view_of(NULL, 0)))
             return false;
@@ -194,25 +194,31 @@ static bool visit_user(void *context, const struct bbolt_pair *pair)
         r.password = user.password;
     if (auth_name_is_valid(r.name) && r.roles.size <= AUTH_LIST_MAX_BYTES)
         return add_user(a, &r);
-    a->facts->too_large.users++;
+    a->info->too_large.users++;
     return true;
 }
 
 /* ---- the buckets; one that is missing counts as empty ---- */
 
+static void walk_newest(struct bbolt *file, const struct redo_auth *newer, const char *name, bbolt_visitor *visit,
+                        void *context)
+{
+    if (newer != NULL)
+        (void)redo_auth_walk(newer, name, visit, context);
+    else
+        bbolt_walk_named(file, name, visit, context);
+}
+
 static bool walk_bucket(struct import_auth *a, const char *name, bbolt_visitor *visit)
 {
-    if (a->newer != NULL)
-        (void)redo_auth_walk(a->newer, name, visit, a);
-    else
-        bbolt_walk_named(a->file, name, visit, a);
+    walk_newest(a->file, a->newer, name, visit, a);
     return a->file->err == 0 && sort_records(a);
 }
 
 static bool visit_setting(void *context, const struct bbolt_pair *pair)
 {
     struct import_auth *a = context;
-    struct auth_metadata *metadata = &a->facts->metadata;
+    struct auth_metadata *metadata = &a->info->metadata;
     uint64_t number = 0;
 
     if (view_equal(pair->key, view_of_text("authEnabled")))
@@ -227,21 +233,87 @@ static bool visit_setting(void *context, const struct bbolt_pair *pair)
     return true;
 }
 
-struct import_auth *import_auth_read(struct bbolt *file, const struct redo_auth *newer, struct import_auth_info *info)
+static struct import_auth *auth_new(struct bbolt *file, const struct redo_auth *newer, struct import_auth_info *info)
 {
     struct import_auth *a = xmalloc(sizeof *a);
 
     *a = (struct import_auth){.file = file,
                               .newer = newer,
-                              .facts = info,
+                              .info = info,
                               .given.limit = BYTES_NO_LIMIT,
                               .sorted.limit = BYTES_NO_LIMIT,
                               .value.limit = BYTES_NO_LIMIT};
     *info = (struct import_auth_info){.metadata.revision = AUTH_FIRST_REVISION};
+    return a;
+}
+
+struct import_auth *import_auth_read(struct bbolt *file, const struct redo_auth *newer, struct import_auth_info *info)
+{
+    struct import_auth *a = auth_new(file, newer, info);
+
     if (!walk_bucket(a, "auth", visit_setting) || !walk_bucket(a, "authRoles", visit_role))
         return a;
     a->role_count = a->count;
     (void)walk_bucket(a, "authUsers", visit_user);
+    return a;
+}
+
+/* ---- the extra bucket ---- */
+
+struct fingerprint {
+    const char *bucket;
+    uint64_t sum;
+};
+
+static bool add_to_fingerprint(void *context, const struct bbolt_pair *pair)
+{
+    struct fingerprint *f = context;
+
+    f->sum += extra_fingerprint(f->bucket, pair->key, pair->value);
+    return true;
+}
+
+uint64_t import_auth_fingerprint(struct bbolt *file, const struct redo_auth *newer)
+{
+    static const char *const buckets[] = {"auth", "authRoles", "authUsers"};
+    struct fingerprint f = {.sum = 0};
+
+    for (size_t i = 0; i < sizeof buckets / sizeof buckets[0]; i++) {
+        f.bucket = buckets[i];
+        walk_newest(file, newer, f.bucket, add_to_fingerprint, &f);
+    }
+    return f.sum;
+}
+
+static bool visit_extra(void *context, const struct bbolt_pair *pair)
+{
+    struct import_auth *a = context;
+    struct auth_record decoded;
+    struct auth_key key;
+
+    if (!view_starts_with(pair->key, view_of_text(EXTRA_AUTH)))
+        return true;
+    key.size = pair->key.size - 1;
+    if (key.size > sizeof key.bytes ||
+        auth_record_decode(view_of(pair->key.data + 1, key.size), pair->value, &decoded) != 0)
+        return bbolt_corrupt(a->file, pair->value_offset, "a user, role or rate limit in raftd's bucket is invalid");
+    memcpy(key.bytes, pair->key.data + 1, key.size);
+    auth_census_add(&a->info->taken, decoded.kind);
+    return add(a, key, pair->value);
+}
+
+struct import_auth *import_auth_read_extra(struct bbolt *file, const struct extra_header *header,
+                                           struct import_auth_info *info)
+{
+    struct import_auth *a = auth_new(file, NULL, info);
+
+    info->metadata.is_on = header->is_auth_on != 0;
+    info->metadata.revision = MAX((uint64_t)header->auth_revision, AUTH_FIRST_REVISION);
+    info->metadata.disabled_revision = (uint64_t)header->disabled_revision;
+    if (info->metadata.revision >= RESTORED_POSITION_LIMIT ||
+        info->metadata.disabled_revision > info->metadata.revision)
+        (void)bbolt_fail(file, ERR_CORRUPT, "it is corrupt: the auth revision in raftd's bucket is invalid");
+    (void)walk_bucket(a, EXTRA_BUCKET, visit_extra);
     return a;
 }
 

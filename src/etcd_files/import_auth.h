@@ -11,6 +11,7 @@
 #define ETCD_FILES_IMPORT_AUTH_H
 
 #include "etcd_files/bbolt.h"
+#include "etcd_files/buckets.h"
 #include "etcd_files/redo_auth.h"
 #include "wire/auth/auth.h"
 #include "wire/dump.h"
@@ -30,6 +31,11 @@ struct import_auth;
 /* Reads the users and roles, and never returns NULL. Errors are left in `file`. Unless `newer` is
  * NULL, its buckets are read instead of the file's. */
 struct import_auth *import_auth_read(struct bbolt *file, const struct redo_auth *newer, struct import_auth_info *info);
+/* Returns the three buckets' part of the fingerprint (buckets.h). The arguments are as above. */
+uint64_t import_auth_fingerprint(struct bbolt *file, const struct redo_auth *newer);
+/* Works like import_auth_read, but reads raftd's own records from the extra bucket. */
+struct import_auth *import_auth_read_extra(struct bbolt *file, const struct extra_header *header,
+                                           struct import_auth_info *info);
 void import_auth_free(struct import_auth *a); /* `a` may be NULL */
 /* Encodes the next record. Returns false if none is left. */
 bool import_auth_encode_next(struct import_auth *a, struct dump_encoder *encoder);

@@ -1,4 +1,4 @@
-/* limits.h -- limits and tuning of the import of etcd snapshots. */
+/* limits.h -- limits and tuning of reading and writing etcd's files. */
 #ifndef ETCD_FILES_LIMITS_H
 #define ETCD_FILES_LIMITS_H
 
@@ -8,6 +8,15 @@
 
 #define IMPORT_PIECE_BYTES (256u << 10) /* bytes read or written at a time */
 #define BBOLT_DEPTH_MAX    40u          /* tree levels; a branch has at least two children */
+/* Bytes that may follow the pages of a snapshot in a stream: etcd extends its file by 16 MiB at a
+ * time. A much longer stream is refused. */
+#define IMPORT_UNUSED_BYTES (32u << 20)
+#define IMPORT_COPY_BYTES   (1u << 20) /* bytes of a stream that are copied to a file at a time */
+
+/* ---- writing the file ---- */
+
+/* At most this fraction of a leaf stays unused, except in the last leaf. */
+#define BBOLT_WASTE_PART 8u
 
 /* ---- etcd's data directory ---- */
 
@@ -19,10 +28,12 @@
 
 /* ---- sorting ---- */
 
-#define SORTER_PAIR_MAX    (8u << 10)  /* bytes of a key and its value */
-#define SORTER_PIECE_BYTES (12u << 10) /* bytes of a run written or read at a time */
-#define SORTER_MERGED_MAX  64u         /* runs merged at a time */
+#define SORTER_MEMORY_BYTES (4u << 20)  /* bytes of pairs that are sorted in memory */
+#define SORTER_PAIR_MAX     (8u << 10)  /* bytes of a key and its value */
+#define SORTER_PIECE_BYTES  (12u << 10) /* bytes of a run written or read at a time */
+#define SORTER_MERGED_MAX   64u         /* runs merged at a time */
 
 _Static_assert(RECORD_KEY_MAX < SORTER_PAIR_MAX, "the longest key can be sorted");
+_Static_assert(SORTER_PAIR_MAX < SORTER_MEMORY_BYTES, "the memory for sorting holds the largest pair");
 
 #endif

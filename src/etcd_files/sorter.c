@@ -35,6 +35,8 @@ struct sorter {
     size_t held_count;
 
     uint64_t queue_begin, queue_end, queue_runs;
+    uint64_t merge_begin; /* queue_begin before the current merge took its runs */
+    unsigned merge_runs;  /* the number of those runs */
     uint64_t written;     /* end of the run that is being written */
     struct bytes writing; /* its bytes after that */
 
@@ -244,7 +246,8 @@ static int begin_merge(struct sorter *s)
 
     s->merge_size = 0;
     s->merge_taken = 0;
-    while (err == 0 && s->queue_runs > 0 && s->merged_count < SORTER_MERGED_MAX)
+    s->merge_begin = s->queue_begin;
+    for (s->merge_runs = 0; err == 0 && s->queue_runs > 0 && s->merge_runs < SORTER_MERGED_MAX; s->merge_runs++)
         err = merge_first_run(s);
     return err;
 }
@@ -288,11 +291,21 @@ static int write_merge(struct sorter *s)
     return err == 0 ? end_run(s) : err;
 }
 
-int sorter_finish(struct sorter *s)
+/* Returns the runs of the current merge, if there is one, to the queue. */
+static void abandon_merge(struct sorter *s)
+{
+    while (s->merged_count > 0)
+        free(s->merged[--s->merged_count]);
+    s->queue_begin = s->merge_begin;
+    s->queue_runs += s->merge_runs;
+}
+
+int sorter_rewind(struct sorter *s)
 {
     int err = s->held_count > 0 ? write_held(s) : 0;
 
     bytes_clear(&s->held);
+    abandon_merge(s);
     if (err == 0)
         err = begin_merge(s);
     while (err == 0 && s->queue_runs > 0) {

@@ -19,7 +19,8 @@ int sorter_new(const char *scratch, size_t memory, struct sorter **out);
 void sorter_free(struct sorter *s); /* `s` may be NULL */
 
 int sorter_add(struct sorter *s, struct sorter_pair pair);
-int sorter_finish(struct sorter *s); /* call it after the last sorter_add */
+/* Starts or restarts the reading at the first pair. Call it only after the last sorter_add. */
+int sorter_rewind(struct sorter *s);
 /* Reads the next pair in the order of view_compare. The pair is valid until the next call. Returns
  * ERR_NOT_FOUND at the end. */
 int sorter_next(struct sorter *s, struct sorter_pair *out);

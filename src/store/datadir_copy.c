@@ -49,9 +49,9 @@ static int copy_part(const struct datadir *d, const char *copy, const char *part
 }
 
 /* The store is copied only if it takes less than half of the free space. */
-static bool store_fits(const struct datadir *d)
+static bool store_fits(const struct datadir *d, const char *copy)
 {
-    const uint64_t space = dir_free(d->path);
+    const uint64_t space = dir_free(copy);
     struct stat st;
 
     if (space == UINT64_MAX || stat(path_add(d->paths[DATADIR_KV], ENV_DATA).text, &st) != 0)
@@ -112,7 +112,7 @@ int datadir_keep_store(struct datadir *d, const char *copy, bool *is_kept, struc
     const struct path kv = path_add(copy, "/kv");
     int err = 0;
 
-    *is_kept = store_fits(d);
+    *is_kept = store_fits(d, copy);
     if (!*is_kept)
         return 0;
     if (mkdir(kv.text, 0700) != 0)

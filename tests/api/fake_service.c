@@ -715,7 +715,14 @@ void service_backup_open(struct node *n, enum backup_scope scope, enum service_c
     pthread_mutex_unlock(&n->lock);
 }
 
-/* The fake makes none by schedule: tests/e2e/server/backups.sh has those. */
+void service_backup_use_etcd_format(struct service_backup *b, struct service_result *r)
+{
+    (void)b;
+    r->code = SERVICE_FAILED;
+    snprintf(r->text, sizeof r->text, "the fake has no real dump to convert");
+}
+
+/* The fake makes no scheduled backups: tests/e2e/server/backups.sh has those. */
 void service_scheduled_list(struct node *n, struct service_scheduled *out, struct service_result *r)
 {
     *out = (struct service_scheduled){.has_directory = false};

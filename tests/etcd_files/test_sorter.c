@@ -51,7 +51,7 @@ START_TEST(the_last_pair_of_each_key_comes_in_order)
         codec_put_u32(value, n);
         ck_assert_int_eq(sorter_add(s, (struct sorter_pair){key_of(number), view_of(value, sizeof value)}), 0);
     }
-    ck_assert_int_eq(sorter_finish(s), 0);
+    ck_assert_int_eq(sorter_rewind(s), 0);
     ck_assert_uint_eq(sorter_percent_taken(s), 0);
     for (unsigned number = 0; number < KEYS; number++) {
         if (last[number] == 0)
@@ -72,7 +72,7 @@ START_TEST(no_pairs_give_none)
     struct sorter_pair pair;
 
     ck_assert_int_eq(sorter_new(temp_path("scratch"), 100, &s), 0);
-    ck_assert_int_eq(sorter_finish(s), 0);
+    ck_assert_int_eq(sorter_rewind(s), 0);
     ck_assert_int_eq(sorter_next(s, &pair), ERR_NOT_FOUND);
     sorter_free(s);
 }

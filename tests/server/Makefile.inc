@@ -58,7 +58,7 @@ tests_server_test_power_member_SOURCES = tests/server/test_power_member.c \
 tests_server_test_power_member_LDADD = $(server_test_libs) -ldl
 check_PROGRAMS += tests/server/test_power_restore
 tests_server_test_power_restore_SOURCES = tests/server/test_power_restore.c \
-	src/cmd/offline/etcd_file.c src/cmd/offline/new_cluster.c src/cmd/offline/restore.c src/cmd/subcommand.c \
+	src/cmd/offline/etcd_file.c src/cmd/offline/progress.c src/cmd/offline/new_cluster.c src/cmd/offline/restore.c src/cmd/subcommand.c \
 	tests/store/crash_disk.c tests/store/crash_disk.h
 tests_server_test_power_restore_LDADD = $(server_test_libs) -ldl
 check_PROGRAMS += tests/server/test_recorder

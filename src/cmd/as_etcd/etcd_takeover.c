@@ -2,7 +2,6 @@
  * repeated. The checksum of etcd's files is inside that directory, and appears with it. */
 #include "cmd/as_etcd/etcd_takeover.h"
 
-#include <crypt.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -11,7 +10,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "auth/limits.h"
+#include "auth/passwords.h"
 #include "base/check.h"
 #include "base/log_field.h"
 #include "base/logger.h"
@@ -35,35 +34,6 @@ static struct checksum_line checksum_line_of(const struct etcd_dir *etcd)
 
 /* ---- the first start ---- */
 
-static bool hash_password(struct view password, struct bytes *out)
-{
-    char text[PASSWORD_MAX_BYTES + 1] = "", salt[CRYPT_GENSALT_OUTPUT_SIZE];
-    struct crypt_data *work = NULL;
-    const char *hash = NULL;
-    bool is_hashed = false;
-
-    if (password.size > 0 && password.size < sizeof text)
-        memcpy(text, password.data, password.size);
-    if (strlen(text) != password.size)
-        return false;
-    if (crypt_gensalt_rn("$2b$", PASSWORD_COST, NULL, 0, salt, sizeof salt) == NULL)
-        return false;
-    work = xcalloc(1, sizeof *work);
-    hash = crypt_rn(text, salt, work, sizeof *work);
-    is_hashed = hash != NULL;
-    if (is_hashed)
-        bytes_append_text(out, hash);
-    free(work);
-    return is_hashed;
-}
-
-static void ignore_progress(void *context, enum import_step step, unsigned percent)
-{
-    (void)context;
-    (void)step;
-    (void)percent;
-}
-
 static void log_excess(void *context, const struct record *r)
 {
     struct bytes key = {.limit = BYTES_NO_LIMIT};
@@ -81,14 +51,12 @@ static int import_into(struct datadir *datadir, const char *name, const struct e
                        struct import_info *facts, struct why *why)
 {
     const struct redo_source source = {
-        .db = etcd->db, .wal = &etcd->wal, .applied = etcd->applied, .hash = hash_password};
+        .db = etcd->db, .wal = &etcd->wal, .applied = etcd->applied, .hash = password_hash_now};
     uint64_t excesses = 0;
     struct import *import = import_new(&(struct import_options){.fd = etcd->db_fd,
                                                                 .size = etcd->db.size,
                                                                 .redo = &source,
                                                                 .scratch = datadir_path(datadir, DATADIR_SCRATCH),
-                                                                .sort_memory = ETCD_FILE_SORT_BYTES,
-                                                                .on_progress = ignore_progress,
                                                                 .on_over_limit = log_excess,
                                                                 .context = &excesses});
     struct reader *dump = import_reader(import);
@@ -130,6 +98,9 @@ static void log_result(const struct import_info *f)
     if (auth->too_large.users + auth->too_large.roles + auth->invalid_permissions > 0)
         log_warn("skipped invalid or oversized items of etcd: users=%" PRIu64 " roles=%" PRIu64 " permissions=%" PRIu64,
                  auth->too_large.users, auth->too_large.roles, auth->invalid_permissions);
+    if (f->extra == IMPORT_EXTRA_STALE)
+        log_warn("etcd has changed the data since raftd exported it, so tokens, rate limits and lease owners are not "
+                 "restored");
     if (f->lost_leases > 0)
         log_warn("imported keys whose lease etcd has lost: they do not expire keys=%" PRIu64, f->lost_leases);
 }

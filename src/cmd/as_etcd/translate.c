@@ -193,7 +193,8 @@ int as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why)
                                         .requires_member_add = true,
                                         .waits_for_etcd_peers = true,
                                         .logs_ready = true,
-                                        .has_health_parameters = true};
+                                        .has_health_parameters = true,
+                                        .sends_etcd_snapshots = true};
     o->name = "default";
     o->cluster_token = token != NULL ? (uint32_t)checksum(token, strlen(token), 0) : 0;
     o->election_ms = ETCD_ELECTION_MS;

@@ -12,28 +12,17 @@
 #include "base/options.h"
 #include "base/text.h"
 #include "cmd/limits.h"
-#include "etcd_files/bbolt.h"
+#include "cmd/offline/progress.h"
 #include "store/disk/file.h"
 
 struct etcd_file {
     const char *name;
-    int copy; /* of a pipe; -1: none */
     struct import *import;
     struct reader *reader;
 
-    bool shows_progress, on_terminal, has_open_line;
-    bool has_shown;
-    enum import_step shown_step;
-    unsigned shown_percent;
+    struct progress_line progress;
     uint64_t excesses;
 };
-
-static void close_line(struct etcd_file *f)
-{
-    if (f->has_open_line)
-        fputs("\r\033[K", stderr);
-    f->has_open_line = false;
-}
 
 static void show_progress(void *context, enum import_step step, unsigned percent)
 {
@@ -42,16 +31,8 @@ static void show_progress(void *context, enum import_step step, unsigned percent
                                         [IMPORT_KEYS] = "importing the keys"};
     struct etcd_file *f = context;
 
-    if (!f->on_terminal)
-        percent -= percent % ETCD_FILE_PERCENT_PER_LINE;
-    if (!f->shows_progress || (f->has_shown && step == f->shown_step && percent == f->shown_percent))
-        return;
-    close_line(f);
-    fprintf(stderr, "raftd: %s: %u%%%s", steps[step], percent, f->on_terminal ? "" : "\n");
-    f->has_open_line = f->on_terminal;
-    f->has_shown = true;
-    f->shown_step = step;
-    f->shown_percent = percent;
+    if (import_info(f->import)->size >= PROGRESS_QUIET_BYTES)
+        progress_line_update(&f->progress, steps[step], percent);
 }
 
 static void show_excess(void *context, const struct record *r)
@@ -62,49 +43,11 @@ static void show_excess(void *context, const struct record *r)
     if (++f->excesses > ETCD_FILE_OVER_LIMIT_LISTED)
         return;
     text_percent_encode(&key, view_of(r->key.data, MIN(r->key.size, ETCD_FILE_KEY_QUOTED_BYTES)));
-    close_line(f);
+    progress_line_erase(&f->progress);
     fprintf(stderr, "raftd: %s: too large: the key %.*s%s of revision %" PRIu64 " has %zu bytes, and its value %zu\n",
             f->name, (int)key.size, (const char *)key.data, r->key.size > ETCD_FILE_KEY_QUOTED_BYTES ? "..." : "",
             r->revision, r->key.size, r->value.size);
     bytes_clear(&key);
-}
-
-/* Refuses a pipe that has brought far more than the pages which its heads count. */
-static int check_length(int copy, uint64_t size, struct why *why)
-{
-    struct bbolt file;
-
-    if (size <= ETCD_FILE_UNUSED_BYTES)
-        return 0;
-    if (!bbolt_init(&file, copy, UINT64_MAX))
-        return why_set(why, file.err, "%s", file.why.text);
-    if ((size - ETCD_FILE_UNUSED_BYTES) / 2 > file.pages * file.page_size)
-        return why_set(why, ERR_CORRUPT,
-                       "the input continues far beyond the %" PRIu64
-                       " bytes of its pages: send only the snapshot, or specify its file",
-                       file.pages * file.page_size);
-    return 0;
-}
-
-/* The pages of a tree are in any order, so a pipe is copied to a file first. */
-static int copy_pipe(struct etcd_file *f, const struct etcd_file_source *source, struct why *why)
-{
-    struct reader *in = source->peeked;
-    int err = file_create_nameless(source->scratch, &f->copy);
-
-    while (err == 0 && reader_has(in, 1)) {
-        const uint64_t offset = in->offset;
-        const struct view piece = reader_take(in, in->rest.size);
-
-        err = file_write(f->copy, offset, piece.data, piece.size);
-        if (err == 0)
-            in->err = check_length(f->copy, in->offset, &in->why);
-    }
-    if (err != 0)
-        return why_set(why, err, "it cannot be copied to a temporary file in %.200s: %s",
-                       path_parent(source->scratch).text, strerror(errno));
-    *why = in->why;
-    return in->err;
 }
 
 /* etcd holds an exclusive flock on the file that it writes. */
@@ -121,7 +64,6 @@ struct etcd_file *etcd_file_open(const struct etcd_file_source *source)
     struct import_options o = {.fd = fileno(source->stream),
                                .size = source->peeked->size,
                                .scratch = source->scratch,
-                               .sort_memory = ETCD_FILE_SORT_BYTES,
                                .on_progress = show_progress,
                                .on_over_limit = show_excess,
                                .context = f};
@@ -129,16 +71,10 @@ struct etcd_file *etcd_file_open(const struct etcd_file_source *source)
     int err = 0;
 
     f->name = source->name;
-    f->copy = -1;
-    if (o.size != 0) {
+    if (o.size != 0)
         err = check_unused(o.fd, &why);
-    } else {
-        err = copy_pipe(f, source, &why);
-        o.fd = f->copy;
-        o.size = source->peeked->offset;
-    }
-    f->shows_progress = o.size >= ETCD_FILE_QUIET_BYTES;
-    f->on_terminal = isatty(STDERR_FILENO) == 1;
+    else
+        o.stream = source->peeked;
     f->import = import_new(&o);
     f->reader = import_reader(f->import);
     f->reader->err = err;
@@ -153,8 +89,6 @@ void etcd_file_close(struct etcd_file *f)
         return;
     reader_free(f->reader);
     import_free(f->import);
-    if (f->copy >= 0)
-        close(f->copy);
     free(f);
 }
 
@@ -165,7 +99,7 @@ struct reader *etcd_file_reader(struct etcd_file *f)
 
 const struct import_info *etcd_file_finish(struct etcd_file *f)
 {
-    close_line(f);
+    progress_line_erase(&f->progress);
     return import_info(f->import);
 }
 
@@ -198,6 +132,9 @@ void etcd_file_print_notes(const struct import_info *info)
     printf("Skipped: %" PRIu64 " old revision%s, and etcd's members.\n", info->old_revisions,
            text_plural(info->old_revisions));
     print_users(&info->auth);
+    if (info->extra == IMPORT_EXTRA_STALE)
+        printf("etcd has changed the data since raftd exported it, so tokens, rate limits and lease owners are not "
+               "restored.\n");
     if (info->lost_leases == 1)
         printf("1 key has a lease that etcd has lost. It is kept without a lease, and does not expire.\n");
     if (info->lost_leases > 1)

@@ -117,7 +117,8 @@ static int fill_datadir(struct restoration *r, struct why *why)
 
 int restore_dump(struct reader *dump, struct datadir *datadir, const char *name, struct why *why)
 {
-    const struct order order = {.name = name, .ignores_auth = true};
+    /* etcd would enforce users with these files, but certificates only by its own flags. */
+    const struct order order = {.name = name, .ignores_auth = dump_auth_mode(&dump->header) != AUTH_MODE_USERS};
     struct restoration r = {.order = &order, .backup = dump, .datadir = datadir};
 
     return fill_datadir(&r, why);
@@ -235,6 +236,8 @@ static int restore_from(FILE *file, const char *from, const struct order *order)
     const int err = restore(&r, file, from, &why);
     const struct import_info *etcd = r.of_etcd != NULL ? etcd_file_finish(r.of_etcd) : NULL;
 
+    if (etcd != NULL && etcd->extra == IMPORT_EXTRA_USED)
+        etcd = NULL; /* it is raftd's own backup in etcd's format */
     if (err == 0)
         print_result(&r, etcd);
     else if (r.backup->err != 0)

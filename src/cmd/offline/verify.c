@@ -49,29 +49,25 @@ static bool read_to_end(struct reader *r)
     return r->err == 0;
 }
 
-/* /tmp is often in memory. A container with a read-only root has only /dev/shm. */
-static const char *scratch_directory(void)
+static void print_backup(const char *name, const char *kind, const struct reader *r)
 {
-    static const char *const usual[] = {"/var/tmp", "/tmp", "/dev/shm"};
-    const char *chosen = getenv("TMPDIR");
-
-    if (chosen != NULL && chosen[0] != '\0')
-        return chosen;
-    for (size_t i = 0; i < sizeof usual / sizeof usual[0]; i++)
-        if (access(usual[i], W_OK | X_OK) == 0)
-            return usual[i];
-    return usual[0];
+    printf("%s: a whole %s of cluster %" PRIu64 ": %" PRIu64 " key%s as of entry %" PRIu64 " of term %" PRIu64 "\n",
+           name, kind, r->header.cluster, r->keys, text_plural(r->keys), r->header.position.index,
+           r->header.position.term);
+    print_users(name, &r->header.metadata.auth, &r->census);
 }
 
 static bool verify_snapshot_of_etcd(const char *name, FILE *file, struct reader *peeked)
 {
-    const struct path scratch = path_add(scratch_directory(), "/raftd-verify");
+    const struct path scratch = path_add(dir_temporary(), "/raftd-verify");
     struct etcd_file *f = etcd_file_open(
         &(struct etcd_file_source){.name = name, .stream = file, .peeked = peeked, .scratch = scratch.text});
     const bool whole = read_to_end(etcd_file_reader(f));
     const struct import_info *facts = etcd_file_finish(f);
 
-    if (whole) {
+    if (whole && facts->extra == IMPORT_EXTRA_USED) {
+        print_backup(name, "backup in etcd's format", etcd_file_reader(f));
+    } else if (whole) {
         printf("%s: a whole snapshot of etcd: %" PRIu64 " key%s and %" PRIu64 " lease%s as of revision %" PRIu64 "\n",
                name, facts->keys, text_plural(facts->keys), facts->leases, text_plural(facts->leases), facts->revision);
         etcd_file_print_notes(facts);
@@ -87,13 +83,9 @@ static bool verify_own_backup(const char *name, struct reader *r)
     const bool whole = reader_begin_backup(r) && read_to_end(r);
 
     if (whole)
-        printf("%s: a whole %s of cluster %" PRIu64 ": %" PRIu64 " key%s as of entry %" PRIu64 " of term %" PRIu64 "\n",
-               name, r->in_lines ? "backup" : "dump", r->header.cluster, r->keys, text_plural(r->keys),
-               r->header.position.index, r->header.position.term);
+        print_backup(name, r->in_lines ? "backup" : "dump", r);
     else
         print_fault(&name, r->why.text);
-    if (whole)
-        print_users(name, &r->header.metadata.auth, &r->census);
     return whole;
 }
 

@@ -479,6 +479,14 @@ static enum log_level level_of(const struct options *o)
     return LOG_LEVEL_INFO;
 }
 
+static int take_snapshot_format(struct options *o, struct why *why)
+{
+    o->etcd.sends_etcd_snapshots = strcmp(o->snapshot_format, "etcd") == 0;
+    if (!o->etcd.sends_etcd_snapshots && strcmp(o->snapshot_format, "raftd") != 0)
+        return why_set(why, ERR_INVALID, "-snapshot-format must be raftd or etcd, not \"%s\"", o->snapshot_format);
+    return 0;
+}
+
 int options_complete(struct options *o, struct why *why)
 {
     static int (*const complete[PROFILES])(struct options * o, struct why * why) = {
@@ -513,6 +521,8 @@ int options_complete(struct options *o, struct why *why)
     if (o->metrics != NULL && take_metrics(o, why) != 0)
         return ERR_INVALID;
     if (o->cors != NULL && take_origins(o, why) != 0)
+        return ERR_INVALID;
+    if (o->snapshot_format != NULL && take_snapshot_format(o, why) != 0)
         return ERR_INVALID;
     if (take_backups(o, why) != 0)
         return ERR_INVALID;

@@ -14,6 +14,7 @@ static const char *const abouts[PROFILES] = {
                        "raftd etcd -help      start with etcd's flags or configuration file\n"
                        "raftd restore -help   create a new cluster from a backup\n"
                        "raftd verify -help    check a backup, or the DATADIR of a stopped server\n"
+                       "raftd convert -help   write a snapshot that etcd can restore\n"
                        "raftd replay -help    replay and check a member's recording\n"
                        "raftd recover -help   recover from permanent quorum loss\n"),
     [PROFILE_RAFTEXAMPLE] = ("raftexample --id N --cluster URL[,URL...] --port PORT [--join]\n\n"

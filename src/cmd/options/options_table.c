@@ -132,6 +132,8 @@ static const struct option options[] = {
      .text = "close client connections that are idle for this long"},
     {RAFTD, KIND_TIME, "progress-notify", AT(progress_notify_ms), "MS", 100, 86400000, API_WATCH_PROGRESS_MS,
      .text = "interval of progress notifications for idle etcd watches"},
+    {RAFTD, KIND_TEXT, "snapshot-format", AT(snapshot_format), "raftd|etcd",
+     .text = "format of etcdctl snapshot save; by default raftd, or etcd if started as etcd"},
     {ALL, KIND_TIME, "slow-request", AT(slow_request_ms), "MS", 0, 86400000, 100,
      .text = "log requests that take at least this long, with a latency breakdown; 0 disables"},
     {ALL, KIND_FLAG, "v", AT(verbose), .text = "same as -debug"},

@@ -7,6 +7,8 @@
 #include "ctl/io/exit_status.h"
 #include "ctl/io/progress.h"
 #include "ctl/limits.h"
+#include "etcd_files/import.h"
+#include "store/disk/file.h"
 #include "wire/jsonl/jsonl.h"
 
 struct lease_time {
@@ -48,6 +50,54 @@ static void note_record(struct backup_file *f, const struct record *r)
         bytes_append(&f->leases, &(struct lease_time){record_lease_id(r->key), r->ttl_ms}, sizeof(struct lease_time));
 }
 
+static void exit_if_invalid(const struct reader *backup, const struct spool *file, enum backup_use use)
+{
+    const bool is_local = backup->err == ERR_NO_SPACE || backup->err == ERR_IO || backup->err == ERR_PERMISSION;
+
+    if (backup->err != 0)
+        errx(is_local ? EXIT_LOCAL_ERROR : EXIT_REFUSED, "%s%s, %s",
+             use == BACKUP_TO_RESTORE ? "nothing was changed: " : "", file->name, backup->why.text);
+}
+
+static bool is_etcd_snapshot(struct spool *file)
+{
+    struct reader *in = spool_reader(file);
+    const bool is_bbolt = reader_has_bbolt(in);
+
+    reader_free(in);
+    return is_bbolt;
+}
+
+/* Replaces the user's file by a temporary dump, which servers of every release can restore. */
+static void convert_etcd_snapshot(struct spool *file, enum backup_use use)
+{
+    const struct path scratch = path_add(dir_temporary(), "/raftctl");
+    struct progress progress = {.label = "converting", .unit = PROGRESS_BYTES};
+    struct reader *in = spool_reader(file);
+    struct import *import = import_new(&(struct import_options){.fd = file->fd,
+                                                                .size = file->content.size,
+                                                                .stream = file->content.data == NULL ? in : NULL,
+                                                                .scratch = scratch.text});
+    struct reader *dump = import_reader(import);
+    struct spool converted;
+
+    spool_open(&converted);
+    while (reader_has(dump, 1)) {
+        (void)reader_has(dump, READER_PIECE_BYTES); /* the import returns one record at a time */
+        spool_append(&converted, reader_take(dump, dump->rest.size));
+        progress_update(&progress, (struct progress_count){dump->offset, 0});
+    }
+    progress_end(&progress);
+    exit_if_invalid(dump, file, use);
+    reader_free(dump);
+    import_free(import);
+    reader_free(in);
+    converted.name = file->name;
+    spool_map(&converted);
+    spool_close(file);
+    *file = converted;
+}
+
 static void check(struct backup_file *f, enum backup_use use)
 {
     struct progress progress = {.label = "checking", .unit = PROGRESS_BYTES};
@@ -61,9 +111,7 @@ static void check(struct backup_file *f, enum backup_use use)
     }
     progress_update(&progress, (struct progress_count){backup->offset, f->spool.content.size});
     progress_end(&progress);
-    if (backup->err != 0)
-        errx(EXIT_REFUSED, "%s%s, %s", use == BACKUP_TO_RESTORE ? "nothing was changed: " : "", f->spool.name,
-             backup->why.text);
+    exit_if_invalid(backup, &f->spool, use);
     f->cluster = backup->header.cluster;
     f->revision = backup->header.metadata.store_revision;
     if (f->revision == 0) /* lines and old dumps name only an entry of the log */
@@ -77,6 +125,8 @@ void backup_file_open(struct backup_file *f, const char *path, struct view prefi
 {
     *f = (struct backup_file){.prefix = prefix, .leases.limit = BYTES_NO_LIMIT};
     spool_open_file(&f->spool, path);
+    if (is_etcd_snapshot(&f->spool))
+        convert_etcd_snapshot(&f->spool, use);
     if (begins_with_pair(&f->spool))
         errx(EXIT_REFUSED, "%s contains keys but is not a backup: use raftctl import", f->spool.name);
     check(f, use);

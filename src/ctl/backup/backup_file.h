@@ -1,4 +1,5 @@
-/* backup_file.h -- reads the keys from a backup file, in either of the two backup formats. */
+/* backup_file.h -- reads the keys from a backup file, which is a dump, JSON Lines or an etcd
+ * snapshot. */
 #ifndef CTL_BACKUP_BACKUP_FILE_H
 #define CTL_BACKUP_BACKUP_FILE_H
 

@@ -2,6 +2,7 @@
  * fills in the header of the response, and they ignore its failure. */
 #include "etcd/admin/maintenance.h"
 
+#include <inttypes.h>
 #include <openssl/evp.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,6 +10,7 @@
 
 #include "auth/users.h"
 #include "base/check.h"
+#include "base/log_limit.h"
 #include "etcd/limits.h"
 #include "etcd/rpc/forward.h"
 #include "etcd/rpc/offload.h"
@@ -255,7 +257,8 @@ void maintenance_handle_hash_kv(struct rpc *r)
 struct backup_stream {
     struct service_backup *backup; /* NULL: it is not open yet, or has been sent */
     EVP_MD_CTX *sha256;            /* of the bytes that have been sent */
-    uint64_t unsent_bytes;         /* of the backup and its padding */
+    enum service_consistency consistency;
+    uint64_t unsent_bytes; /* of the backup and its padding */
 };
 
 static void free_backup_stream(struct rpc *r)
@@ -326,8 +329,10 @@ static void open_backup(struct rpc *r)
     struct backup_stream *s = r->kept;
 
     CHECK(rpc_is_offloaded(r));
-    service_backup_open(r->api->node, is_administrator ? BACKUP_WITH_USERS : BACKUP_OF_KEYS, SERVICE_LINEARIZABLE,
+    service_backup_open(r->api->node, is_administrator ? BACKUP_WITH_USERS : BACKUP_OF_KEYS, s->consistency,
                         SERVICE_DEADLINE_MS, &s->backup, r->result);
+    if (r->result->code == SERVICE_OK && r->api->options.etcd.sends_etcd_snapshots)
+        service_backup_use_etcd_format(s->backup, r->result);
     if (!rpc_check_result(r))
         return;
     s->unsent_bytes = roundup(service_backup_info(s->backup)->size, DUMP_SEAL_BLOCK);
@@ -337,16 +342,36 @@ static void open_backup(struct rpc *r)
     rpc_offload_when_sent(r, send_next_blob);
 }
 
-/* service_backup_open has a barrier of its own. This one fills in the header of the responses, and
- * keeps a thread of the pool from waiting for a quorum that is not there. */
-static void after_backup_barrier(struct rpc *r)
+static void begin_backup(struct rpc *r, enum service_consistency consistency)
 {
     static const struct rpc_hooks hooks = {.end = free_backup_stream};
 
     if (!rpc_check_result(r))
         return;
-    rpc_keep(r, &hooks, xcalloc(1, sizeof(struct backup_stream)));
+    struct backup_stream *s = xcalloc(1, sizeof *s);
+    s->consistency = consistency;
+    rpc_keep(r, &hooks, s);
     rpc_offload_backup(r, open_backup);
+}
+
+static void after_stale_barrier(struct rpc *r)
+{
+    if (r->result->code == SERVICE_OK)
+        log_limited(LOG_LEVEL_WARN, "snapshots without a quorum",
+                    "snapshot taken without a quorum, so it may lack the latest writes: revision=%" PRIu64,
+                    r->result->store_revision);
+    begin_backup(r, SERVICE_STALE);
+}
+
+/* service_backup_open has a barrier of its own. This one fills in the header of the responses, and
+ * finds out whether there is a quorum, without occupying a thread of the pool. As in etcd, a
+ * survivor without a quorum sends what it has, because recovery starts with that snapshot. */
+static void after_backup_barrier(struct rpc *r)
+{
+    if (r->result->code == SERVICE_NO_QUORUM || r->result->code == SERVICE_NO_LEADER)
+        rpc_barrier(r, SERVICE_STALE, after_stale_barrier);
+    else
+        begin_backup(r, SERVICE_LINEARIZABLE);
 }
 
 void maintenance_handle_snapshot(struct rpc *r)
@@ -356,5 +381,5 @@ void maintenance_handle_snapshot(struct rpc *r)
     /* The empty key is the prefix of all keys. */
     if (!rpc_may(r, PERMISSION_READ, ALL_KEYS, NO_KEY))
         return;
-    rpc_barrier(r, SERVICE_LINEARIZABLE, after_backup_barrier);
+    rpc_barrier_within(r, SNAPSHOT_QUORUM_MS, after_backup_barrier);
 }

@@ -103,6 +103,13 @@ void rpc_barrier(struct rpc *r, enum service_consistency consistency, rpc_step *
     await_read(r, consistency, next);
 }
 
+void rpc_barrier_within(struct rpc *r, unsigned ms, rpc_step *next)
+{
+    service_call_barrier(call_of(r), SERVICE_LINEARIZABLE);
+    service_call_limit(call_of(r), ms);
+    await_read(r, SERVICE_LINEARIZABLE, next);
+}
+
 void rpc_write(struct rpc *r, const struct service_write *w, rpc_step *next)
 {
     struct service_write write = *w;

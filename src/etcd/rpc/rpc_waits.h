@@ -18,6 +18,8 @@ void rpc_get_lease(struct rpc *r, uint64_t id, enum service_consistency consiste
 /* Waits like a read, but reads no key. Afterwards the store is as current as `consistency`
  * requires. */
 void rpc_barrier(struct rpc *r, enum service_consistency consistency, rpc_step *next);
+/* Waits like a linearizable rpc_barrier, but gives up after `ms` milliseconds. */
+void rpc_barrier_within(struct rpc *r, unsigned ms, rpc_step *next);
 void rpc_write(struct rpc *r, const struct service_write *w, rpc_step *next);
 void rpc_write_steps(struct rpc *r, rpc_step *next); /* writes the transaction in r->txn_steps */
 /* rpc_suspend makes the RPC wait for an event that the handler tracks itself, such as obtaining a

@@ -8,7 +8,9 @@
 #include <sys/stat.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "base/err.h"
+#include "etcd_files/export.h"
 #include "server/service/limits.h"
 #include "server/service/service_private.h"
 #include "store/backup_directory.h"
@@ -32,7 +34,8 @@ void service_backup_file_failed(struct service_result *r, int err)
 struct service_backup {
     struct node *node;
     struct dump_file *file;
-    struct reader *reader;
+    struct reader *reader; /* of the file */
+    struct export *export; /* NULL unless the backup is sent in etcd's format */
     struct service_backup_info info;
 };
 
@@ -192,6 +195,26 @@ void service_scheduled_open(struct node *n, const struct backup_name *name, stru
     hand_out(b, out, r);
 }
 
+void service_backup_use_etcd_format(struct service_backup *b, struct service_result *r)
+{
+    const struct export_options options = {.backup = b->reader,
+                                           .dump = b->file,
+                                           .scratch = datadir_path(b->node->datadir, DATADIR_SCRATCH),
+                                           .seed = clock_random(),
+                                           .cancel = &b->node->leaving};
+    const int err = dump_read_header(b->reader) ? export_open(&options, &b->export, NULL) : b->reader->err;
+
+    if (err != 0)
+        service_backup_file_failed(r, err);
+    else
+        b->info.size = export_reader(b->export)->size;
+}
+
+static struct reader *output_of(const struct service_backup *b)
+{
+    return b->export != NULL ? export_reader(b->export) : b->reader;
+}
+
 const struct service_backup_info *service_backup_info(const struct service_backup *b)
 {
     return &b->info;
@@ -199,12 +222,14 @@ const struct service_backup_info *service_backup_info(const struct service_backu
 
 bool service_backup_read(struct service_backup *b, size_t size, struct bytes *out)
 {
-    size = (size_t)MIN(size, b->info.size - b->reader->offset);
-    if (size == 0 || !reader_has(b->reader, size))
+    struct reader *output = output_of(b);
+
+    size = (size_t)MIN(size, b->info.size - output->offset);
+    if (size == 0 || !reader_has(output, size))
         return false;
-    bytes_append(out, reader_take(b->reader, size).data, size);
+    bytes_append(out, reader_take(output, size).data, size);
     if (out->overflow)
-        return reader_fail(b->reader, ERR_TOO_LONG, "the buffer is full");
+        return reader_fail(output, ERR_TOO_LONG, "the buffer is full");
     return true;
 }
 
@@ -231,7 +256,7 @@ bool service_backup_next(struct service_backup *b, struct record *out)
 
 bool service_backup_failed(const struct service_backup *b)
 {
-    return b->reader->err != 0;
+    return output_of(b)->err != 0;
 }
 
 void service_backup_close(struct service_backup *b)
@@ -239,6 +264,7 @@ void service_backup_close(struct service_backup *b)
     if (b == NULL)
         return;
     atomic_fetch_sub(&b->node->backups, 1);
+    export_close(b->export);
     reader_free(b->reader);
     dump_file_free(b->file);
     free(b);

@@ -22,6 +22,7 @@
 #include "base/err.h"
 #include "base/log_limit.h"
 #include "base/logger.h"
+#include "etcd_files/import.h"
 #include "server/service/limits.h"
 #include "server/service/service_private.h"
 #include "store/disk/dump_file.h"
@@ -128,6 +129,33 @@ static bool receive(struct upload *u, struct reader *in, struct service_result *
     if (err != 0)
         service_backup_file_failed(r, err);
     return err == 0;
+}
+
+/* A snapshot of etcd is converted into a dump while it is received. `in` gets the dump's header,
+ * count and error, as if it had been that dump. */
+static bool receive_from_etcd(struct upload *u, struct reader *in, struct service_result *r)
+{
+    struct node *n = u->node;
+    struct import *import = import_new(&(struct import_options){
+        .stream = in, .scratch = datadir_path(n->datadir, DATADIR_SCRATCH), .cancel = &n->leaving});
+    struct reader *dump = import_reader(import);
+    const bool is_received = receive(u, dump, r);
+    const bool is_local_error = dump->err == ERR_NO_SPACE || dump->err == ERR_IO || dump->err == ERR_STOPPED;
+
+    in->header = dump->header;
+    in->keys = dump->keys;
+    if (in->err == 0 && is_local_error)
+        service_backup_file_failed(r, dump->err);
+    else if (in->err == 0)
+        in->err = why_set(&in->why, dump->err, "%s", dump->why.text);
+    reader_free(dump);
+    import_free(import);
+    return is_received;
+}
+
+static bool receive_any_format(struct upload *u, struct reader *in, struct service_result *r)
+{
+    return reader_has_bbolt(in) ? receive_from_etcd(u, in, r) : receive(u, in, r);
 }
 
 /* About how many bytes the records take in the store, with their pages filled. */
@@ -294,7 +322,7 @@ void service_upload(struct node *n, struct origin origin, struct reader *backup,
         if (!service_try_again(n, r->code, until))
             return;
     u.file = dump_file_new(datadir_path(n->datadir, DATADIR_SCRATCH));
-    if (receive(&u, backup, r) && store_takes(&u, &backup->header, r) && (u.bump == 0 || put_bump(&u, r)))
+    if (receive_any_format(&u, backup, r) && store_takes(&u, &backup->header, r) && (u.bump == 0 || put_bump(&u, r)))
         put_all(&u, r);
     bytes_clear(&u.part);
     dump_file_free(u.file);

@@ -69,6 +69,11 @@ uint64_t dump_file_size(const struct dump_file *f)
     return f->size;
 }
 
+int dump_file_descriptor(const struct dump_file *f)
+{
+    return f->fd;
+}
+
 void dump_file_drop_cache(struct dump_file *f)
 {
     if (f->fd >= 0)

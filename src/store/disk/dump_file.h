@@ -25,7 +25,8 @@ void dump_file_close(struct dump_file *f); /* does nothing if the file is not op
 int dump_file_open(struct dump_file *f, struct dump_id *id);
 /* Reads all `size` bytes, or returns ERR_CORRUPT or ERR_IO. */
 int dump_file_read(struct dump_file *f, uint64_t offset, void *out, size_t size);
-uint64_t dump_file_size(const struct dump_file *f); /* 0 if the file is not open */
+uint64_t dump_file_size(const struct dump_file *f);  /* 0 if the file is not open */
+int dump_file_descriptor(const struct dump_file *f); /* -1 if the file is not open */
 /* Drops the file's pages that are already on the disk from the kernel's page cache. */
 void dump_file_drop_cache(struct dump_file *f);
 /* These functions return a new reader for an open file, from its beginning, or for a stream that

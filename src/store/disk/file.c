@@ -88,6 +88,20 @@ int file_sync(const char *path)
     return open_and_sync(path, O_NONBLOCK); /* a named pipe must not block */
 }
 
+/* /tmp is often in memory. A container with a read-only root has only /dev/shm. */
+const char *dir_temporary(void)
+{
+    static const char *const usual[] = {"/var/tmp", "/tmp", "/dev/shm"};
+    const char *chosen = getenv("TMPDIR");
+
+    if (chosen != NULL && chosen[0] != '\0')
+        return chosen;
+    for (size_t i = 0; i < sizeof usual / sizeof usual[0]; i++)
+        if (access(usual[i], W_OK | X_OK) == 0)
+            return usual[i];
+    return usual[0];
+}
+
 int dir_sync(const char *path)
 {
     return open_and_sync(path, O_DIRECTORY);

@@ -37,6 +37,8 @@ int file_failed(struct why *why, const char *what, const char *path);
 uint64_t file_growth(uint64_t size);
 /* Returns the free bytes on the directory's disk, or UINT64_MAX if unknown. */
 uint64_t dir_free(const char *path);
+/* Returns the directory for large temporary files: TMPDIR if it is set, or else a writable one. */
+const char *dir_temporary(void);
 int dir_sync(const char *path);        /* makes the directory's entries durable */
 int dir_sync_parent(const char *path); /* `path` may be a file or a directory */
 /* Creates the directory and any missing parents, durably and with mode 0700. */

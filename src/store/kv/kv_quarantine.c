@@ -58,6 +58,13 @@ int kv_store_quarantine_closed(const char *path, const char *reason)
     return write_note(path, QUARANTINED, reason);
 }
 
+bool kv_store_is_quarantined_closed(const char *path)
+{
+    struct kv_quarantine quarantine;
+
+    return kv_quarantine_read(path, &quarantine) != 0 || quarantine.there;
+}
+
 static int forget(const char *path)
 {
     int err = env_remove(path_add(path, ASIDE).text);

@@ -204,6 +204,8 @@ void kv_dump_rest(uint64_t began, const atomic_bool *cancel);
 int kv_store_quarantine(struct kv_store *s, const char *reason);
 /* Works like kv_store_quarantine, for the closed store at `path`. */
 int kv_store_quarantine_closed(const char *path, const char *reason);
+/* Returns whether the closed store at `path` is quarantined, or its marker cannot be read. */
+bool kv_store_is_quarantined_closed(const char *path);
 /* Removes the quarantine marker of a store that is known to be valid. Do not call it during
  * kv_store_quarantine or kv_store_load. */
 int kv_store_end_quarantine(struct kv_store *s);

@@ -120,6 +120,14 @@ struct auth_record {
     struct rate_limits limits; /* AUTH_RATE_LIMITS; at least one limit is not 0 */
 };
 
+/* Returns whether the user was imported from an etcd that had authentication disabled, and cannot
+ * log in yet. The other arguments are those of struct auth_metadata. */
+static inline bool auth_user_is_inactive(const struct auth_record *user, bool is_on, uint64_t disabled_revision)
+{
+    /* Only an import gives a user the first generation. */
+    return user->generation == AUTH_FIRST_REVISION && !is_on && disabled_revision == 0;
+}
+
 /* In the store and in dumps, an auth_record is a struct record. Its key consists of the kind and
  * the name, so records sort in that order. The name of an AUTH_HOLDER is the role's name, a zero
  * byte, and the user's name. */

@@ -51,9 +51,7 @@ bool json_line_u64(const struct json_line_field *field, uint64_t *out);
     "it holds base64, as etcdctl and consul write it: raftd restore reads the file of etcdctl snapshot save, and "     \
     "raftd-recipes(7) shows the jq command for consul"
 
-#define JSON_LINE_ETCD                                                                                                 \
-    "it is an etcd snapshot, which can only be restored to a new cluster: use raftd restore FILE DATADIR "             \
-    "(raftd-etcd(7), MIGRATING FROM ETCD)"
+#define JSON_LINE_ETCD "it is an etcd snapshot: raftctl restore and PUT /backup replace all keys with its contents"
 
 /* These functions return a message for a line that was rejected. json_line_document checks whether
  * the whole file has another known format, and returns NULL if not. Its `text` is the line and any

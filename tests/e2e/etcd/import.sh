@@ -108,8 +108,10 @@ matches "a pipe that goes on after the snapshot is not copied for ever" 'the inp
     "$(ulimit -f 100000 && cat empty /dev/zero | said verify -)"
 answers HEAD 1 /backup 200
 cluster=$(header Raftd-Cluster)
-answers PUT 1 /backup 400 -H "If-Match: \"$cluster\"" -T full
-matches "PUT /backup names the command" 'an etcd snapshot.*raftd restore FILE DATADIR.*nothing was changed' "$body"
+answers PUT 1 /backup 400 -H "If-Match: \"$cluster\"" -T <(head -c 20000 full)
+matches "PUT /backup refuses a truncated snapshot" 'truncated.*nothing was changed' "$body"
+answers PUT 1 /backup 200 -H "If-Match: \"$cluster\"" -T full
+matches "and restores a whole one" '"keys":[1-9]' "$body"
 stop 1
 matches "a directory in use stays" 'node.1.*status 1$' "$(said restore full node.1)"
 matches "as it was" 'sound.*status 0$' "$(said verify node.1)"

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# The examples in shell of raftd-etcd(7), from the page, with the move from a real etcd and back.
-# The others run in python.sh and patroni.sh. Also the copy in raftd-recipes(7), which makes no key
-# with a lease permanent.
+# The examples in shell of raftd-etcd(7), from the page, with the move from a real etcd. The
+# others run in export.sh, python.sh and patroni.sh. Also the copy in raftd-recipes(7), which makes
+# no key with a lease permanent.
 . "$(dirname "$0")/lib.sh"
 need_programs etcd etcdctl jq
 begin 15
@@ -31,21 +31,6 @@ equals "etcd has the keys" 7 "$(wc -l <"$dir/expected")"
 run_example 'MIGRATING FROM ETCD'
 start_cluster 3
 check "the move brings all keys" cmp "$dir/expected" <(pairs 3)
-
-are_mirrored() {
-    pause 0.2
-    cmp -s <(pairs 1) <(pairs 9)
-}
-
-equals "etcd is emptied" 7 "$(at 9 del '' --prefix)"
-bash -c "exec env $(example 'Migrating back to etcd')" >"$dir/mirror.out" 2>&1 </dev/null &
-helpers+=($!)
-eventually "make-mirror copies the keys back" 10 are_mirrored
-answers PUT 1 /db/later 201 -L -d x
-equals "a key is deleted" 1 "$(at 1 del empty)"
-eventually "and their changes" 10 are_mirrored
-equals "without their leases" '"Lease" : 0' "$(at 9 get leased -w fields | grep Lease)"
-kill_own "${helpers[-1]}"
 
 matches "etcdctl" $'^OK\nblueonly one at a time(\nlocalhost:[0-9]+, [0-9a-f]+, 3.5.30, [^\n]*){3}$' "$(run_example etcdctl)"
 equals "the gateway with curl" blue "$(run_example 'The gateway with curl' | jq -r '.kvs[0].value | @base64d')"

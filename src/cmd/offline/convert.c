@@ -1,0 +1,304 @@
+/* raftd convert: writes a snapshot in etcd's format (etcd_files/export.h), from a backup, from
+ * another such snapshot, or from the data directory of a stopped member. */
+#include "cmd/subcommand.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <openssl/evp.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+
+#include "auth/limits.h"
+#include "auth/passwords.h"
+#include "base/check.h"
+#include "base/clock.h"
+#include "base/text.h"
+#include "cmd/as_etcd/as_etcd.h"
+#include "cmd/limits.h"
+#include "cmd/offline/datadir_backup.h"
+#include "cmd/offline/etcd_file.h"
+#include "cmd/offline/progress.h"
+#include "etcd_files/export.h"
+#include "store/disk/file.h"
+#include "store/lmdb/guard.h"
+
+struct conversion {
+    const char *source, *target;
+    /* The target's name until it is complete, and the prefix of temporary files. */
+    struct path draft;
+    struct bytes root_password; /* a bcrypt hash, or empty */
+
+    FILE *stream;
+    struct reader *input;      /* reads `stream` or `dump` */
+    struct dump_file *dump;    /* NULL unless the source is a data directory or a dump in a file */
+    struct etcd_file *of_etcd; /* NULL unless the source is a snapshot in etcd's format */
+    struct reader *backup;     /* `input`, or the reader of `of_etcd` */
+
+    struct export *export;
+    struct bytes token_users; /* their names, for the report */
+    struct progress_line progress;
+};
+
+/* ---- the password ---- */
+
+static int hash_password_file(const char *path, struct bytes *hash, struct why *why)
+{
+    char text[2 * PASSWORD_MAX_BYTES];
+    const int size = file_load(path, text, sizeof text);
+
+    if (size < 0)
+        return file_explain(why, size, "read", path);
+    struct view password = view_of(text, (size_t)size);
+
+    (void)text_skip(&password, "\xef\xbb\xbf"); /* the byte-order mark */
+    password = text_trim(password, "\r\n");
+    if (password.size == 0 || memchr(password.data, '\n', password.size) != NULL || !password_hash_now(password, hash))
+        return why_set(why, ERR_INVALID, "%.200s must contain one line of UTF-8, with a password of 1 to %u bytes",
+                       path, (unsigned)PASSWORD_MAX_BYTES);
+    return 0;
+}
+
+/* ---- the source; these functions return errors without its name ---- */
+
+static int error_of(const struct reader *r, struct why *why)
+{
+    *why = r->why;
+    return r->err;
+}
+
+static int open_datadir(struct conversion *c, const char *path, struct why *why)
+{
+    c->dump = dump_file_new(c->draft.text);
+    int err = file_explain(why, dump_file_create_nameless(c->dump), "create", c->draft.text);
+
+    guard_install();
+    if (err == 0)
+        err = datadir_backup(path, c->draft.text, c->dump, why);
+    if (err != 0)
+        return err;
+    c->backup = c->input = dump_file_reader(c->dump);
+    (void)dump_read_header(c->backup);
+    return error_of(c->backup, why);
+}
+
+static int open_file(struct conversion *c, const char *path, struct why *why)
+{
+    c->stream = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
+    if (c->stream == NULL)
+        return why_set(why, ERR_IO, "%s", strerror(errno));
+    c->backup = c->input = dump_stream_reader(c->stream);
+    if (reader_has_bbolt(c->input)) {
+        c->of_etcd = etcd_file_open(&(struct etcd_file_source){
+            .name = path, .stream = c->stream, .peeked = c->input, .scratch = c->draft.text});
+        c->backup = etcd_file_reader(c->of_etcd);
+        return error_of(c->backup, why);
+    }
+    if (!reader_begin_backup(c->backup) || c->backup->in_lines || c->backup->size == 0 || c->stream == stdin)
+        return error_of(c->backup, why);
+    c->dump = dump_file_new(path);
+    return file_explain(why, dump_file_open(c->dump, NULL), "read", path);
+}
+
+static void report_reading(void *context)
+{
+    struct conversion *c = context;
+    const struct reader *r = c->backup;
+
+    if (r->size >= PROGRESS_QUIET_BYTES)
+        progress_line_update(&c->progress, "reading the backup", (unsigned)(MIN(r->offset, r->size) * 100 / r->size));
+}
+
+static void add_token_user(void *context, struct view name)
+{
+    struct conversion *c = context;
+
+    bytes_append_text(&c->token_users, "    ");
+    text_percent_encode(&c->token_users, name);
+    bytes_append_char(&c->token_users, '\n');
+}
+
+static int read_source(struct conversion *c, struct why *why)
+{
+    const struct path path = as_etcd_find_datadir(c->source);
+    struct stat st;
+    const bool is_directory = stat(path.text, &st) == 0 && S_ISDIR(st.st_mode);
+    int err = is_directory ? open_datadir(c, path.text, why) : open_file(c, c->source, why);
+    const struct export_options options = {
+        .backup = c->backup,
+        .dump = c->dump,
+        .scratch = c->draft.text,
+        .seed = clock_random(),
+        .auth = {.root_password = bytes_view(&c->root_password), .on_token_user = add_token_user, .context = c},
+        .on_progress = report_reading,
+        .context = c};
+
+    if (err == 0)
+        err = export_open(&options, &c->export, why);
+    if (c->of_etcd != NULL)
+        (void)etcd_file_finish(c->of_etcd);
+    return err;
+}
+
+/* ---- the target ---- */
+
+static int write_pages(struct conversion *c, struct dump_file *file)
+{
+    struct reader *pages = export_reader(c->export);
+    EVP_MD_CTX *sha256 = EVP_MD_CTX_new();
+    uint8_t digest[DUMP_SEAL_SIZE];
+    int err = 0;
+
+    CHECK_ALLOC(sha256 != NULL);
+    CHECK_ALLOC(EVP_DigestInit(sha256, EVP_sha256()) == 1);
+    while (err == 0 && pages->offset < pages->size) {
+        const size_t size = (size_t)MIN(CONVERT_PIECE_BYTES, pages->size - pages->offset);
+
+        if (!reader_has(pages, size))
+            break;
+        const struct view piece = reader_take(pages, size);
+        CHECK(EVP_DigestUpdate(sha256, piece.data, piece.size) == 1);
+        err = dump_file_write(file, dump_file_size(file), piece);
+        if (pages->size >= PROGRESS_QUIET_BYTES)
+            progress_line_update(&c->progress, "writing the snapshot", (unsigned)(pages->offset * 100 / pages->size));
+    }
+    CHECK(EVP_DigestFinal(sha256, digest, NULL) == 1);
+    EVP_MD_CTX_free(sha256);
+    if (err == 0)
+        err = pages->err;
+    return err == 0 ? dump_file_write(file, dump_file_size(file), view_of(digest, sizeof digest)) : err;
+}
+
+static int write_target(struct conversion *c, struct why *why)
+{
+    struct dump_file *file = dump_file_new(c->draft.text);
+    int err = file_remove(c->draft.text);
+
+    if (err == 0)
+        err = dump_file_create_new(file);
+    if (err == 0)
+        err = write_pages(c, file);
+    if (err == 0)
+        err = dump_file_publish(file, c->target);
+    dump_file_free(file);
+    if (err == 0)
+        return 0;
+    (void)file_remove(c->draft.text);
+    return why_set(why, err, "cannot write %.200s, which needs %" PRIu64 " bytes: %s", c->target,
+                   export_reader(c->export)->size + DUMP_SEAL_SIZE, err_text(err));
+}
+
+/* The rename would replace a device, a pipe or a link, where the user meant to write into it. */
+static int check_target(const char *target, struct why *why)
+{
+    struct stat st;
+
+    if (strcmp(target, "-") == 0 || (lstat(target, &st) == 0 && !S_ISREG(st.st_mode)))
+        return why_set(why, ERR_INVALID, "%.200s is not a regular file: specify the name of the new snapshot", target);
+    return 0;
+}
+
+/* ---- the report ---- */
+
+static void print_authentication(const struct conversion *c, const struct export_auth_info *auth)
+{
+    const enum auth_mode mode = dump_auth_mode(&c->backup->header);
+
+    if (auth->is_enabled || auth->users + auth->roles > 0)
+        printf(
+            "It has %s.\n",
+            auth_summarise(&(struct auth_census){.users = auth->users, .roles = auth->roles}, auth->is_enabled).text);
+    if (c->token_users.size > 0)
+        printf("etcd has no tokens. These users need a password (etcdctl user passwd NAME):\n%.*s",
+               (int)c->token_users.size, (const char *)c->token_users.data);
+    if (auth->is_enabled && !auth->has_administrator)
+        printf("Warning: no administrator has a password, and users of a -users file are not included.\n"
+               "To be able to log in to etcd, convert again with -root-password FILE.\n");
+    if (c->root_password.size > 0)
+        printf("With -root-password, raftd does not recover tokens, rate limits and lease owners from this file.\n");
+    else if (mode == AUTH_MODE_CERTIFICATES)
+        printf("The cluster required client certificates. Start etcd with --client-cert-auth to keep that.\n");
+    else if (mode == AUTH_MODE_UNKNOWN)
+        printf(
+            "Warning: the source does not record whether its cluster had -users or -tls-client-ca. etcd will\n"
+            "admit every client, unless you start it with --client-cert-auth, or convert with -root-password FILE.\n");
+}
+
+static void print_result(const struct conversion *c)
+{
+    const struct export_info *info = export_info(c->export);
+
+    printf("%s is an etcd snapshot with %" PRIu64 " key%s and %" PRIu64 " lease%s as of revision %" PRIu64 ".\n",
+           c->target, info->keys, text_plural(info->keys), info->leases, text_plural(info->leases), info->revision);
+    if (info->keys_with_ttl > 0)
+        printf("Keys with a TTL, each of which gets a lease of its own: %" PRIu64 ".\n", info->keys_with_ttl);
+    print_authentication(c, &info->auth);
+    printf("Restore it with etcdutl snapshot restore; see raftd-etcd(7), RETURNING TO ETCD.\n");
+}
+
+/* ---- the command ---- */
+
+static void conversion_clear(struct conversion *c)
+{
+    export_close(c->export);
+    etcd_file_close(c->of_etcd);
+    if (c->input != NULL)
+        reader_free(c->input);
+    dump_file_free(c->dump);
+    if (c->stream != NULL)
+        fclose(c->stream);
+    bytes_clear(&c->root_password);
+    bytes_clear(&c->token_users);
+}
+
+static int convert(struct conversion *c, const char *password_file, struct why *why)
+{
+    struct why cause = {""};
+    int err = check_target(c->target, why);
+
+    if (err == 0 && password_file != NULL)
+        err = hash_password_file(password_file, &c->root_password, why);
+    if (err != 0)
+        return err;
+    err = read_source(c, &cause);
+    if (err != 0)
+        return why_set(why, err, "%.150s: %s", c->source, cause.text);
+    return write_target(c, why);
+}
+
+int convert_main(int argc, char **argv)
+{
+    const char *password_file = NULL, *arguments[2] = {NULL, NULL};
+    const struct subcommand command = {
+        .name = "convert",
+        .usage = "[options] BACKUP|DATADIR FILE",
+        .about = "Writes FILE, a snapshot that etcd can restore, from a backup (- for standard\n"
+                 "input) or from the DATADIR of a stopped server, which it does not change.",
+        .options = {{"root-password", "FILE", "enable authentication, with this password for root", NULL,
+                     &password_file}},
+        .operands = {"BACKUP or DATADIR", "FILE"},
+    };
+    const int status = subcommand_parse(&command, argc, argv, arguments);
+    struct why why = {""};
+
+    if (status != SUBCOMMAND_RUNS)
+        return status;
+    if (etcd_file_refuse_directory(as_etcd_find_datadir(arguments[0]).text))
+        return EXIT_FAILURE;
+    struct conversion c = {.source = arguments[0],
+                           .target = arguments[1],
+                           .draft = path_add(arguments[1], ".part"),
+                           .root_password.limit = BYTES_NO_LIMIT,
+                           .token_users.limit = BYTES_NO_LIMIT};
+    const int err = convert(&c, password_file, &why);
+
+    progress_line_erase(&c.progress);
+    if (err == 0)
+        print_result(&c);
+    else
+        fprintf(stderr, "raftd: %s\n", why.text);
+    conversion_clear(&c);
+    return err == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}

@@ -1,0 +1,113 @@
+#include "cmd/offline/datadir_backup.h"
+
+#include <stdlib.h>
+
+#include "cmd/limits.h"
+#include "store/datadir.h"
+#include "store/disk/file.h"
+#include "store/kv/kv_store.h"
+#include "store/log/log_store.h"
+#include "wire/entry.h"
+
+/* Returns ERR_AGAIN if the store has rolled the batch back, and it must be repeated. */
+static int apply_batch(struct kv_store *kv, struct log_store *log, raft_index first, raft_index last, struct why *why)
+{
+    struct command_result results[RECOVER_BATCH_ENTRIES];
+    struct entry *entries[RECOVER_BATCH_ENTRIES];
+    unsigned count = 0;
+    int err = log_store_read(log, first, last, RECOVER_BATCH_BYTES, RECOVER_BATCH_ENTRIES, entries, &count);
+
+    if (err != 0)
+        return why_set(why, err, "the log cannot be read: %s", err_text(err));
+    err = kv_store_apply(kv, entries, count, results, NULL, NULL);
+    if (err == 0)
+        err = kv_store_commit(kv);
+    if (err != 0)
+        kv_store_explain(kv, err, why);
+    while (count > 0)
+        entry_unref(entries[--count]);
+    return err;
+}
+
+static int apply_log(struct kv_store *kv, struct log_store *log, struct why *why)
+{
+    struct kv_position position;
+    struct log_state state;
+    int err = log_store_state(log, &state);
+
+    if (err != 0)
+        return why_set(why, err, "the log cannot be read: %s", err_text(err));
+    while (err == 0 || err == ERR_AGAIN) {
+        err = kv_store_position(kv, &position);
+        if (err != 0)
+            return why_set(why, err, "the store cannot be read: %s", err_text(err));
+        if (position.applied.index == state.last || log_is_superseded(&state, position.applied))
+            return 0;
+        if (!log_holds(&state, position.applied))
+            return why_set(why, ERR_CORRUPT, "the store is older than the beginning of the log: use another member");
+        err = apply_batch(kv, log, position.applied.index + 1, state.last, why);
+    }
+    return err;
+}
+
+/* A data directory does not record whether its member had -users or -tls-client-ca. */
+static int write_backup(const struct identity *i, struct kv_store *kv, struct dump_file *file, struct why *why)
+{
+    const enum auth_mode mode = auth_mode_needs_credentials(i->backup_auth) ? i->backup_auth : AUTH_MODE_UNKNOWN;
+    struct dump_id id;
+    const int err = kv_store_backup(kv, i->cluster, BACKUP_WITH_USERS, mode, file, NULL, &id);
+
+    if (err == ERR_CORRUPT)
+        return why_set(why, err, "the store is corrupt: use another member, or see raftd recover -salvage");
+    return err == 0 ? 0 : why_set(why, err, "a temporary backup cannot be written: %s", err_text(err));
+}
+
+static int back_up_copy(struct datadir *d, const char *directory, struct dump_file *file, struct why *why)
+{
+    struct log_store *log = NULL;
+    struct kv_store *kv = NULL;
+    bool is_copied = false;
+    int err = log_store_open_read_only(datadir_path(d, DATADIR_LOG), OFFLINE_MAX_SIZE, &log, why);
+
+    if (err == 0)
+        err = datadir_keep_store(d, directory, &is_copied, why);
+    if (err == 0 && !is_copied)
+        err = why_set(why, ERR_NO_SPACE, "%.200s needs twice the size of the store in free space",
+                      path_parent(directory).text);
+    if (err == 0)
+        err = kv_store_open(path_add(directory, "/kv").text, OFFLINE_MAX_SIZE, OFFLINE_READERS, &kv, why);
+    if (err == 0)
+        err = apply_log(kv, log, why);
+    if (err == 0)
+        err = write_backup(datadir_identity(d), kv, file, why);
+    kv_store_close(kv);
+    log_store_close(log);
+    return err;
+}
+
+static int check_member(const struct datadir *d, struct why *why)
+{
+    if (datadir_identity(d)->joined == 0)
+        return why_set(why, ERR_INVALID, "it has not joined a cluster yet, so it has no data");
+    if (kv_store_is_quarantined_closed(datadir_path(d, DATADIR_KV)))
+        return why_set(why, ERR_CORRUPT, "its store is quarantined: use another member, or see raftd recover -salvage");
+    return datadir_check_log(d, why);
+}
+
+int datadir_backup(const char *path, const char *scratch, struct dump_file *file, struct why *why)
+{
+    struct path directory = path_add(scratch, ".XXXXXX");
+    struct datadir *d = NULL;
+    int err = datadir_open_read_only(path, &d, why);
+
+    if (err == 0)
+        err = check_member(d, why);
+    if (err == 0 && mkdtemp(directory.text) == NULL)
+        err = file_failed(why, "create", directory.text);
+    if (err == 0) {
+        err = back_up_copy(d, directory.text, file, why);
+        (void)file_remove_tree(directory.text, NULL);
+    }
+    datadir_close(d);
+    return err;
+}

@@ -1,0 +1,14 @@
+/* datadir_backup.h -- makes a backup from the data directory of a stopped member, without changing
+ * its keys or its log. */
+#ifndef CMD_OFFLINE_DATADIR_BACKUP_H
+#define CMD_OFFLINE_DATADIR_BACKUP_H
+
+#include "store/disk/dump_file.h"
+
+/* Writes the backup, with users, to `file`, which must be empty and open for writing. It includes
+ * every entry of the log, as raftd recover would, because the member cannot know which of the last
+ * entries were committed. These entries are applied to a temporary copy of the store, in a
+ * directory whose name begins with `scratch`. */
+int datadir_backup(const char *path, const char *scratch, struct dump_file *file, struct why *why);
+
+#endif

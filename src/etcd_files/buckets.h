@@ -1,0 +1,76 @@
+/* buckets.h -- the records in the buckets of an etcd snapshot, which import.c reads and export.c
+ * writes. Integers outside protobuf messages are big-endian.
+ *
+ * etcd's own buckets (import_auth.h describes auth, authRoles and authUsers):
+ *
+ *     key     u64 revision, "_", u64 number of the change in it, and "t" for a deletion
+ *             -> struct bucket_key_value, which for a deletion has only the key;
+ *             or an empty value, for the revision to which an etcd restore has jumped
+ *     lease   u64 id -> struct bucket_lease
+ *     meta    scheduledCompactRev, finishedCompactRev -> a revision as in `key`
+ *
+ * The extra bucket, named "raftd", holds what etcd cannot express. etcd ignores it, but copies it
+ * into every later snapshot.
+ *
+ *     "a", the key of an auth record -> that record's value (wire/auth/auth.h)
+ *     "h"                            -> struct extra_header
+ *     "l", u64 lease id              -> struct extra_lease
+ *
+ * The extra bucket is stale once etcd has changed a key, a user, a role or the authentication
+ * setting: it could then revive a deleted user. Its header therefore has a fingerprint of etcd's
+ * buckets as they were exported, and an import ignores the bucket unless the fingerprint matches.
+ * A compaction, a defragmentation and etcd's own restore leave the fingerprint unchanged. */
+#ifndef ETCD_FILES_BUCKETS_H
+#define ETCD_FILES_BUCKETS_H
+
+#include "wire/protobuf.h"
+
+#define BUCKET_REVISION_SIZE 17u /* bytes of a key of the bucket "key", without the "t" */
+#define BUCKET_CHANGE_AT     9u  /* the offset of the change's number in such a key */
+
+struct bucket_key_value {
+    struct view key;
+    int64_t created, revision, version;
+    struct view value;
+    int64_t lease;
+};
+extern const struct pb_field bucket_key_value_fields[];
+
+struct bucket_lease {
+    int64_t id, ttl_s;
+};
+extern const struct pb_field bucket_lease_fields[];
+/* Returns a TTL in etcd's unit, seconds, rounded up so that nothing expires early. */
+int64_t bucket_ttl_s(uint64_t ttl_ms);
+
+#define EXTRA_BUCKET "raftd"
+#define EXTRA_FORMAT 1 /* an import ignores an extra bucket of any other format */
+#define EXTRA_AUTH   "a"
+#define EXTRA_HEADER "h"
+#define EXTRA_LEASE  "l"
+
+struct extra_header {
+    int64_t format;
+    int64_t revision; /* the store's revision at the export */
+    int64_t fingerprint;
+    int64_t cluster;
+    int64_t auth_mode;                                    /* an enum auth_mode */
+    int64_t is_auth_on, auth_revision, disabled_revision; /* as in struct auth_metadata */
+    /* Of the last log entry that the backup includes. */
+    int64_t index, term;
+};
+extern const struct pb_field extra_header_fields[];
+
+struct extra_lease {
+    int64_t ttl_ms;
+    struct view owner;    /* the user who granted the lease; may be empty */
+    int64_t is_generated; /* true if the lease only stands for the TTL of a single key */
+};
+extern const struct pb_field extra_lease_fields[];
+
+/* The fingerprint is the sum of this hash over two sets of pairs. One is every pair of the three
+ * auth buckets. The other is every change in the bucket "key", with an empty value, except for
+ * deletions up to the exported revision. */
+uint64_t extra_fingerprint(const char *bucket, struct view key, struct view value);
+
+#endif

@@ -1,0 +1,53 @@
+/* export.h -- converts a backup into a snapshot in etcd's format (buckets.h), which etcd 3.4 and
+ * later can restore. It has the keys with their revisions and versions, the leases, and the users
+ * and roles. It has no history: the snapshot is compacted up to its revision.
+ *
+ * etcd has no TTLs for single keys, so each such key gets a lease of its own. export_auth.h
+ * describes how users are mapped. The extra bucket lets an import reverse both.
+ *
+ * A backup is ordered by key, and a snapshot by revision. The export sorts the positions of the
+ * values in a temporary file, and reads each value when its page is requested. The snapshot is thus
+ * never stored, and memory does not depend on the number of keys. */
+#ifndef ETCD_FILES_EXPORT_H
+#define ETCD_FILES_EXPORT_H
+
+#include <stdatomic.h>
+
+#include "etcd_files/export_auth.h"
+#include "store/disk/dump_file.h"
+#include "wire/reader.h"
+
+struct export_options {
+    struct reader *backup; /* its header has been read, and nothing else */
+    /* The file that `backup` reads, if that is a dump. It must stay open until export_close. If
+     * this is NULL, the keys and values are copied to a temporary file. */
+    struct dump_file *dump;
+    const char *scratch; /* the path prefix for temporary files */
+    /* A random number, so that no client can predict the generated lease IDs. */
+    uint64_t seed;
+    struct export_auth_options auth;
+    const atomic_bool *cancel;          /* export_open fails once this is true; may be NULL */
+    void (*on_progress)(void *context); /* called for each record of the backup; may be NULL */
+    void *context;
+};
+
+struct export_info {
+    uint64_t revision;
+    uint64_t keys, leases; /* `leases` excludes the generated ones */
+    uint64_t keys_with_ttl;
+    struct export_auth_info auth;
+};
+
+struct export;
+
+/* Reads and verifies the whole backup, and computes the size of the snapshot. Returns the error of
+ * the backup, ERR_STOPPED, or an error of file.h for a temporary file. */
+int export_open(const struct export_options *options, struct export **out, struct why *why);
+void export_close(struct export *e); /* `e` may be NULL */
+const struct export_info *export_info(const struct export *e);
+/* Returns the reader of the snapshot's pages, which belongs to the export. Its `size` is a multiple
+ * of DUMP_SEAL_BLOCK. etcd's restore also needs the SHA-256 of the pages, which the caller
+ * appends. */
+struct reader *export_reader(struct export *e);
+
+#endif

@@ -1,0 +1,38 @@
+/* export_auth.h -- writes the users, roles and authentication setting of a backup in the form that
+ * etcd stores them (import_auth.h). Nobody gets access that raftd would have denied:
+ *
+ * - Authentication is enabled if the cluster required users, even if only -users did so. The users
+ *   of that file are not in a backup.
+ * - etcd has no tokens, so a user who has only a token cannot log in until it is given a password.
+ * - etcd grants permissions only to roles, so a user's direct permissions become a generated role.
+ * - etcd has no rate limits.
+ *
+ * The original records are also copied to the extra bucket (buckets.h). */
+#ifndef ETCD_FILES_EXPORT_AUTH_H
+#define ETCD_FILES_EXPORT_AUTH_H
+
+#include "wire/reader.h"
+
+struct export_auth_options {
+    /* Unless this is empty, authentication is enabled, and etcd gets the administrator "root" with
+     * this bcrypt hash. An import then ignores the extra bucket. */
+    struct view root_password;
+    /* Called for each user who has a token but no password; may be NULL. */
+    void (*on_token_user)(void *context, struct view name);
+    void *context;
+};
+
+struct export_auth_info {
+    bool is_enabled;        /* etcd will require users to log in */
+    bool has_administrator; /* a user with the role root has a password */
+    uint64_t users, roles;  /* `roles` includes the generated ones */
+};
+
+struct export_pairs;
+
+/* Reads the auth records of `backup`, and adds the resulting pairs. Errors are stored in `backup`
+ * and `pairs`. */
+void export_auth(struct reader *backup, const struct export_auth_options *options, struct export_pairs *pairs,
+                 struct export_auth_info *info);
+
+#endif

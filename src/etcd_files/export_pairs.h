@@ -1,0 +1,64 @@
+/* export_pairs.h -- collects the pairs of a snapshot in any order, and returns them sorted by
+ * bucket and key, as often as needed. The values stay in files until they are read.
+ *
+ * The first error is sticky, and is described in `why`. */
+#ifndef ETCD_FILES_EXPORT_PAIRS_H
+#define ETCD_FILES_EXPORT_PAIRS_H
+
+#include "base/err.h"
+#include "etcd_files/buckets.h"
+#include "etcd_files/sorter.h"
+#include "store/disk/dump_file.h"
+
+/* In the order of their names. */
+enum export_bucket {
+    EXPORT_AUTH,
+    EXPORT_ROLES,
+    EXPORT_USERS,
+    EXPORT_KEYS,
+    EXPORT_LEASES,
+    EXPORT_META,
+    EXPORT_EXTRA,
+    EXPORT_BUCKETS
+};
+const char *export_bucket_name(enum export_bucket bucket);
+
+struct export_pairs {
+    int err;
+    struct why why;
+    uint64_t fingerprint; /* of the pairs so far, for struct extra_header */
+
+    /* Private: */
+    const char *scratch;
+    struct dump_file *dump;   /* has the keys and values of the backup; NULL: `values` has them */
+    struct dump_file *values; /* a temporary file */
+    struct bytes unwritten;   /* the end of `values` */
+    struct sorter *sorter;
+    struct bytes sorted_key, read, encoded;
+};
+
+/* `scratch` and `dump` are as in struct export_options. Call export_pairs_clear even on error. */
+void export_pairs_init(struct export_pairs *p, const char *scratch, struct dump_file *dump);
+void export_pairs_clear(struct export_pairs *p);
+
+/* Adds a pair whose key is the concatenation of `prefix` and `key`. It replaces an earlier pair
+ * with the same key. */
+void export_pairs_add(struct export_pairs *p, enum export_bucket bucket, const char *prefix, struct view key,
+                      struct view value);
+/* Adds a pair to the bucket "key". If there is a dump, it must contain kv->key, followed by
+ * kv->value, and `dump_end` is the offset at which that value ends. */
+void export_pairs_add_key(struct export_pairs *p, struct view revision, const struct bucket_key_value *kv,
+                          uint64_t dump_end);
+
+/* Ends the adding, and starts or restarts the reading at the first pair. */
+void export_pairs_rewind(struct export_pairs *p);
+struct export_pair {
+    enum export_bucket bucket;
+    struct view key, value; /* valid until the next call */
+};
+enum export_detail { EXPORT_SIZES, EXPORT_VALUES };
+/* Reads the next pair. With EXPORT_SIZES, out->value has the correct size but no data. Returns
+ * false at the end, or after an error. */
+bool export_pairs_next(struct export_pairs *p, enum export_detail detail, struct export_pair *out);
+
+#endif
