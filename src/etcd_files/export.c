@@ -128,7 +128,7 @@ static void add_extra_header(struct export *e, const struct dump_header *h)
                                         .revision = (int64_t)e->info.revision,
                                         .fingerprint = (int64_t)e->pairs.fingerprint,
                                         .cluster = (int64_t)h->cluster,
-                                        .auth_mode = dump_auth_mode(h),
+                                        .auth_mode = e->info.auth.mode,
                                         .is_auth_on = h->metadata.auth.is_on,
                                         .auth_revision = (int64_t)h->metadata.auth.revision,
                                         .disabled_revision = (int64_t)h->metadata.auth.disabled_revision,

@@ -26,6 +26,7 @@ struct exporting {
     struct export_pairs *pairs;
     struct export_auth_info *info;
     bool has_root;
+    size_t file_users_added;
     struct bytes message, added_roles, roles;
 };
 
@@ -77,7 +78,7 @@ static void encode_user(struct exporting *x, const struct auth_record *user)
     pb_close(&x->message, opened);
 }
 
-static void add_user(struct exporting *x, struct auth_record user)
+static void add_user(struct exporting *x, struct auth_record user, bool has_token)
 {
     const struct export_auth_options *o = x->options;
 
@@ -100,7 +101,7 @@ static void add_user(struct exporting *x, struct auth_record user)
     x->info->users++;
     if (user.password.size > 0 && auth_names_have(user.roles, view_of_text(AUTH_ROOT)))
         x->info->has_administrator = true;
-    if (user.password.size == 0 && user.token.size > 0 && o->on_token_user != NULL)
+    if (user.password.size == 0 && has_token && o->on_token_user != NULL)
         o->on_token_user(o->context, user.name);
 }
 
@@ -108,6 +109,34 @@ static void add_user(struct exporting *x, struct auth_record user)
 static bool would_be_activated(const struct exporting *x, const struct auth_record *user)
 {
     return x->info->is_enabled && auth_user_is_inactive(user, x->metadata->is_on, x->metadata->disabled_revision);
+}
+
+/* Adds the file users whose names are not greater than *last, or all the remaining ones if `last`
+ * is NULL. Returns whether one of them is named *last. */
+static bool add_file_users(struct exporting *x, const struct view *last)
+{
+    bool has_last = false;
+
+    for (; x->file_users_added < x->options->file_user_count; x->file_users_added++) {
+        const struct export_file_user *u = &x->options->file_users[x->file_users_added];
+
+        if (last != NULL && view_compare(u->name, *last) > 0)
+            break;
+        add_user(
+            x,
+            (struct auth_record){.kind = AUTH_USER, .name = u->name, .roles = u->roles, .permissions = u->permissions},
+            u->has_token);
+        has_last = last != NULL && view_equal(u->name, *last);
+    }
+    return has_last;
+}
+
+static void add_stored_user(struct exporting *x, const struct auth_record *user)
+{
+    const bool is_shadowed = add_file_users(x, &user->name);
+
+    if (!is_shadowed && !would_be_activated(x, user))
+        add_user(x, *user, user->token.size > 0);
 }
 
 static void add_record(struct exporting *x, const struct record *r)
@@ -118,8 +147,8 @@ static void add_record(struct exporting *x, const struct record *r)
     export_pairs_add(x->pairs, EXPORT_EXTRA, EXTRA_AUTH, r->key, r->value);
     if (decoded.kind == AUTH_ROLE)
         add_role(x, decoded.name, decoded.permissions);
-    else if (decoded.kind == AUTH_USER && !would_be_activated(x, &decoded))
-        add_user(x, decoded);
+    else if (decoded.kind == AUTH_USER)
+        add_stored_user(x, &decoded);
 }
 
 static void add_settings(struct exporting *x)
@@ -143,12 +172,14 @@ void export_auth(struct reader *backup, const struct export_auth_options *option
                           .roles.limit = BYTES_NO_LIMIT};
     struct record record;
 
-    *info = (struct export_auth_info){.is_enabled = dump_auth_mode(&backup->header) == AUTH_MODE_USERS ||
-                                                    options->root_password.size > 0};
+    *info = (struct export_auth_info){.mode = options->file_user_count > 0 ? AUTH_MODE_USERS
+                                                                           : dump_auth_mode(&backup->header)};
+    info->is_enabled = info->mode == AUTH_MODE_USERS || options->root_password.size > 0;
     while (!backup->in_lines && dump_read_auth(backup, &record))
         add_record(&x, &record);
+    (void)add_file_users(&x, NULL);
     if (options->root_password.size > 0 && !x.has_root)
-        add_user(&x, (struct auth_record){.kind = AUTH_USER, .name = view_of_text(AUTH_ROOT)});
+        add_user(&x, (struct auth_record){.kind = AUTH_USER, .name = view_of_text(AUTH_ROOT)}, false);
     add_settings(&x);
     bytes_clear(&x.message);
     bytes_clear(&x.added_roles);

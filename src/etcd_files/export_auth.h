@@ -2,7 +2,7 @@
  * etcd stores them (import_auth.h). Nobody gets access that raftd would have denied:
  *
  * - Authentication is enabled if the cluster required users, even if only -users did so. The users
- *   of that file are not in a backup.
+ *   of that file are not in a backup, so they are exported only if the caller supplies them.
  * - etcd has no tokens, so a user who has only a token cannot log in until it is given a password.
  * - etcd grants permissions only to roles, so a user's direct permissions become a generated role.
  * - etcd has no rate limits.
@@ -13,7 +13,17 @@
 
 #include "wire/reader.h"
 
+/* A user of a -users file. It shadows a stored user of the same name. */
+struct export_file_user {
+    struct view name;
+    struct view roles, permissions; /* as in struct auth_record */
+    bool has_token;
+};
+
 struct export_auth_options {
+    /* If there is any file user, authentication is enabled. The names must ascend. */
+    const struct export_file_user *file_users;
+    size_t file_user_count;
     /* Unless this is empty, authentication is enabled, and etcd gets the administrator "root" with
      * this bcrypt hash. An import then ignores the extra bucket. */
     struct view root_password;
@@ -23,6 +33,7 @@ struct export_auth_options {
 };
 
 struct export_auth_info {
+    enum auth_mode mode;    /* the credentials that raftd required */
     bool is_enabled;        /* etcd will require users to log in */
     bool has_administrator; /* a user with the role root has a password */
     uint64_t users, roles;  /* `roles` includes the generated ones */

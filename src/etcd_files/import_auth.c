@@ -297,6 +297,8 @@ static bool visit_extra(void *context, const struct bbolt_pair *pair)
     if (key.size > sizeof key.bytes ||
         auth_record_decode(view_of(pair->key.data + 1, key.size), pair->value, &decoded) != 0)
         return bbolt_corrupt(a->file, pair->value_offset, "a user, role or rate limit in raftd's bucket is invalid");
+    if (decoded.generation > a->info->metadata.revision)
+        return bbolt_corrupt(a->file, pair->value_offset, "a user in raftd's bucket is newer than the auth revision");
     memcpy(key.bytes, pair->key.data + 1, key.size);
     auth_census_add(&a->info->taken, decoded.kind);
     return add(a, key, pair->value);

@@ -51,6 +51,14 @@ START_TEST(the_last_pair_of_each_key_comes_in_order)
         codec_put_u32(value, n);
         ck_assert_int_eq(sorter_add(s, (struct sorter_pair){key_of(number), view_of(value, sizeof value)}), 0);
     }
+    /* The reading starts again, both after a part and after all of the pairs. */
+    for (unsigned wanted = 10; wanted <= 10 * KEYS; wanted *= KEYS) {
+        unsigned taken = 0;
+
+        ck_assert_int_eq(sorter_rewind(s), 0);
+        while (taken < wanted && sorter_next(s, &pair) == 0)
+            taken++;
+    }
     ck_assert_int_eq(sorter_rewind(s), 0);
     ck_assert_uint_eq(sorter_percent_taken(s), 0);
     for (unsigned number = 0; number < KEYS; number++) {

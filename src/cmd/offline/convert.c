@@ -13,6 +13,7 @@
 
 #include "auth/limits.h"
 #include "auth/passwords.h"
+#include "auth/users.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/text.h"
@@ -27,9 +28,12 @@
 
 struct conversion {
     const char *source, *target;
+    const char *password_file, *users_file; /* NULL: not given */
     /* The target's name until it is complete, and the prefix of temporary files. */
     struct path draft;
-    struct bytes root_password; /* a bcrypt hash, or empty */
+    struct bytes root_password;          /* a bcrypt hash, or empty */
+    struct export_file_user *file_users; /* each has one allocation, at name.data */
+    size_t file_user_count;
 
     FILE *stream;
     struct reader *input;      /* reads `stream` or `dump` */
@@ -42,7 +46,36 @@ struct conversion {
     struct progress_line progress;
 };
 
-/* ---- the password ---- */
+/* ---- the options ---- */
+
+static void add_file_user(void *context, const struct user_info *info)
+{
+    struct conversion *c = context;
+    struct bytes copy = {.limit = BYTES_NO_LIMIT};
+
+    bytes_append(&copy, info->name.data, info->name.size);
+    bytes_append(&copy, info->roles.data, info->roles.size);
+    bytes_append(&copy, info->permissions.data, info->permissions.size);
+    c->file_users = xrealloc(c->file_users, (c->file_user_count + 1) * sizeof *c->file_users);
+    c->file_users[c->file_user_count++] = (struct export_file_user){
+        .name = view_of(copy.data, info->name.size),
+        .roles = view_of(copy.data + info->name.size, info->roles.size),
+        .permissions = view_of(copy.data + info->name.size + info->roles.size, info->permissions.size),
+        .has_token = info->token_count > 0};
+}
+
+static int load_users_file(struct conversion *c, struct why *why)
+{
+    struct users *users = users_new();
+    uint8_t hash[USERS_HASH_SIZE];
+
+    users_take_certificates(users, hash); /* so that a user needs no token */
+    const int err = users_load(users, c->users_file, hash, why);
+    if (err == 0)
+        users_visit(users, add_file_user, c);
+    users_free(users);
+    return err;
+}
 
 static int hash_password_file(const char *path, struct bytes *hash, struct why *why)
 {
@@ -126,14 +159,17 @@ static int read_source(struct conversion *c, struct why *why)
     struct stat st;
     const bool is_directory = stat(path.text, &st) == 0 && S_ISDIR(st.st_mode);
     int err = is_directory ? open_datadir(c, path.text, why) : open_file(c, c->source, why);
-    const struct export_options options = {
-        .backup = c->backup,
-        .dump = c->dump,
-        .scratch = c->draft.text,
-        .seed = clock_random(),
-        .auth = {.root_password = bytes_view(&c->root_password), .on_token_user = add_token_user, .context = c},
-        .on_progress = report_reading,
-        .context = c};
+    const struct export_options options = {.backup = c->backup,
+                                           .dump = c->dump,
+                                           .scratch = c->draft.text,
+                                           .seed = clock_random(),
+                                           .auth = {.file_users = c->file_users,
+                                                    .file_user_count = c->file_user_count,
+                                                    .root_password = bytes_view(&c->root_password),
+                                                    .on_token_user = add_token_user,
+                                                    .context = c},
+                                           .on_progress = report_reading,
+                                           .context = c};
 
     if (err == 0)
         err = export_open(&options, &c->export, why);
@@ -204,26 +240,25 @@ static int check_target(const char *target, struct why *why)
 
 static void print_authentication(const struct conversion *c, const struct export_auth_info *auth)
 {
-    const enum auth_mode mode = dump_auth_mode(&c->backup->header);
-
     if (auth->is_enabled || auth->users + auth->roles > 0)
         printf(
             "It has %s.\n",
             auth_summarise(&(struct auth_census){.users = auth->users, .roles = auth->roles}, auth->is_enabled).text);
     if (c->token_users.size > 0)
-        printf("etcd has no tokens. These users need a password (etcdctl user passwd NAME):\n%.*s",
+        printf("etcd has no tokens. These users need a password (etcdctl user passwd) or a certificate:\n%.*s",
                (int)c->token_users.size, (const char *)c->token_users.data);
+    if (auth->mode == AUTH_MODE_USERS && !c->backup->header.metadata.auth.is_on && c->users_file == NULL)
+        printf("Warning: the cluster had a users file. To include its users, convert again with -users FILE.\n");
     if (auth->is_enabled && !auth->has_administrator)
-        printf("Warning: no administrator has a password, and users of a -users file are not included.\n"
-               "To be able to log in to etcd, convert again with -root-password FILE.\n");
+        printf("Warning: no administrator has a password. Unless one has a client certificate, convert again\n"
+               "with -root-password FILE.\n");
     if (c->root_password.size > 0)
         printf("With -root-password, raftd does not recover tokens, rate limits and lease owners from this file.\n");
-    else if (mode == AUTH_MODE_CERTIFICATES)
+    else if (auth->mode == AUTH_MODE_CERTIFICATES)
         printf("The cluster required client certificates. Start etcd with --client-cert-auth to keep that.\n");
-    else if (mode == AUTH_MODE_UNKNOWN)
-        printf(
-            "Warning: the source does not record whether its cluster had -users or -tls-client-ca. etcd will\n"
-            "admit every client, unless you start it with --client-cert-auth, or convert with -root-password FILE.\n");
+    else if (auth->mode == AUTH_MODE_UNKNOWN)
+        printf("Warning: the source does not record whether its cluster had -users or -tls-client-ca. etcd will\n"
+               "admit every client, unless you start it with --client-cert-auth, or convert with -users FILE.\n");
 }
 
 static void print_result(const struct conversion *c)
@@ -249,17 +284,22 @@ static void conversion_clear(struct conversion *c)
     dump_file_free(c->dump);
     if (c->stream != NULL)
         fclose(c->stream);
+    for (size_t i = 0; i < c->file_user_count; i++)
+        free((void *)(uintptr_t)c->file_users[i].name.data);
+    free(c->file_users);
     bytes_clear(&c->root_password);
     bytes_clear(&c->token_users);
 }
 
-static int convert(struct conversion *c, const char *password_file, struct why *why)
+static int convert(struct conversion *c, struct why *why)
 {
     struct why cause = {""};
     int err = check_target(c->target, why);
 
-    if (err == 0 && password_file != NULL)
-        err = hash_password_file(password_file, &c->root_password, why);
+    if (err == 0 && c->users_file != NULL)
+        err = load_users_file(c, why);
+    if (err == 0 && c->password_file != NULL)
+        err = hash_password_file(c->password_file, &c->root_password, why);
     if (err != 0)
         return err;
     err = read_source(c, &cause);
@@ -270,14 +310,16 @@ static int convert(struct conversion *c, const char *password_file, struct why *
 
 int convert_main(int argc, char **argv)
 {
-    const char *password_file = NULL, *arguments[2] = {NULL, NULL};
+    struct conversion c = {.root_password.limit = BYTES_NO_LIMIT, .token_users.limit = BYTES_NO_LIMIT};
+    const char *arguments[2] = {NULL, NULL};
     const struct subcommand command = {
         .name = "convert",
         .usage = "[options] BACKUP|DATADIR FILE",
         .about = "Writes FILE, a snapshot that etcd can restore, from a backup (- for standard\n"
                  "input) or from the DATADIR of a stopped server, which it does not change.",
-        .options = {{"root-password", "FILE", "enable authentication, with this password for root", NULL,
-                     &password_file}},
+        .options = {{"users", "FILE", "enable authentication, and include the users of this file", NULL, &c.users_file},
+                    {"root-password", "FILE", "enable authentication, with this password for root", NULL,
+                     &c.password_file}},
         .operands = {"BACKUP or DATADIR", "FILE"},
     };
     const int status = subcommand_parse(&command, argc, argv, arguments);
@@ -287,12 +329,10 @@ int convert_main(int argc, char **argv)
         return status;
     if (etcd_file_refuse_directory(as_etcd_find_datadir(arguments[0]).text))
         return EXIT_FAILURE;
-    struct conversion c = {.source = arguments[0],
-                           .target = arguments[1],
-                           .draft = path_add(arguments[1], ".part"),
-                           .root_password.limit = BYTES_NO_LIMIT,
-                           .token_users.limit = BYTES_NO_LIMIT};
-    const int err = convert(&c, password_file, &why);
+    c.source = arguments[0];
+    c.target = arguments[1];
+    c.draft = path_add(c.target, ".part");
+    const int err = convert(&c, &why);
 
     progress_line_erase(&c.progress);
     if (err == 0)

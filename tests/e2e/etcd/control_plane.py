@@ -234,4 +234,19 @@ def compaction_ends_old_lists_and_watches():
         same(len(contents(port)), MAP_COUNT + 1)
 
 
+@case()
+def the_objects_are_ready_to_move():
+    newest = must(DIRECT, "POST", MAPS, {"metadata": {"generateName": "before-move-"}})
+    note("before-move", {"objects": lasting_objects(DIRECT), "revision": revision(newest)})
+
+
+@case()
+def the_objects_have_moved():
+    before = noted("before-move")
+    same(lasting_objects(DIRECT), before["objects"])
+    assert revision(must(DIRECT, "PUT", MAPS + "/map-000", {
+        **next(one for one in before["objects"][MAPS] if one["metadata"]["name"] == "map-000"),
+        "data": {"n": str(before["revision"])}})) > before["revision"]
+
+
 run()

@@ -265,7 +265,7 @@ def a_users_file_keeps_etcd_closed():
     with etcd() as client:
         failure(client.range, key=b"a")
         same(login("old", "old"), None)
-    assert "-root-password" in shell("raftd convert snapshot.db snapshot.db")
+    assert re.search("-users FILE.*-root-password", shell("raftd convert snapshot.db snapshot.db"), re.S)
     for wrong in b"", b"one\ntwo\n", "root".encode("utf-16"), b"x" * 73:
         (HOME / "password").write_bytes(wrong)
         assert "one line" in shell("raftd convert -root-password password snapshot.db snapshot.db", check=False)
@@ -276,6 +276,27 @@ def a_users_file_keeps_etcd_closed():
         with server(stop=signal.SIGTERM) as client:
             failure(client.range, key=b"a")
             assert login("root", "root").get(b"a")
+
+
+@case()
+def the_users_of_a_file_are_included_on_request():
+    begin()
+    with raftd() as client:
+        for name in "a", "shadowed", "z":
+            client.user_add(name=name, password="stored")
+            client.user_grant(user=name, role="root")
+        save()
+    digest = hashlib.sha256(b"token").hexdigest()
+    (HOME / "users").write_text(f"shadowed write:app/ sha256:{digest}\nzz read\n")
+    assert re.search(r"certificate:\n    shadowed\n(?! )", shell("raftd convert -users users snapshot.db snapshot.db"))
+    restore_with_etcd()
+    with etcd():
+        root = login("a", "stored")
+        same(root.user_list().users, ["a", "shadowed", "z", "zz"])
+        same(login("shadowed", "stored"), None)
+        root.user_password(name="shadowed", password="new")
+        login("shadowed", "new").set(b"app/a")
+        assert "permission denied" in failure(login("shadowed", "new").set, b"other")[1]
 
 
 # ---- the commands ----

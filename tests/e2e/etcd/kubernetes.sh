@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A control plane of Kubernetes without a kubelet, set up as in raftd-etcd(7). It begins on a real
 # etcd, moves to raftd, and works through the death of the leader and a rolling restart. Then come
-# an undo and the API server's compaction. control_plane.py has the cases.
+# an undo, the API server's compaction, and a move back to etcd. control_plane.py has the cases.
 . "$(dirname "$0")/lib.sh"
 PATH=$programs/conda/kubernetes-server/bin:$PATH
 need_programs kube-apiserver kube-controller-manager kube-scheduler kubeadm etcd etcdctl
@@ -146,5 +146,38 @@ start_api_server direct "$DIRECT_PORT" "${store[@]}" --watch-cache=false --etcd-
 await_api_server direct "$DIRECT_PORT"
 run_cases control_plane.py compaction_ends_old_lists_and_watches
 matches "and the undo to that revision" 'history has been compacted' "$(undo "$(<before-deletion)")"
-kill_parts "${!parts[@]}"
+
+# ---- back to etcd, and to raftd once more ----
+# has_moved: a new API server has the objects of the last one, and writes.
+has_moved() {
+    start_api_server direct "$DIRECT_PORT" "${store[@]}" --watch-cache=false
+    await_api_server direct "$DIRECT_PORT"
+    run_cases control_plane.py the_objects_have_moved the_objects_are_ready_to_move
+    kill_parts direct
+}
+
+kill_parts controllers scheduler cached
+run_cases control_plane.py the_objects_are_ready_to_move
+kill_parts direct
+check "the manual converts a backup" env PATH="${raftd%/*}:$PATH" bash -ec \
+    ". raftd-cluster/admin/env; $(named_example return-convert | sed "s|convert|& -users $RAFTD_USERS|")"
+for n in 1 2 3; do stop $n; done
+rm -rf etcd node.{1,2,3}
+restore=$(named_example return-restore)
+command -v etcdutl >/dev/null || restore=${restore/etcdutl/etcdctl} # etcd 3.4
+peers=http://127.0.0.1:$(peer_port 9)
+check "etcd restores it" env ETCD_DATA_DIR=etcd ETCD_NAME=default ETCD_INITIAL_CLUSTER="default=$peers" \
+    ETCD_INITIAL_ADVERTISE_PEER_URLS="$peers" bash -ec "$restore"
+clients=https://localhost:$(port 1)
+start_part etcd etcd --data-dir etcd --{listen,advertise}-client-urls="$clients" --listen-peer-urls "$peers" \
+    --{cert,key}-file="$RAFTD_TLS_CERT" --client-cert-auth --trusted-ca-file "$RAFTD_TLS_CA"
+store[0]=--etcd-servers=$clients
+has_moved
+check "etcd saves another snapshot for the administrator" etcdctl --endpoints "$clients" --cacert "$RAFTD_TLS_CA" \
+    --{cert,key}=raftd-cluster/admin/cert.pem snapshot save snapshot
+kill_parts etcd
+check "raftd restores that, too" "$raftd" restore snapshot node.1
+start 1
+eventually "member 1 is ready" 20 is_certified_ready 1
+has_moved
 finish
