@@ -260,7 +260,7 @@ write_and_verify alpha beta gamma
 await "an object has kept its resource version" prints "$version" version_of_first
 await "raftctl status reports no problem" in_pod alpha raftctl status
 await "etcd's backup job runs in the pod" eval "$(example etcd-tools-job | sed 's/^kubectl .* etcd-alpha --/in_pod alpha/')"
-check "and leaves the snapshot on the node" [ -s "$machines/alpha/var/lib/etcd/snapshot.db" ]
+check "and leaves a snapshot that etcd's tools read" etcdctl snapshot status "$machines/alpha/var/lib/etcd/snapshot.db"
 
 # ---- reset and join ----
 
