@@ -31,7 +31,8 @@
     "This marker keeps etcd from starting, because raftd has this member's data, outside\n"                            \
     "the directory \"member\". Deleting the marker or that directory resets the member;\n" MANUAL ".\n"
 
-static bool contains(const char *directory, const char *name)
+/* It has many callers, and inlined copies of its path would exceed the limit on stack frames. */
+__attribute__((noinline)) static bool contains(const char *directory, const char *name)
 {
     struct stat status;
 
@@ -151,8 +152,11 @@ int member_dir_inspect(struct member_dir *m, const char *top, struct why *why)
     if (!m->is_stale && !m->brings_back && has_files(m->current.text))
         return 0;
     m->datadir = inner;
-    m->source = m->brings_back ? old_path(m, m->marker_id) : path_add("", "");
-    return m->brings_back ? 0 : check_without_data(m, why);
+    m->source.text[0] = '\0';
+    if (!m->brings_back)
+        return check_without_data(m, why);
+    m->source = old_path(m, m->marker_id);
+    return 0;
 }
 
 /* ---- setting data aside ---- */
