@@ -31,8 +31,8 @@ static int apply_batch(struct kv_store *kv, struct log_store *log, raft_index fi
 
 static int apply_log(struct kv_store *kv, struct log_store *log, struct why *why)
 {
-    struct kv_position position;
-    struct log_state state;
+    static struct kv_position position; /* these are too large for the stack */
+    static struct log_state state;
     int err = log_store_state(log, &state);
 
     if (err != 0)
