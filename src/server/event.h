@@ -9,7 +9,8 @@
 #include "raft/raft.h"
 #include "wire/members.h"
 
-#define EVENT_LINE_MAX 640 /* bytes: three addresses and some text */
+/* Maximum size of an event's log line, in bytes. It suffices for three addresses and some text. */
+#define EVENT_LINE_MAX 640
 
 /* The data with which a log line shows member names instead of IDs. An ID is shown as a number if
  * `members` is NULL or does not contain it. */

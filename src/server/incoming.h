@@ -6,11 +6,12 @@
 struct shared;
 struct chunk;
 
-/* Keeps the file at `path` if it belongs to a snapshot that this member lacks, and otherwise
- * removes it. Call it at startup. */
+/* Checks the partly received snapshot file at `path`, which is left from before a restart. Keeps
+ * the file if this member still lacks that snapshot, and otherwise removes the file. Call it at
+ * startup. */
 void incoming_recover(struct shared *s, const char *path);
-/* Writes a chunk to the file. Call it without the mutex, after snapshot_receive_chunk has returned
- * SNAPSHOT_WRITE. */
+/* Writes one received chunk of the snapshot to the file at `path`. Call it without the mutex, after
+ * snapshot_receive_chunk has accepted the chunk by returning SNAPSHOT_WRITE. */
 int incoming_write(const char *path, const struct chunk *c);
 
 #endif

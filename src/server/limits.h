@@ -14,16 +14,17 @@
 
 /* ---- threads ---- */
 
-/* Maximum tasks, which is the number of bits in a task set (task.c). node.c asserts that it
- * suffices. */
+/* Maximum number of tasks in one member. task.c represents a set of tasks as a mask with this many
+ * bits. node.c asserts that the number suffices. */
 #define NODE_TASKS_MAX 32
-/* Receivers (threads that read a peer connection) that may serve non-members at a time. */
+/* Maximum number of receivers (threads that read a peer connection) that serve servers outside the
+ * cluster's configuration at the same time. */
 #define NODE_NON_MEMBERS 4
-/* Receiver threads: one per other member, NODE_NON_MEMBERS for non-members, and two more. One of
- * those two serves a member that reconnects before its old connection has closed. The other accepts
- * new connections. */
+/* Maximum number of receiver threads: one per other member, NODE_NON_MEMBERS for non-members, and
+ * two more. One of those two serves a member that reconnects before its old connection has closed.
+ * The other accepts new connections. */
 #define NODE_RECEIVERS (RAFT_MEMBERS_MAX - 1 + NODE_NON_MEMBERS + 2)
-/* Stack size of each task and receiver. */
+/* Stack size of each task and receiver thread, in bytes. */
 #define NODE_STACK_BYTES (192u << 10)
 
 _Static_assert(RAFT_MEMBERS_MAX - 1 + NODE_NON_MEMBERS <= RAFT_PEERS_MAX,
@@ -31,33 +32,39 @@ _Static_assert(RAFT_MEMBERS_MAX - 1 + NODE_NON_MEMBERS <= RAFT_PEERS_MAX,
 
 /* ---- links from other members ---- */
 
-/* Idle timeout of a link. The link is closed, and its sender reopens it when needed. */
+/* Idle timeout of a link, which is a connection on which another member sends to this one. An idle
+ * link is closed, and the other member reopens it when needed. */
 #define RECEIVER_IDLE_MS 60000
-/* Idle timeout of a link from a non-member, which also occupies a thread. */
+/* Idle timeout of a link from a non-member. It is shorter because each such link occupies one of
+ * the few receivers for non-members. */
 #define RECEIVER_NON_MEMBER_IDLE_MS 5000
-/* Pause before the next accept when file descriptors have run out. */
+/* Pause before a receiver accepts the next connection, after file descriptors have run out. */
 #define RECEIVER_NO_FILES_PAUSE_MS 50
-/* Minimum interval between log lines about rejected connections, because a server without the
- * secret keeps retrying. */
+/* Minimum interval between log lines about rejected connections, because a server that lacks the
+ * cluster secret (-secret) keeps retrying. */
 #define RECEIVER_REFUSAL_LOG_MS 10000
-/* While a long frame is arriving or being decoded, a receiver tells the Raft core that its peer is
- * alive. It does so this many times per election timeout. */
+/* While a long message is arriving or being decoded, a receiver tells the Raft core that its peer
+ * is alive. It does so this many times per election timeout. */
 #define RECEIVER_CONTACTS_A_TIMEOUT 6u
-/* Unused nonces that are remembered for membership requests (service_secret.c). */
+/* Maximum number of unused nonces that a member remembers. A server that sends a membership request
+ * proves that it knows the cluster secret by signing one such nonce (service_secret.c). */
 #define NODE_NONCES 64
 
 /* ---- log and store ---- */
 
 #ifndef LOG_MAX_SIZE /* valgrind has less address space */
-/* Address space for the log, in bytes; the disk is the real limit. The thread sanitizer allows no
- * more. */
+/* Maximum size of the log's LMDB file, in bytes. This only reserves address space; the disk is the
+ * real limit. The thread sanitizer allows no larger value. */
 #define LOG_MAX_SIZE ((uint64_t)256 << 30)
 #endif
-/* LMDB reader slots for the store, in addition to one per worker thread and NODE_PAUSED_RANGES. */
+/* Number of LMDB read transactions that may be open on the store, in addition to one per worker
+ * thread and NODE_PAUSED_RANGES. */
 #define NODE_EXTRA_READERS 80
-/* Range reads that may keep a read transaction while they are paused (service_range.h). */
+/* Maximum number of range reads that keep an LMDB read transaction open while they are paused, for
+ * example to wait for a slow client (service_range.h). */
 #define NODE_PAUSED_RANGES 256
-/* Interval between a member's reports of its store's hash and its free space. */
+/* Interval at which a member reports the hash of its store, and its free disk space, to other
+ * members. */
 #define NODE_REPORT_MS 2000
 /* Interval at which the scrubber task verifies a few more records of the store. */
 #define NODE_SCRUB_MS 500
@@ -69,15 +76,21 @@ _Static_assert(SERVICE_RENEWAL_FREE_BYTES < KV_RESERVE_MIN, "the store's reserve
 
 /* ---- waiting ---- */
 
-/* Time for which a committed write may wait for the applier after its deadline. */
+/* Maximum time past a write's deadline for which the write waits for the applier, if its entry is
+ * already committed. */
 #define NODE_APPLIER_WAIT_MAX_MS 300000u
-#define NODE_DRAIN_POLL_MS       5 /* poll interval during a shutdown */
-#define NODE_LEAD_POLL_MS        1 /* poll interval until a single member is leader */
-/* Poll interval for a shutdown request while a new cluster waits for connections from an old
- * cluster (state/split_brain.h). */
+/* Interval at which a member that is shutting down checks whether its leadership transfer and its
+ * clients' requests have ended. */
+#define NODE_DRAIN_POLL_MS 5
+/* Interval at which the only voter of a cluster checks, at startup, whether it has become the
+ * leader. */
+#define NODE_LEAD_POLL_MS 1
+/* At startup, a new cluster waits briefly for connections from an older cluster
+ * (state/split_brain.h). This is the interval at which it checks for a shutdown request
+ * meanwhile. */
 #define NODE_LISTEN_POLL_MS 10
-/* Minimum interval between checks of the conditions. A condition that holds for less time may not
- * appear in GET /events. */
+/* Minimum interval at which the main thread checks which conditions hold, in order to record them
+ * as events. A condition that holds for less time may not appear in GET /events. */
 #define NODE_CONDITIONS_POLL_MS 1000
 
 _Static_assert(BATCH_WINDOW_MAX_US / 1000 < SERVICE_DEADLINE_MS, "a write outlasts the longest batch window");
@@ -85,7 +98,8 @@ _Static_assert(RETENTION_FREEING_MS < SERVICE_DEADLINE_MS, "a write can wait for
 
 /* ---- log lines ---- */
 
-#define EVENT_SERVERS_MAX 760 /* bytes of a member list; a longer list is truncated */
+/* Maximum size of a member list in a log line, in bytes. A longer list is truncated. */
+#define EVENT_SERVERS_MAX 760
 
 _Static_assert(EVENT_SERVERS_MAX < LOG_MESSAGE_SIZE, "the list leaves space in its message");
 

@@ -1,5 +1,5 @@
-/* node.h -- one running member: the mutex, the tasks, the receivers, and the order of startup and
- * shutdown.
+/* node.h -- one running member: the mutex, the tasks, the receivers (threads that read from other
+ * members), and the order of startup and shutdown.
  *
  * Only server/ and src/cmd use this header. The APIs see only service.h. */
 #ifndef SERVER_NODE_H
@@ -21,16 +21,19 @@
 #include "server/task.h"
 #include "store/datadir.h"
 
-/* The state of a task. It determines which thread owns the task's job, which is the task's private
- * working memory (task.h). */
+/* The state of a task's thread. The state determines which thread owns the task's "job", which is
+ * the task's private working memory (task.h). */
 enum task_state {
-    TASK_NEW,    /* no owner; the task's thread starts when the task first has work */
+    /* The task's thread has not started yet, and no thread owns the job. The thread starts when the
+     * task first has work. */
+    TASK_NEW,
     TASK_AWAKE,  /* the task's own thread owns the job */
-    TASK_ASLEEP, /* no owner; the task's thread is sleeping */
-    /* Another thread owns the job and runs `work_now`, while the task's own thread sleeps. */
+    TASK_ASLEEP, /* the task's thread is sleeping, and no thread owns the job */
+    /* Another thread owns the job, and runs the non-blocking part of the task's work
+     * (task_ops.work_now). The task's own thread sleeps meanwhile. */
     TASK_LENT,
-    /* The task's own thread owns the job, and completes the work that `work_now` left unfinished in
-     * another thread. */
+    /* The task's own thread owns the job, and completes the work that another thread began in the
+     * state TASK_LENT but could not finish without blocking. */
     TASK_LEFT
 };
 
@@ -39,7 +42,9 @@ struct task {
     struct node *node;
     const struct task_ops *ops;
     unsigned which;
-    void *job; /* between `take` and `done`, it belongs to the thread that `state` indicates */
+    /* The task's working memory. While the task works without the mutex, only the thread that
+     * `state` indicates may access this memory. */
+    void *job;
     enum task_state state;
     raft_time until; /* when the sleeping thread wakes up by itself */
     sem_t wake;
@@ -50,23 +55,26 @@ struct task {
  * `peer`, `link` and `non_member`. */
 struct receiver {
     struct node *node;
-    /* The member that opened the connection. It is 0 if there is none, or once that member has
-     * opened a newer connection. */
+    /* The member that opened the connection. It is 0 if the receiver has no connection, or once
+     * that member has opened a newer connection. */
     raft_id peer;
-    struct hello hello;         /* constant while `peer` is set */
+    /* The handshake in which the peer identified itself. It is constant while `peer` is set. */
+    struct hello hello;
     _Atomic raft_time heard_at; /* when the last bytes arrived, or 0 if none have */
-    /* True if a second process with the peer's identity has been logged. */
+    /* True if the receiver has logged that a second process is using the peer's member ID. */
     bool duplicate_logged;
     bool non_member; /* true if the connection is from a non-member */
-    /* The connection's state. It is allocated with the node and not with the thread, because file
-     * descriptors may have run out by the time the thread starts. */
+    /* The memory for the connection's state. It is allocated when the node opens, and not when the
+     * thread starts. The allocation needs a file descriptor, and those may have run out by the time
+     * the thread starts. */
     struct link *own_link;
-    /* `own_link` while the receiver has a connection, and otherwise NULL. Another thread may only
-     * interrupt the link, and must hold the mutex to do so. */
+    /* Equals `own_link` while the receiver has a connection, and is otherwise NULL. Other threads
+     * may use this pointer only to interrupt the connection, and must hold the mutex to do so. */
     struct link *link;
-    /* The parts of forwarded messages received so far; private to the thread. */
+    /* Members forward client requests and responses to each other in pieces. This buffer holds the
+     * pieces received so far. Only the receiver's thread uses it. */
     struct bytes forwarded;
-    /* The pieces of a large entry received so far; private to the thread. */
+    /* The pieces of a large log entry received so far. Only the receiver's thread uses them. */
     struct bytes entry_pieces;
     /* True if the peer has been the leader during this connection; private to the thread. */
     bool peer_has_led;
@@ -74,50 +82,63 @@ struct receiver {
 };
 
 struct node {
-    struct options options; /* constant */
+    struct options options; /* the options, which never change after node_open */
     struct datadir *datadir;
     struct log_store *log;
     struct kv_store *kv;
-    struct ballast *ballast; /* shared by the log and the store */
+    /* A preallocated file that reserves disk space. The log and the store both take blocks from it
+     * when the disk is full. */
+    struct ballast *ballast;
     uint64_t started_ms;
     raft_time listen_until;
-    /* True once shutdown has begun. Long work that runs without the mutex must then end soon. */
+    /* True once shutdown has begun. Long work for clients, which runs without the mutex, must then
+     * end soon. */
     atomic_bool leaving;
-    /* True once the tasks must also end their long work soon. Tasks keep running until node_close,
-     * and therefore ignore `leaving`. */
+    /* True once the tasks must also end their long work soon. This flag is set later than
+     * `leaving`, because the tasks keep running until node_close. */
     atomic_bool stopping;
-    /* True if shared.inbox has messages. The event loop reads this flag to avoid taking the
-     * mutex. */
+    /* True if messages from other members, such as forwarded client requests, are waiting for the
+     * event loop in shared.inbox. The event loop reads this flag to avoid taking the mutex. */
     atomic_bool inbox_filled;
-    /* True if other members have asked for this member's activity (shared.surveys). The event loop
-     * reads this flag to avoid taking the mutex. */
+    /* True if other members have asked for this member's recent client activity, and the event loop
+     * has yet to take their requests. The event loop reads this flag to avoid taking the mutex. */
     atomic_bool is_surveyed;
     atomic_uint backups; /* the number of backups in progress */
     atomic_uint paused_ranges;
     int listener;
-    /* Protected by accept_mutex, which is never taken while `mutex` is held. */
+    /* The incoming peer connections that no receiver has taken yet. accept_mutex protects the
+     * queue, and is never taken while `mutex` is held. */
     struct accept_queue *accept_queue;
     pthread_mutex_t accept_mutex;
     pthread_t main_thread;
-    /* When the main thread next records the conditions for GET /events (state/timeline.h). */
+    /* When the main thread next checks which conditions hold, and records any change as an event
+     * for GET /events (state/timeline.h). */
     raft_time conditions_due_ms;
     pthread_mutex_t mutex; /* the node's mutex; protects the fields below */
     struct shared shared;
-    /* An invitation that this empty member has accepted. If invitation.cluster is not 0, the main
-     * thread must wipe the member and join that cluster. */
+    /* The leader of another cluster may invite a member that has no client data to join that
+     * cluster. This field holds such an invitation once this member has accepted it. If
+     * invitation.cluster is not 0, the main thread must erase the member's data directory and join
+     * that cluster. */
     struct service_invitation invitation;
-    uint8_t nonces[NODE_NONCES][NONCE_SIZE]; /* an unused slot is all zeros */
+    /* The nonces that this member has issued to servers, which sign them to prove that they know
+     * the cluster secret. An element that holds no valid nonce is all zeros. */
+    uint8_t nonces[NODE_NONCES][NONCE_SIZE];
     unsigned nonces_given;
-    /* The earliest time for the next log line about a connection without the secret. */
+    /* The earliest time for the next log line about a peer that did not prove that it knows the
+     * cluster secret. */
     raft_time unauthenticated_logged_at;
-    /* Requests wait on these eventcounts, without the mutex. */
+    /* Threads sleep on these eventcounts until their client requests end. An eventcount is like a
+     * condition variable, but needs no mutex. */
     struct eventcount eventcounts[REQUEST_EVENTCOUNTS];
-    struct eventcount publications; /* readers wait here for a store commit, without the mutex */
-    raft_index last_published;      /* the value of store.published at the last unlock */
+    /* Readers sleep on this eventcount until the store has published more entries. */
+    struct eventcount publications;
+    /* The index that the store had published when the mutex was last released. */
+    raft_index last_published;
     /* Wakes the event loop, which waits for many requests at once. It is used without the mutex. */
     struct notifier notifier;
-    /* Until this time, in microseconds, the event loop's calls do not check again whether there is
-     * a leader. */
+    /* After the event loop has found that there is no leader, its requests assume the same until
+     * this time, in microseconds, and do not check again. */
     uint64_t leaderless_until;
     /* True if the main thread has been sent NODE_SIGNAL, and has not called node_news yet. */
     bool main_signalled;
@@ -128,31 +149,35 @@ struct node {
     unsigned receivers_busy; /* the number of receivers that have a connection */
 };
 
-/* The signal that tells the thread that called node_open to call node_news: after a failure, the
- * removal of this member, or an invitation. */
+/* The signal that tells the main thread (the thread that called node_open) to call node_news. It is
+ * sent when this member has failed, has been removed, or has accepted an invitation. */
 #define NODE_SIGNAL SIGUSR1
 
-/* Opens the log and store of `d`, whose identity has an ID and a name, recovers the member, listens
- * for peers and starts the threads. If the data directory has no cluster, the member starts in
- * PHASE_JOINING. The strings in *o must remain valid until node_close. secret->count is 0 if there
- * is no secret. Sets *why on failure. */
+/* Opens the log and the store in the data directory `d`, recovers the member's state, listens for
+ * peers and starts the threads. `d` must already record the member's ID and name. If `d` belongs to
+ * no cluster yet, the member rejects peers and clients until it has joined one (PHASE_JOINING). The
+ * strings in *o must remain valid until node_close. `secret` is the cluster secret; secret->count
+ * is 0 if there is none. Sets *why on failure. */
 int node_open(const struct options *o, struct datadir *d, const struct secret *secret, struct node **out,
               struct why *why);
 /* If this member is the only voter, waits for up to `timeout_ms` until it is the leader and serves
  * clients. Otherwise it returns immediately, because an election needs other members. */
 void node_await_own_leadership(struct node *n, unsigned timeout_ms);
-/* Waits for options.listen_ms if this is a new cluster of one member. During that time, an older
- * cluster that expects its own member at this address can make itself known (state/split_brain.h).
- * Clients must not be served before the function returns. Returns ERR_STOPPED if `stop` has
- * returned true. */
+/* If this is a new cluster of one member, waits for options.listen_ms milliseconds. This server may
+ * have replaced a member of an older cluster, and the wait gives that cluster time to connect to
+ * this address (state/split_brain.h). Clients must not be served before the function returns. The
+ * callback `stop` is polled during the wait; if it returns true, the function returns
+ * ERR_STOPPED. */
 int node_listen_for_old_cluster(struct node *n, bool (*stop)(void));
-/* Starts the queries of the servers in -cluster or -join (join/join.h). Call it once the client
- * port is open. Of two servers that query each other, at least one then gets a response. */
+/* Starts the task that asks each server in -cluster or -join which cluster that server belongs to
+ * (join/join.h). Call it only once this server's client port is open, so that this server can
+ * respond to the same query. If two servers start together and query each other, at least one then
+ * gets a response. */
 void node_begin_seeking(struct node *n);
-/* Transfers leadership if this member is the leader, after which it stays as a follower that
- * redirects clients. Call it before node_drain. New writes wait for the next leader; bulk writes
- * and a restore that have begun get half of `timeout_ms` to finish. Returns whether other members
- * may still send clients here. */
+/* Begins a shutdown by transferring leadership, if this member is the leader. The member then keeps
+ * running as a follower that redirects clients. Call it before node_drain. New writes wait for the
+ * next leader. Bulk writes and a restore that have already begun get half of `timeout_ms` to
+ * finish. Returns whether other members may still redirect clients to this member. */
 bool node_transfer_leadership(struct node *n, unsigned timeout_ms);
 /* Rejects new requests from now on, transfers leadership, and waits for up to `timeout_ms` until
  * the requests in flight have their responses. */
@@ -160,68 +185,75 @@ void node_drain(struct node *n, unsigned timeout_ms);
 /* Stops all threads in order, and syncs and closes the log and the store. `n` may be NULL. */
 void node_close(struct node *n);
 
-/* Writes the first entries of a new cluster into the empty log and store of `d`. The identity is
- * written last, so a crash in between leaves no cluster. The cluster's members are this server and,
- * with the profile raftexample, the other servers in --cluster, which are learners until they
- * join. */
+/* Creates a new cluster, by writing its first entries into the empty log and store of `d`. The file
+ * that records the cluster's ID is written last, so a crash in between leaves `d` without a
+ * cluster. The cluster's only member is normally this server. If the server emulates etcd's
+ * raftexample program (base/profile.h), the other servers in --cluster are members too, and are
+ * learners until they join. */
 int node_bootstrap(const struct options *o, struct datadir *d, struct why *why);
 /* Records on disk that `cluster` has accepted this server with the configuration entry `index`, and
  * then connects to the cluster's members. */
 int node_joined(struct node *n, uint64_t cluster, raft_index index, struct why *why);
-/* Saves identity.backup_auth. Servers that join through this server inherit the value. */
+/* A cluster that was restored from a backup must require the kind of client credentials that the
+ * backup's cluster required. This function saves that requirement, `mode`, in the data directory.
+ * Servers that join through this server inherit the requirement. */
 int node_set_backup_auth(struct node *n, enum auth_mode mode, struct why *why);
 
-/* Sets the secret for new connections. Existing connections stay open. Call it only for a node that
- * was opened with a secret. */
+/* Sets the cluster secret (-secret) for new peer connections. Existing connections stay open. Call
+ * it only for a node that was opened with a secret. */
 void node_set_secret(struct node *n, const struct secret *secret);
-/* Sets the hash of this member's users, and announces it to the other members. */
+/* Sets the hash of this member's users file and client CA, and announces the hash to the other
+ * members. Members compare these hashes to detect that their options admit different clients. */
 void node_set_users(struct node *n, const uint8_t *hash);
 struct secret node_secret(struct node *n);
-/* Raises a condition (server/state/conditions.h), or clears it if the message is "". Returns
- * whether the condition is new. */
+/* Raises a condition (server/state/conditions.h), or clears it if the message is "". Returns true
+ * if this call raised a condition that did not hold before. */
 bool node_set_condition(struct node *n, enum condition c, const char *message);
 
 /* node_news returns the next event for the main thread, which is the thread that called node_open.
  * The main thread calls it after NODE_SIGNAL, and also several times a second. The periodic calls
  * are needed because node_news also checks that the data files still exist (datadir_check_files).
- * If they do not, the member fails and acknowledges nothing more. */
+ * If a file is missing, the member fails and acknowledges nothing more. NODE_OLD_COPY is the
+ * failure of a member whose data lacks entries that it once acknowledged. */
 enum node_news { NODE_NOTHING, NODE_FAILED, NODE_OLD_COPY, NODE_REMOVED, NODE_INVITED };
 enum node_news node_news(struct node *n, struct why *failure, struct service_invitation *invitation);
 
 /* Takes the mutex. This is the only way to obtain a struct shared *. */
 struct shared *node_lock(struct node *n);
-/* Releases the mutex and sets *s to NULL. Before releasing it, the function advances the waiting
- * requests (proposals and reads), finds the tasks that have become due, and logs the core's events.
- * Afterwards it wakes those tasks and the threads of finished requests. No other code wakes a
- * thread. If a sleeping task has a non-blocking part (`work_now` in task.h), the caller runs that
- * part. */
+/* Releases the mutex and sets *s to NULL. Before the release, the function sends the batches of
+ * writes and reads that are due, ends the reads that may be served, finds the tasks that have work,
+ * and logs the Raft core's events. After the release, it wakes those tasks and the threads whose
+ * requests have ended. No other code wakes a thread. If the work of a sleeping task has a
+ * non-blocking part (`work_now` in task.h), the calling thread runs that part itself. */
 void node_unlock(struct node *n, struct shared **s);
-/* Only releases the mutex. It is for a frequent caller that cannot make a task due or end a
- * request, or that calls node_unlock soon afterwards. */
+/* Releases the mutex without the other work of node_unlock. It is for a frequent caller whose
+ * changes can neither give a task work nor end a request, or for a caller that calls node_unlock
+ * soon afterwards. */
 void node_unlock_unchanged(struct node *n, struct shared **s);
 /* Waits, without the mutex, until the request `r` has ended or clock_now_ms reaches `until`. The
- * request must have been begun under the mutex. Afterwards it is no longer queued, and its fields
- * belong to the caller.
+ * request must have been begun under the mutex. When the function returns, the request is in no
+ * queue, and its fields belong to the caller.
  *
  * In two cases, the function waits up to 5 minutes beyond `until`:
- * - The entry is still in transit on a slow link.
- * - The entry is committed and the applier is making progress. Applying a million keys takes
- *   seconds. */
+ * - The request's entry is still in transit on a slow link.
+ * - The request's entry is committed, and the applier is making progress. An entry that changes a
+ *   million keys takes seconds to apply. */
 void node_await(struct node *n, struct request *r, raft_time until);
-/* Makes the applier commit soon, and waits without the mutex until the store has published the
- * applied entry `index`. Returns false if clock_now_ms reaches `until` first. */
+/* Asks the applier to make an LMDB commit soon, and waits without the mutex until the store has
+ * published the applied entry `index`. Returns false if clock_now_ms reaches `until` first. */
 bool node_await_published(struct node *n, raft_index index, raft_time until);
 /* Releases the mutex, sleeps until clock_now_ms reaches `until`, and takes the mutex again. Use it
  * to poll for an event that wakes no thread. */
 void node_pause(struct node *n, struct shared *s, raft_time until);
 
 /* The following functions start threads. Call them with the mutex held, so that no thread starts
- * after the node has begun to stop. If a thread cannot be started, its messages or connections
- * wait, and each unlock tries again.
+ * after the node has begun to stop. If a thread cannot be started, its work waits, and each later
+ * node_unlock tries again to start the thread.
  *
  * task_start (task.c) starts the thread of a task in the state TASK_NEW. */
 int task_start(struct task *r);
-/* Starts another receiver if every receiver has a connection (receiver.c). */
+/* Starts another receiver if every running receiver has a connection, so that one is free to accept
+ * the next connection (receiver.c). */
 int receivers_keep_one_idle(struct node *n);
 
 #endif

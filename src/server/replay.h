@@ -1,5 +1,5 @@
-/* replay.h -- replays the recorded inputs of a member. Given the same inputs, the Raft core must
- * reach the same states.
+/* replay.h -- replays the inputs of a member's Raft core, which raftd -record has written to a file
+ * (a recording). Given the same inputs, the Raft core must reach the same states.
  *
  * Every invariant is checked after each input (raft_check), and a violation terminates the process.
  * Events, gaps in the recording and differing states are printed to stdout. Only one thread at a
@@ -16,7 +16,7 @@
 extern const char *const replay_verbs[RAFT_VERB_END];
 extern const char *const replay_messages[RAFT_TIMEOUT_NOW + 1];
 
-/* A zeroed struct is a valid initial state. */
+/* The state of a replay. A zeroed struct is a valid initial state. */
 struct replay {
     /* The time range of the events to print, as timestamp prefixes. NULL means no limit. */
     const char *from, *to;
@@ -29,7 +29,7 @@ struct replay {
     /* The latest configuration, plus any members that appear only in earlier configurations. */
     struct members members;
     uint64_t run;     /* a random number that identifies the recorded process */
-    uint64_t next;    /* the number of the next input in this run */
+    uint64_t next;    /* the sequence number of the next input that is expected from that process */
     uint64_t wall_ns; /* the time of the latest input */
     /* Counts of the inputs replayed, the recorded processes, the comparisons of the whole state,
      * the inputs that are missing from the recording, and the errors. */
@@ -38,10 +38,10 @@ struct replay {
     const char *verb;  /* the name of the latest input */
 };
 
-/* Replays all blocks of a recording. A later call may continue where this one ends. */
+/* Replays all inputs in `recording`. A later call may continue with the data that follows. */
 void replay_run(struct replay *p, struct view recording);
 int replay_run_file(struct replay *p, const char *path, struct why *why);
-/* Returns the hash of the current state, or 0 if there is no state. */
+/* Returns the hash of the replayed core's state, or 0 if `raft` is still NULL. */
 uint64_t replay_hash(const struct replay *p);
 void replay_clear(struct replay *p); /* frees the current state */
 

@@ -9,11 +9,11 @@ struct shared;
 struct log_store;
 struct kv_store;
 
-/* Recovers the core, the membership and the tail from the log and the store, and starts the core at
- * `now`. It reads only a few records, whatever the size of the data, and completes a snapshot
- * installation that a crash has interrupted. Returns ERR_CORRUPT if the log and the store do not
- * belong together, with the reason in *why, or any error from reading them. shared_close frees what
- * this function has allocated. */
+/* Recovers the Raft core, the membership and the in-memory end of the log from disk, and starts the
+ * core at `now`. It reads only a few records, whatever the size of the data, and completes a
+ * snapshot installation that a crash has interrupted. Returns ERR_CORRUPT if the log and the store
+ * do not belong together, with the reason in *why, or any error from reading them. shared_close
+ * frees what this function has allocated. */
 int shared_recover(struct shared *s, const struct options *o, const struct identity *self, uint64_t seed,
                    struct log_store *log, struct kv_store *kv, raft_time now, struct why *why);
 

@@ -1,9 +1,10 @@
 /* task.h -- defines a task, which is the main loop of one thread. A task consists of four callbacks
  * and a "job", its private working memory. task.c has the single loop that calls the callbacks.
  *
- * `due`, `take` and `done` run under the mutex, and see the member only as struct shared. `work`
- * runs without the mutex, and sees only the job. The types thus enforce the locking rules, and the
- * simulator can run the same tasks in virtual time. */
+ * `due` says when the task has work, `take` copies that work into the job, `work` performs it, and
+ * `done` reports the result. `due`, `take` and `done` run under the mutex, and see the member only
+ * as struct shared. `work` runs without the mutex, and sees only the job. The types thus enforce
+ * the locking rules, and the simulator can run the same tasks in virtual time. */
 #ifndef SERVER_TASK_H
 #define SERVER_TASK_H
 
@@ -26,11 +27,13 @@ struct task_context {
     const struct envelopes *envelopes; /* builds the entries for commands */
     raft_time election_ms;
     const struct options *options; /* NULL in the simulator */
-    /* For a task that sends to a peer, that peer's slot in shared.peers. */
+    /* For a task that sends to a peer, the index of that peer in the array shared.peers. */
     unsigned which;
     /* A long-running `work` must return soon after this flag becomes true. */
     const atomic_bool *cancel;
-    const char *dump_path, *dump_fresh_path, *incoming_path; /* see datadir.h */
+    /* The paths of three snapshot files: the finished one that is sent to peers, the one that is
+     * being written, and the one that is being received. */
+    const char *dump_path, *dump_fresh_path, *incoming_path;
 };
 
 struct task_ops {
@@ -40,7 +43,7 @@ struct task_ops {
     size_t job_size;
     void (*init)(void *job);
     void (*clear)(void *job);
-    /* Returns the time of the next work: 0 for now, RAFT_NEVER for none. It reads only state that
+    /* Returns when the task next has work: 0 for now, RAFT_NEVER for none. It reads only state that
      * the mutex protects. */
     raft_time (*due)(const struct shared *s, unsigned which);
     void (*take)(struct shared *s, raft_time now, void *job);
@@ -74,11 +77,12 @@ static inline void task_job_free(const struct task_ops *ops, void *job)
 /* A member runs one instance of each of these tasks. */
 extern const struct task_ops timer_ops, writer_ops, checkpointer_ops, applier_ops, decider_ops, expirer_ops,
     retainer_ops, snapshotter_ops, scrubber_ops;
-/* Runs only if inputs are recorded (recorder.h). */
+/* This task writes the Raft core's inputs to a file (recorder.h). It runs only with -record. */
 extern const struct task_ops recorder_ops;
-/* Runs only with -backup-dir. */
+/* This task makes the scheduled backups. It runs only with -backup-dir. */
 extern const struct task_ops backup_task_ops;
-/* Runs once for each slot in shared.peers; `which` is the slot. */
+/* This task sends messages to one peer. It has one instance for each element of shared.peers, and
+ * `which` is the index of that element. */
 extern const struct task_ops sender_ops;
 
 #endif

@@ -9,10 +9,11 @@
 #include "server/join/join.h"
 
 /* Returns whether the server at `to` is etcd. Call it only after GET /cluster/identity has failed
- * there. raftd's client port also presents itself as etcd, so this test alone would mistake it for
- * etcd. */
+ * there. raftd's client port also presents itself as etcd, so this test alone would mistake a raftd
+ * server for etcd. */
 bool etcd_peer_probe(struct address to, enum join_port port, raft_time until);
-/* Logs that a listed server is etcd, and reports that as a condition for a while. */
+/* Logs that the server at `address`, which this server was told to contact, is etcd. Also reports
+ * that as a condition for a while. */
 void etcd_peer_report(struct node *n, const char *address);
 
 /* Returns whether `target` is a path that etcd members request from their peers. */

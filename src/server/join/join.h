@@ -1,6 +1,6 @@
-/* join.h -- sends the HTTP requests with which servers form a cluster, join it, invite a server and
- * query a server's identity. It also declares the seeker, the task by which members find each other
- * after all their addresses have changed. */
+/* join.h -- sends the HTTP requests with which servers form a cluster, join it, invite an empty
+ * server to join, and ask a server for its name, ID and cluster. It also declares the seeker, the
+ * task by which members find each other after all their addresses have changed. */
 #ifndef SERVER_JOIN_JOIN_H
 #define SERVER_JOIN_JOIN_H
 
@@ -10,12 +10,16 @@
 #include "wire/members.h"
 
 /* The parameters of a join. Here and in the functions below, `secret` is the cluster secret, for
- * servers that require it. With peer TLS, all requests go to peer ports. A client port is then
- * contacted only to learn the server's peer address. */
+ * servers that require it. A server has a client port, and a peer port for other members. If the
+ * peer ports use TLS, all requests go to them. A client port is then contacted only to learn the
+ * server's peer address. */
 struct join_request {
-    /* This server's options, for auth_mode_check. */
+    /* This server's options. If the cluster was restored from a backup, they must require the kind
+     * of client credentials that the backup's cluster required. */
     const struct options *options;
-    struct node *node; /* used to report targets that run etcd; NULL if the node is not open yet */
+    /* The node that reports a condition if one of `targets` runs etcd, or NULL if the node is not
+     * open yet. */
+    struct node *node;
     struct secret secret;
     const char *targets;   /* HOST:PORT[,...]: client ports or peer ports of any members */
     bool lists_peer_ports; /* true if `targets` is known to contain no client port */
@@ -23,11 +27,11 @@ struct join_request {
     const char *name, *client, *peer;
     enum profile profile;
     bool learner;
-    /* True if the server waits until a member with its name has been added. All errors except
-     * CONFLICT are then retried. */
+    /* True if the server waits until a member with its name has been added. The request is then
+     * retried after any error except SERVICE_CONFLICT. */
     bool waits;
-    /* True if a leader has invited this server. The server then keeps its ID, because that leader
-     * is waiting for the ID. */
+    /* True if a leader has invited this server to join. The server then keeps its ID, because that
+     * leader is waiting for a server with that ID. */
     bool is_invited;
     /* True if the server may only "claim" a member: it waits until a member with its peer address
      * has been added, and then joins as that member. `targets` are then peer ports. */
@@ -35,10 +39,13 @@ struct join_request {
     /* True if the server first tries to claim a member. If there is none, it adds itself, provided
      * that the leader permits that. */
     bool claims_first;
-    bool rejoins;     /* request to replace the member that has this server's name */
+    /* True if the server asks to replace the member that has the same name (-rejoin). */
+    bool rejoins;
     raft_id replaces; /* the member that this server replaces, or 0 */
     raft_time timeout_ms;
-    uint32_t cluster_token; /* join_poll_others ignores targets that have a different token */
+    /* A checksum of etcd's --initial-cluster-token, or 0. join_poll_others ignores targets that
+     * have a different checksum. */
+    uint32_t cluster_token;
     /* A target that is in no cluster yet must have been started with this -cluster list. NULL
      * accepts any list. */
     const char *forming;
@@ -59,15 +66,17 @@ int join_await_member(const struct join_request *j, uint64_t cluster);
 struct joined {
     uint64_t cluster;
     raft_index index;
-    enum auth_mode backup_auth; /* to be saved in struct identity */
+    /* The kind of client credentials that the cluster must require because it was restored from a
+     * backup. The caller saves the value in the data directory. */
+    enum auth_mode backup_auth;
     /* This server's ID; after a claim it differs from the ID in the request. */
     raft_id id;
 };
-/* Requests each target in turn to add this server, until a leader has committed the addition. It
- * backs off between attempts, and logs each attempt. Returns ERR_INVALID if the targets are
- * malformed, ERR_REFUSED if the cluster has rejected this server permanently, ERR_TIMEOUT or
- * ERR_STOPPED; *why is then a message for the operator. For a rejoining server, timeout_ms restarts
- * whenever a leader tells it to wait. Call it without the mutex. */
+/* Asks each target in turn to add this server to the cluster, until a leader has committed the
+ * addition. It backs off between attempts, and logs each attempt. Returns ERR_INVALID if the
+ * targets are malformed, ERR_REFUSED if the cluster has rejected this server permanently,
+ * ERR_TIMEOUT or ERR_STOPPED; *why is then a message for the operator. If j->rejoins is set, the
+ * timeout restarts whenever a leader tells this server to wait. Call it without the mutex. */
 int join_run(const struct join_request *j, struct joined *out, struct why *why);
 
 /* The identity of another server, as join_identify obtains it. If the identity is unknown, `id` is
@@ -77,7 +86,7 @@ struct join_self {
     /* The newest protocol version that the server supports; 0 if not reported. */
     uint64_t protocol;
     uint64_t cluster;       /* 0 if the server is in no cluster */
-    uint64_t cluster_token; /* as in struct options */
+    uint64_t cluster_token; /* a checksum of the server's --initial-cluster-token, or 0 */
     raft_id id;
     char name[MEMBER_NAME_MAX], peer[ADDRESS_MAX];
     struct address at; /* the address that responded; with peer TLS, the server's peer port */
@@ -85,7 +94,8 @@ struct join_self {
      * join_identify. A NULL argument matches any list. If this field is false, *why has the
      * reason. */
     bool free;
-    /* True if the server would reject an invitation. Earlier versions do not report this. */
+    /* True if the server would reject an invitation to join another cluster. Earlier versions do
+     * not report this. */
     bool refuses;
     bool failed_peer_tls;
     bool is_etcd; /* true if the server is etcd; `id` is then 0 */
@@ -102,7 +112,8 @@ void join_identify(struct address to, enum join_port port, raft_time until, cons
 int join_next_target(struct view *rest, struct address *out);
 
 /* The seeker task queries the seeds, which are the servers in -cluster or -join, one at a time. It
- * queries each seed once after the start. It continues while any of the following holds:
+ * asks each seed for its identity once after startup, and repeats the queries while any of the
+ * following holds:
  * - A seed belongs to another cluster.
  * - This member was restored and is still alone in its cluster (state/seeds.h).
  * - There is no leader.
@@ -111,9 +122,9 @@ int join_next_target(struct view *rest, struct address *out);
 struct task_ops;
 extern const struct task_ops seeker_ops;
 
-/* Invites the server at `to`, which must have no data, to join. `to` is its peer port or, without
- * peer TLS, its client port. Returns the server's ID. Returns 0 and sets *why if the server is
- * unreachable, has data, or is not named `name`. An empty `name` matches any server. */
+/* Invites the server at `to`, which must have no data, to join this cluster. `to` is its peer port
+ * or, without peer TLS, its client port. Returns the server's ID. Returns 0 and sets *why if the
+ * server is unreachable, has data, or is not named `name`. An empty `name` matches any server. */
 raft_id join_invite(const struct secret *secret, struct address to, const char *name,
                     const struct service_invitation *i, raft_time until, struct why *why);
 /* Asks the leader, whose address is in r->stamp, to remove the member c->id or to demote it to a

@@ -6,14 +6,17 @@
 
 /* ---- joining ---- */
 
-/* Timeout of a join attempt. It exceeds a request's deadline, so that the response arrives. */
+/* Timeout of one attempt to join a cluster. It exceeds the leader's deadline for the request, so
+ * that the leader's response arrives in time. */
 #define JOIN_ATTEMPT_MS (SERVICE_DEADLINE_MS + 1000)
-/* First and maximum backoff after a failed attempt. */
+/* Pause after the first failed attempt to join. */
 #define JOIN_BACKOFF_FIRST_MS 100
-#define JOIN_BACKOFF_MAX_MS   2000
-/* Maximum backoff when an operator who is adding this server is waiting for it. */
+/* Maximum pause between attempts to join. */
+#define JOIN_BACKOFF_MAX_MS 2000
+/* Maximum pause between attempts while this server waits for an operator to add it. It is short
+ * because the operator then waits for the server to join. */
 #define JOIN_BACKOFF_WAITING_MS 500
-/* Poll interval for a shutdown during the backoff. */
+/* Interval at which a server checks for a shutdown request during such a pause between attempts. */
 #define JOIN_BACKOFF_STEP_MS 20
 
 _Static_assert(JOIN_BACKOFF_FIRST_MS <= JOIN_BACKOFF_WAITING_MS && JOIN_BACKOFF_WAITING_MS <= JOIN_BACKOFF_MAX_MS,
@@ -21,8 +24,11 @@ _Static_assert(JOIN_BACKOFF_FIRST_MS <= JOIN_BACKOFF_WAITING_MS && JOIN_BACKOFF_
 
 /* ---- querying the identity of servers ---- */
 
-#define JOIN_QUERY_MS       1000 /* timeout of one query */
-#define JOIN_QUERY_PAUSE_MS 100  /* pause between rounds of queries at startup */
+/* Timeout for another server to report its identity. */
+#define JOIN_QUERY_MS 1000
+/* At startup, a server queries all servers in its list repeatedly. This is the pause between two
+ * such rounds. */
+#define JOIN_QUERY_PAUSE_MS 100
 /* Time without a leader before the seeker task (join.h) looks for members that have moved. The
  * delay lets their known addresses be tried first. */
 #define SEEK_AFTER_MS 2000
@@ -30,7 +36,8 @@ _Static_assert(JOIN_BACKOFF_FIRST_MS <= JOIN_BACKOFF_WAITING_MS && JOIN_BACKOFF_
 
 /* ---- HTTP on the peer port ---- */
 
-/* Maximum brackets in a JSON body, because jansson recurses and the stack is small. */
+/* Maximum number of brackets in a JSON request body. The limit bounds the recursion of the JSON
+ * parser (jansson), because the thread's stack is small. */
 #define PEER_HTTP_BRACKETS_MAX 16
 
 #endif

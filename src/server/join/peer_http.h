@@ -23,7 +23,7 @@
 #include "server/node.h"
 
 /* Responds to the request whose first line has arrived on `c`, and closes the connection. `w`
- * limits the wait for the rest of the request, and the response may take another
+ * limits the wait for the rest of the request. Producing the response may take another
  * SERVICE_DEADLINE_MS. Call it without the mutex. */
 void peer_http_serve(struct node *n, const struct pending_connection *c, struct socket_wait w);
 

@@ -69,7 +69,8 @@ enum condition {
 
 struct condition_kind {
     const char *code;
-    /* True if the member already fails at some of its work. False if it will only fail later. */
+    /* True if the condition means that the member is already failing at some of its work. False if
+     * the condition warns of a later failure. */
     bool is_critical;
     bool stops_writes; /* true if no key can be set while this member is the leader */
     /* The message for clients other than administrators. It is set if the full message may quote a

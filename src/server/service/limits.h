@@ -9,37 +9,49 @@
 
 /* ---- deadlines ---- */
 
-/* Default deadline of a request. */
+/* Default time within which a client request must end. */
 #define SERVICE_DEADLINE_MS 5000
-/* Election timeouts for which a read waits for a leader. */
+/* Maximum time for which a read waits until there is a leader, in election timeouts. */
 #define SERVICE_READ_ELECTIONS 4u
 /* Timeout for a server that is being added to report its identity. */
 #define SERVICE_IDENTITY_MS 1000
 /* Timeout for the other members' responses to a query for their activity (service_survey.h). */
 #define SERVICE_SURVEY_MS 2000
-/* When an empty server is invited to join another cluster, it waits this long for its own requests
- * in progress to end. */
+/* A server without client data can be invited to join another cluster. Before it accepts, it waits
+ * at most this long for its own requests in progress to end. */
 #define SERVICE_SETTLE_MS 500
 
 _Static_assert(SERVICE_IDENTITY_MS < SERVICE_DEADLINE_MS, "a server that stays silent leaves time to add it");
 
 /* ---- retry and poll intervals ---- */
 
-#define SERVICE_LEADERLESS_PAUSE_MS 10    /* poll interval while there is no leader */
-#define SERVICE_SPACE_PAUSE_US      2000u /* poll interval while there is no space */
-/* Number of times that a write without space polls again while a disk check or an LMDB commit,
- * which may find or free space, is pending. */
-#define SERVICE_SPACE_TRIES       50
-#define SERVICE_RECONFIG_PAUSE_MS 5   /* retry delay of a reconfiguration */
-#define SERVICE_BULK_PAUSE_MS     2   /* retry delay of a batch of a bulk write */
-#define SERVICE_RESTORE_PAUSE_MS  5   /* retry delay of a part of a restore */
-#define SERVICE_CANCEL_POLL_MS    100 /* poll interval for cancellation of a waiting read */
-#define SERVICE_SURVEY_POLL_MS    2   /* poll interval for the responses to a survey */
-#define SERVICE_SETTLE_POLL_MS    5   /* poll interval until requests in progress have ended */
+/* Interval at which a waiting request checks whether there is a leader again. */
+#define SERVICE_LEADERLESS_PAUSE_MS 10
+/* Interval at which a write that does not fit checks whether disk space has become free. */
+#define SERVICE_SPACE_PAUSE_US 2000u
+/* Maximum number of times that a write that does not fit checks for space again while a measurement
+ * of the disk, or an LMDB commit, is pending. Either may show more free space. */
+#define SERVICE_SPACE_TRIES 50
+/* Delay before a reconfiguration that cannot proceed yet is tried again. */
+#define SERVICE_RECONFIG_PAUSE_MS 5
+/* Delay before a batch of a bulk write is proposed again, if too many entries were pending or space
+ * was lacking. */
+#define SERVICE_BULK_PAUSE_MS 2
+/* Delay before an entry of a restore is proposed again, if too many entries were pending or space
+ * was lacking. */
+#define SERVICE_RESTORE_PAUSE_MS 5
+/* Interval at which a waiting read checks whether it has been cancelled. */
+#define SERVICE_CANCEL_POLL_MS 100
+/* Interval at which a member checks whether the others have responded to its query for their
+ * activity. */
+#define SERVICE_SURVEY_POLL_MS 2
+/* Interval at which an invited server checks whether its requests in progress have ended. */
+#define SERVICE_SETTLE_POLL_MS 5
 
 /* A large write that waits for space pauses between attempts. The pause is this multiple of the
- * time that preparing an attempt takes, up to the given maximum. */
+ * time that preparing one attempt takes. */
 #define SERVICE_SPACE_PAUSE_FACTOR 4u
+/* Maximum pause between the attempts of a large write that waits for space. */
 #define SERVICE_SPACE_PAUSE_MAX_US 500000u
 
 _Static_assert(SERVICE_DEADLINE_MS > SERVICE_SPACE_TRIES * SERVICE_SPACE_PAUSE_US / 1000,
@@ -47,37 +59,45 @@ _Static_assert(SERVICE_DEADLINE_MS > SERVICE_SPACE_TRIES * SERVICE_SPACE_PAUSE_U
 
 /* ---- single keys, transactions and undo ---- */
 
-/* Longest key, in bytes, that fits inside struct service_call. A longer key needs an allocation. */
+/* Maximum size of a key that is stored inside struct service_call, in bytes. A longer key needs a
+ * separate allocation. */
 #define SERVICE_SHORT_KEY_MAX 480u
-/* A transaction's deadline is extended by 1 ms for every so many bytes of its encoded
+/* A transaction's deadline is extended by 1 ms for each SERVICE_TXN_BYTES_A_MS bytes of its encoded
  * operations. */
 #define SERVICE_TXN_BYTES_A_MS 2048u
-/* While users, roles and rate limits total less than this size, even a full store accepts more of
- * them. */
+/* Even a full store accepts new users, roles and rate limits as long as those records total less
+ * than this many bytes. */
 #define SERVICE_AUTH_FREE_BYTES (256u << 10)
-/* Largest value whose TTL a full store still renews. A renewal that needs a log entry rewrites the
- * whole record. Up to this size, it may use the disk space that is reserved for deletions. */
+/* Maximum size of a value whose TTL a full store still renews, in bytes. A renewal that needs a log
+ * entry rewrites the whole record. Up to this size, the renewal may use the disk space that is
+ * reserved for deletions. */
 #define SERVICE_RENEWAL_FREE_BYTES (64u << 10)
-/* Extra space for an undo of a prefix. Other writes may add keys to the prefix after the undo was
- * planned and before its entry is applied. */
+/* Bytes of store space that an undo of a prefix may use beyond its estimate. The margin is needed
+ * because other writes may add keys to the prefix between the estimate and the moment when the undo
+ * is applied. */
 #define SERVICE_UNDO_MARGIN_BYTES (1u << 20)
-/* Timeout and poll interval of an undo that waits for space. Members measure their free space every
- * second. */
-#define SERVICE_UNDO_SPACE_MS       1500
+/* Maximum time for which an undo waits for free space. It exceeds one second, the interval at which
+ * members measure their free space. */
+#define SERVICE_UNDO_SPACE_MS 1500
+/* Interval at which an undo that waits for free space checks again. */
 #define SERVICE_UNDO_SPACE_PAUSE_MS 50
 
 /* ---- bulk writes, restores and backups ---- */
 
-/* Size of a batch, unless a single key-value pair is larger. Entries of this size bypass the log's
- * journal, because writing their bytes costs more than the flushes that the journal saves. */
+/* A bulk write sets many keys in batches, with one log entry each. This is the maximum size of a
+ * batch in bytes, unless a single key-value pair is larger. Entries of this size bypass the log's
+ * journal, because writing their bytes twice costs more than the flushes that the journal saves. */
 #define BULK_BATCH_BYTES (512u << 10)
-/* Batches in flight. Four batches of half the size were too few for a distant peer. */
+/* Maximum number of batches of one bulk write that are in flight. Four batches of half the size
+ * were too few to keep the link to a distant peer busy. */
 #define BULK_BATCHES 8u
-/* Keys with a TTL per batch. The leader starts their countdowns while it holds the mutex. */
+/* Maximum number of keys with a TTL in one batch. The limit is needed because the leader starts to
+ * track those TTLs while it holds the mutex. */
 #define BULK_TTL_KEYS 1024u
-/* Record bytes per restore entry, unless a single record is larger. */
+/* Maximum size of the records in one log entry of a restore, in bytes, unless a single record is
+ * larger. */
 #define RESTORE_PART_BYTES (1u << 20)
-/* Concurrent backups. Each takes as much disk space as the store. */
+/* Maximum number of backups in progress at a time. Each takes as much disk space as the store. */
 #define SERVICE_BACKUPS_MAX 2u
 
 _Static_assert(BULK_BATCH_BYTES <= COMMAND_PART_MAX && RESTORE_PART_BYTES <= COMMAND_PART_MAX,
@@ -87,10 +107,12 @@ _Static_assert(RAFT_WINDOW_BYTES_MAX >= BULK_BATCHES * BULK_BATCH_BYTES,
 
 /* ---- long reads, whose transactions prevent the reuse of the store's old pages ---- */
 
-#define SERVICE_READ_MS     30000 /* longest time for which a read may keep its transaction */
-#define SERVICE_EXCHANGE_MS 100   /* age at which a range replaces its read transaction */
-/* History rows that one search of the history scans. At this limit, the search stops as soon as it
- * has finished the current revision. */
+/* Maximum time for which a read may keep its LMDB read transaction open. */
+#define SERVICE_READ_MS 30000
+/* Age at which a range read replaces its LMDB read transaction with a new one. */
+#define SERVICE_EXCHANGE_MS 100
+/* Maximum number of history rows (changes) that one search of the history scans. At this limit, the
+ * search stops as soon as it has finished the current revision. */
 #define SERVICE_SEARCH_ROWS 250000u
 
 _Static_assert(SERVICE_DEADLINE_MS < SERVICE_READ_MS, "a read that has waited for a leader has time left");
@@ -98,17 +120,23 @@ _Static_assert(SERVICE_EXCHANGE_MS < SERVICE_READ_MS, "a range exchanges its tra
 
 /* ---- a member's status reports ---- */
 
-#define SERVICE_LISTED_MAX    100 /* maximum length of the list of leases, and of locks */
-#define SERVICE_EXCERPT_BYTES 128 /* bytes shown of a key, user or value in these lists */
+/* Maximum number of leases, and of locks, that a member lists. */
+#define SERVICE_LISTED_MAX 100
+/* Maximum number of bytes that the lists of leases and locks show of a key, a user name or a
+ * value. */
+#define SERVICE_EXCERPT_BYTES 128
 
-/* Election timeouts within which a voter must have been heard to count as running. Without a
- * leader, each voter requests votes at least every two election timeouts. */
+/* A voter counts as running if a message from it has arrived within this many election timeouts.
+ * That suffices even without a leader, because each voter then requests votes at least every two
+ * election timeouts. */
 #define SERVICE_ACTIVE_ELECTIONS 3
-/* Share of -max-db-size above which the store is nearly full. */
+/* Percentage of -max-db-size above which the store is reported as nearly full. */
 #define STORE_WARNING_PERCENT 80
-/* Free space thresholds: a disk is nearly full when it is below both. */
+/* A disk is reported as nearly full if less than this percentage of it is free, and also less than
+ * DISK_WARNING_BYTES. */
 #define DISK_WARNING_PERCENT 10
-#define DISK_WARNING_BYTES   (UINT64_C(1) << 30)
+/* A disk with at least this many free bytes is never reported as nearly full. */
+#define DISK_WARNING_BYTES (UINT64_C(1) << 30)
 
 _Static_assert(SERVICE_ACTIVE_ELECTIONS > 2, "a voter without a leader is heard in that time");
 

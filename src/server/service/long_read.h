@@ -1,10 +1,10 @@
 /* long_read.h -- manages the LMDB read transaction of a long read. That is any read except that of
  * one key's current value: a range, a read-only transaction, a hash, changes from the history, or
- * the plan of an undo.
+ * the search for the keys that an undo would change.
  *
  * A read transaction prevents the reuse of the store's old pages, so it lasts at most
- * SERVICE_READ_MS, and the member's status counts it. A function that returns false has set the
- * error in *r. */
+ * SERVICE_READ_MS, and the member's status shows the number of open transactions. A function that
+ * returns false has set the error in *r. */
 #ifndef SERVER_SERVICE_LONG_READ_H
 #define SERVER_SERVICE_LONG_READ_H
 
@@ -18,7 +18,7 @@
 
 struct shared;
 
-/* Do not move this struct while the read is open. */
+/* The state of one long read. Do not move this struct while the read is open. */
 struct long_read {
     struct node *node;
     struct kv_read_txn *txn; /* NULL if the read is not open */
@@ -31,8 +31,8 @@ struct long_read {
 };
 
 /* The state of the store that a read must see. By default, the store must have published `index`,
- * which may need an LMDB commit. The other fields are optional. They say what is read, so that the
- * commit can be skipped if that data is already published. */
+ * which may need an LMDB commit. The other fields are optional. They say which revisions and keys
+ * are read, so that the commit can be skipped if that data is already published. */
 struct read_need {
     raft_index index; /* the read must reflect this applied entry and all earlier entries */
     /* The oldest and newest revision that are read. Both are 0 if the read includes the current
@@ -46,17 +46,18 @@ struct read_need {
  * `budget` is NULL, the read may last for SERVICE_READ_MS from now. */
 bool long_read_open(struct long_read *l, struct node *n, struct read_need need, struct budget *budget,
                     struct service_result *r);
-/* Waits for the consistency `c` as service_scan_barrier does, opens a read transaction, and sets
- * all fields of *r. `revision` is a revision that the cluster must have reached, or 0; otherwise
- * the call fails with SERVICE_INVALID. It blocks, so call it only in a worker thread. */
+/* Waits until the store has published all entries that the consistency `c` requires, opens a read
+ * transaction, and sets all fields of *r. If `revision` is not 0 and the cluster has not reached
+ * it, the call fails with SERVICE_INVALID. The call blocks, so make it only in a worker thread. */
 bool long_read_await(struct long_read *l, struct node *n, enum service_consistency c, uint64_t revision,
                      struct service_result *r);
 /* Continues the read in the transaction `t`, and takes ownership of `t`. */
 void long_read_exchange(struct long_read *l, struct kv_read_txn *t);
 void long_read_close(struct long_read *l); /* may be called for a read that is not open */
 
-/* Returns whether `err`, the result of a read from the store, is 0. A corrupt record quarantines
- * the store. `key` is the key that was read, if it is known. */
+/* Returns whether `err`, the result of a read from the store, is 0. If the error is a corrupt
+ * record, the member stops using its store (quarantines it). `key` is the key that was read, if it
+ * is known. */
 bool long_read_check(struct long_read *l, int err, struct view key, struct service_result *r);
 
 /* The next three functions require an open read. Pass the same *r that long_read_open or

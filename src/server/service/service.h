@@ -32,24 +32,30 @@ struct node;
 enum service_code {
     SERVICE_OK = 0,
     SERVICE_NOT_FOUND, /* no such key or member */
-    /* If-Match or If-None-Match failed; `revision` is the key's revision, or 0 for a missing
-     * key. */
+    /* If-Match or If-None-Match failed; service_result.revision is the key's revision, or 0 for a
+     * missing key. */
     SERVICE_CONDITION_FAILED,
-    SERVICE_NOT_LEADER, /* stamp.leader_client is the leader's address */
-    SERVICE_NO_LEADER,  /* no leader, or it is not ready; not applied */
-    SERVICE_LOST,       /* overwritten by another leader's entry; not applied */
-    SERVICE_UNKNOWN,    /* timed out; the write may be applied, now or later */
-    SERVICE_NO_QUORUM,  /* no quorum for a linearizable read; a stale read may succeed */
-    SERVICE_BUSY,       /* too many pending requests; not applied, so try again */
-    SERVICE_NO_SPACE,   /* the disk or the store is full; not applied */
-    SERVICE_STOPPING,   /* this server is stopping; not applied */
-    SERVICE_INVALID,    /* an argument is invalid; `text` says which */
-    SERVICE_CONFLICT,   /* the current state forbids the request; see `text` */
+    /* This member is not the leader. service_result.stamp has the leader's address. */
+    SERVICE_NOT_LEADER,
+    /* There is no leader, or the leader is not ready. A write was not applied. */
+    SERVICE_NO_LEADER,
+    /* Another leader's entry has replaced the write's entry, so the write was not applied. */
+    SERVICE_LOST,
+    SERVICE_UNKNOWN,   /* timed out; the write may be applied, now or later */
+    SERVICE_NO_QUORUM, /* no quorum for a linearizable read; a stale read may succeed */
+    SERVICE_BUSY,      /* too many pending requests; not applied, so try again */
+    SERVICE_NO_SPACE,  /* the disk or the store is full; not applied */
+    SERVICE_STOPPING,  /* this server is stopping; not applied */
+    SERVICE_INVALID,   /* an argument is invalid; `text` says which */
+    SERVICE_CONFLICT,  /* the current state forbids the request; see `text` */
     /* This member's store is corrupt or has diverged, and is not in use; `text` says why. */
     SERVICE_QUARANTINED,
-    /* This restored member serves no keys, because another cluster exists. */
+    /* This member was restored from a backup, and serves no keys because it has found that another
+     * cluster exists in its place. */
     SERVICE_RESTORED_APART,
-    SERVICE_FENCED,     /* this server was started empty in place of another cluster's member */
+    /* This server serves no keys, because it was started with an empty data directory at the
+     * address of another cluster's member. */
+    SERVICE_FENCED,
     SERVICE_NOT_READY,  /* the store is empty or awaits its format upgrade; see `text` */
     SERVICE_OLD_FORMAT, /* the request needs the newest format; not applied */
     SERVICE_COMPACTED,  /* the history has been compacted; see `text` and `metadata` */
@@ -69,13 +75,13 @@ struct service_stamp {
     uint64_t index; /* a write's log index, or else this member's applied index */
 };
 
-/* A preview of the cluster after a reconfiguration. */
+/* A preview of the cluster after a reconfiguration (a membership change). */
 struct service_preview {
     bool reconfigures; /* false if the configuration is already as requested */
     unsigned voters, learners;
     unsigned reachable; /* the voters that currently respond */
-    /* `can_lose` is how many reachable voters with free space may fail without loss of the
-     * quorum. */
+    /* `quorum` is the number of voters that form a majority. `can_lose` is how many reachable
+     * voters with free space may fail without loss of the quorum. */
     unsigned quorum, can_lose;
 };
 
@@ -94,17 +100,20 @@ struct service_result {
     /* The revision of the key that was read or written, or whose condition failed. It is 0 if the
      * key does not exist. */
     uint64_t revision;
-    uint64_t store_revision;   /* the store's revision that the read saw, or after the write */
-    uint64_t at;               /* the revision as of which a historical read was made */
-    struct metadata metadata;  /* the metadata of the store that a scan reads */
+    uint64_t store_revision; /* the store's revision that the read saw, or after the write */
+    uint64_t at;             /* the revision as of which a historical read was made */
+    /* The format, revisions and other metadata of the store, as a read of several keys saw them. */
+    struct metadata metadata;
     uint64_t compact_revision; /* the compact revision that the read saw */
-    /* Set with NOT_FOUND for a join request that has `claims` set. True if the server must wait
-     * until it is added, and must not add itself. */
+    /* This field is set with NOT_FOUND, for a server that has asked to join as a member that was
+     * added beforehand (service_reconfig.claims). It is true if the server must wait until an
+     * administrator adds it, and false if the server may add itself. */
     bool must_be_added;
     bool created; /* true if the key is new, or this call added the member */
     /* The record that was read; its revision is 0 if there is none. */
     struct record found;
-    struct command_result applied;  /* the result of a write, or of service_read_steps */
+    /* The result of a write, or of a read-only transaction (service_read_steps). */
+    struct command_result applied;
     struct service_preview preview; /* set by a reconfiguration */
     enum service_conflict conflict; /* set by a reconfiguration */
     char text[800];                 /* the message for INVALID, CONFLICT, FAILED or a dry run */
@@ -132,7 +141,7 @@ struct service_write {
     bool is_lease;     /* for a renewal: `key` is a lease's key (wire/record.h) */
     struct view value;
     uint64_t ttl_ms;           /* for a set: the TTL, or 0 for none */
-    struct view steps;         /* for a transaction (wire/txn.h) */
+    struct view steps;         /* for a transaction, its encoded operations (wire/txn.h) */
     struct origin origin;      /* the user and client, for the history; the service sets the time */
     uint64_t compact_revision; /* for a compaction */
     const struct auth_change *auth;
@@ -152,14 +161,15 @@ void service_bulk_open(struct node *n, struct origin origin, unsigned deadline_m
  * order. Returns false if an earlier batch has failed, after which nothing more is accepted. */
 bool service_bulk_set(struct service_bulk *b, const struct record *pair, uint64_t line);
 /* Writes the remaining pairs, waits for all batches, and frees `b`, which may be NULL. All lines up
- * to *written have taken effect. The result is OK if that is every line. It is also LOST if this
- * member is no longer the leader. With UNKNOWN, some lines after *written may have taken effect. */
+ * to *written have taken effect. The result is OK if that is every line. LOST here also covers the
+ * case that this member is no longer the leader. With UNKNOWN, some lines after *written may have
+ * taken effect. */
 void service_bulk_close(struct service_bulk *b, uint64_t *written, struct service_result *r);
 
 enum service_consistency {
     SERVICE_LINEARIZABLE,
     /* Does not contact the leader, but waits for the writes that this member has acknowledged to
-     * clients. It is valid only for single-key reads and for service_call_barrier. */
+     * clients. This consistency is valid only for single-key reads and for service_call_barrier. */
     SERVICE_SERIALIZABLE,
     SERVICE_STALE /* reads the local store immediately */
 };
@@ -176,8 +186,9 @@ void service_get(struct node *n, struct view key, enum service_consistency c, un
 void service_get_lease(struct node *n, uint64_t id, enum service_consistency c, unsigned deadline_ms,
                        struct bytes *value, struct service_result *r);
 /* Waits, without reading any key, until the store has published all entries that the consistency
- * `c` requires. After OK, a scan or backup that begins reflects those entries. A single key can be
- * read earlier than that. */
+ * `c` requires. After OK, any scan (a read of several keys) or backup that begins reflects those
+ * entries. A read of a single key needs less waiting, because it also sees entries that are applied
+ * but not yet published. */
 void service_scan_barrier(struct node *n, enum service_consistency c, unsigned deadline_ms, struct service_result *r);
 
 /* A service call is the non-blocking form of the single reads, writes and barriers above. (A
@@ -188,8 +199,9 @@ struct service_call *service_call_new(void *owner);
 void *service_call_owner(const struct service_call *c);
 void service_call_free(struct service_call *c); /* the call must not be open; `c` may be NULL */
 /* Makes the call record its waiting times in `stopwatch`, by cause (disk, majority and so on). When
- * the call ends, the stopwatch is left counting TIME_STORE. Only the call's thread accesses the
- * stopwatch. The blocking functions record their times in the stopwatch of their thread. */
+ * the call ends, the stopwatch keeps running, and counts the further time as work on the store and
+ * the response (TIME_STORE). Only the call's thread accesses the stopwatch. The blocking functions
+ * record their times in the stopwatch of their thread. */
 void service_call_set_stopwatch(struct service_call *c, struct stopwatch *stopwatch);
 /* Each of these functions sets the call's operation. The key, value and origin are copied. */
 void service_call_write(struct node *n, struct service_call *c, const struct service_write *w);
@@ -205,11 +217,12 @@ void service_call_limit(struct service_call *c, uint64_t ms);
 /* Sets up a read that ends as soon as the key's revision differs from `revision`, or else after
  * `ms` milliseconds. Revision 0 stands for a missing key. */
 void service_call_wait(struct service_call *c, struct view key, uint64_t revision, unsigned ms);
-/* Starts the calls, which are then open. Sets *stamp, which is valid for all of them except for its
- * `index`. */
+/* Starts the calls, which are then "open" until they end. Sets *stamp, which is valid for all of
+ * the calls except for its field `index`. */
 void service_calls_begin(struct node *n, struct service_call *const *calls, unsigned count,
                          struct service_stamp *stamp);
-/* Returns the notifier that is signalled whenever service_calls_take has a call to return. */
+/* Returns the notifier (an object that wakes the event loop) that is signalled whenever
+ * service_calls_take has a call to return. */
 struct notifier *service_notifier(struct node *n);
 /* Returns the next call that may have ended, or NULL if there is none. */
 struct service_call *service_calls_take(struct node *n);
@@ -220,9 +233,9 @@ struct service_call *service_calls_take(struct node *n);
  * value that was read, or a transaction's output. After a call that succeeded at its first attempt,
  * only `index` is set in r->stamp; the other fields are in the stamp from service_calls_begin. */
 bool service_call_ended(struct node *n, struct service_call *c, struct bytes *value, struct service_result *r);
-/* For each open call, the owner must call service_call_poll when clock_now_us reaches
- * service_call_due. That time changes with service_calls_begin, service_call_ended and
- * service_call_poll. */
+/* For each open call, the owner must call service_call_poll when clock_now_us reaches the time that
+ * service_call_due returns. service_calls_begin, service_call_ended and service_call_poll can each
+ * change that time. */
 uint64_t service_call_due(const struct service_call *c);
 void service_call_poll(struct node *n, struct service_call *c);
 /* Abandons an open call whose client has disconnected, so that the call can be freed or reused. A
@@ -235,9 +248,9 @@ void service_call_abandon(struct node *n, struct service_call *c);
  * budget is exhausted, or if `index` is not published within SERVICE_DEADLINE_MS of the request.
  * service_read_steps and service_read_leased also set r->applied, and append to *output
  * (wire/txn_output.h). */
-/* Runs transaction steps (wire/txn.h) that contain no PUT and no DELETE. If the steps read only
- * revisions that are already published, the function does not wait, and the store revisions in its
- * result may be older than `index`. */
+/* Runs a read-only transaction. `steps` are its encoded operations (wire/txn.h), which must contain
+ * no PUT and no DELETE. If the steps read only revisions that are already published, the function
+ * does not wait, and the store revisions in its result may be older than `index`. */
 void service_read_steps(struct node *n, uint64_t index, struct view steps, struct budget *budget, struct bytes *output,
                         struct service_result *r);
 /* Reads the keys that are attached to `lease`, which is not 0, as one range without values. */
@@ -254,7 +267,7 @@ struct service_lease_walk {
 };
 void service_walk_leased(struct node *n, uint64_t index, const struct service_lease_walk *walk, struct budget *budget,
                          struct service_result *r);
-/* Reads the sum of the hashes of all records. */
+/* Sets *hash to the sum of the hashes of all records in the store. */
 void service_read_hash(struct node *n, uint64_t index, struct budget *budget, uint64_t *hash, struct service_result *r);
 /* service_read_keys_hash computes a hash of the keys as of `revision`, where 0 means the current
  * revision. It reads all keys, and omits the state that changes without a new revision: leases and
@@ -266,28 +279,29 @@ struct service_keys_hash {
 };
 void service_read_keys_hash(struct node *n, uint64_t index, struct budget *budget, struct service_keys_hash *keys,
                             struct service_result *r);
-/* Replaces hash->value with its HMAC (wire/content.h), for a client that may not read all keys. The
- * cluster has no HMAC key before the format upgrade to FORMAT_USERS; until then, the function sets
- * the value to 0 and returns false. */
+/* Replaces hash->value with its HMAC (wire/content.h). Use it for a client that may not read all
+ * keys, because the plain hash would let that client test guesses of values. The cluster has no
+ * HMAC key before the format upgrade to FORMAT_USERS; until then, the function sets the value to 0
+ * and returns false. */
 bool service_mask_hash(struct node *n, struct content_hash *hash);
 
 /* Sets *ms to the remaining TTL of a record that was read, without blocking. Only the leader knows
- * that time, so the errors are those of a write. */
+ * that time, so on other members the function fails as a write would. */
 enum service_code service_time_left(struct node *n, const struct record *found, uint64_t *ms);
 
-/* How far back this member can serve a watch. */
+/* The range of revisions from which this member can serve a watch. */
 struct feed_reach {
     raft_index first; /* the lowest revision at which a watch may start */
     raft_index last;  /* the last applied entry */
     struct metadata metadata;
 };
 
-/* The non-blocking callbacks through which the feed, which delivers changes to watches, reads the
- * member's state. `changes` and `entry` return a new reference, or NULL. */
+/* The feed (api_common/feed.h) delivers changes to watches. It reads the member's state through
+ * these non-blocking callbacks. `changes` and `entry` return a new reference, or NULL. */
 struct feed_source {
     void *context;
-    /* Returns the change list that contains the entry after `index`, and sets *last to the last
-     * applied entry. */
+    /* Returns the change list (the key changes of a batch of applied entries) that covers the entry
+     * after `index`, and sets *last to the last applied entry. */
     struct changes *(*changes)(void *context, raft_index index, raft_index *last);
     struct entry *(*entry)(void *context, raft_index index);
     struct feed_reach (*reach)(void *context);
@@ -295,21 +309,21 @@ struct feed_source {
 /* Returns the member's feed source. After a call of its `changes` callback, service_notifier
  * signals the arrival of further changes. */
 struct feed_source service_feed(struct node *n);
-/* Fills `e` with changes from the history, for watches that are behind. It first waits until the
- * store has published the entry e->needed. Returns false if the batch was not filled; a later
- * attempt may succeed. */
+/* Fills the batch `e` with changes from the history, for watches that are behind. It first waits
+ * until the store has published the entry e->needed. Returns false if the batch was not filled; a
+ * later attempt may succeed. */
 bool service_read_catch_up(struct node *n, const atomic_bool *is_cancelled, struct catch_up_batch *e);
-/* Returns whether this member can apply changes. That requires that it knows a leader, is not
- * stalled, has not stopped serving in favour of another cluster (state/split_brain.h), and has a
- * store that is neither quarantined nor full. */
+/* Returns whether this member can apply new changes, which requires all of the following: it knows
+ * a leader, none of its threads is stalled, it has not stopped serving in favour of another cluster
+ * (state/split_brain.h), and its store is neither quarantined (found to be wrong) nor full. */
 bool service_follows(struct node *n);
 /* Returns whether clients that know several servers should use another one. That is the case if
  * this server has not joined a cluster yet, or has stopped serving in favour of another cluster
  * that can serve them. */
 bool service_is_outside_cluster(struct node *n);
-/* Returns whether this quarantined member is the only voter, so that only an operator can end the
- * quarantine. If so, it sets *why to the cause and the remedy. Call it after
- * SERVICE_QUARANTINED. */
+/* Returns whether this member's store is quarantined and the member is the only voter. No other
+ * member can then replace the store, so only an operator can end the quarantine. In that case the
+ * function sets *why to the cause and the remedy. Call it after SERVICE_QUARANTINED. */
 bool service_needs_salvage(struct node *n, struct why *why);
 
 /* ---- messages between the event loops of members ---- */
@@ -317,8 +331,8 @@ bool service_needs_salvage(struct node *n, struct why *why);
 /* Queues a message for `member`. The message arrives whole and once, or not at all. Returns false
  * if it was not queued. In either case, the caller clears *message afterwards. */
 bool service_send(struct node *n, uint64_t member, struct bytes *message);
-/* Sends the messages that service_send has queued, which then share one frame. Call it after each
- * series of service_send calls. */
+/* Sends the messages that service_send has queued, together in one network frame. Call it after
+ * each series of service_send calls. */
 void service_flush(struct node *n);
 
 /* Returns the concatenated messages that have arrived, which the caller frees. service_notifier
@@ -328,7 +342,8 @@ struct bytes service_receive(struct node *n);
 /* ---- backups ---- */
 
 /* A backup is a dump of the store as of one index, in an unnamed file that is deleted when it is
- * closed. A slow client therefore costs disk space, but pins no pages of the store. */
+ * closed. A slow client therefore costs disk space, but does not prevent LMDB from reusing the
+ * store's old pages. */
 struct service_backup;
 struct service_backup_info {
     uint64_t cluster, index, term; /* `index` and `term` are those of the backup's last entry */
@@ -338,9 +353,9 @@ struct service_backup_info {
     enum auth_mode auth;
 };
 /* Creates a backup, and returns when its file is written. That may take longer than the deadline,
- * which applies only to the read barrier. A linearizable backup contains every write that was
- * acknowledged before the call. The code is BUSY if too many backups are in progress, and NO_SPACE
- * if the file does not fit. */
+ * which applies only to the wait for the consistency `c`. A linearizable backup contains every
+ * write that was acknowledged before the call. The code is BUSY if too many backups are in
+ * progress, and NO_SPACE if the file does not fit. */
 void service_backup_open(struct node *n, enum backup_scope scope, enum service_consistency c, unsigned deadline_ms,
                          struct service_backup **out, struct service_result *r);
 /* Makes service_backup_read return the pages of a snapshot in etcd's format, without the final
@@ -370,8 +385,9 @@ struct service_scheduled {
 };
 void service_scheduled_list(struct node *n, struct service_scheduled *out, struct service_result *r);
 /* Returns whether the named backup is newer than this member's store, and comes from a cluster that
- * requires credentials. Another member has then written it to a shared directory. The entries that
- * this member lacks may have changed the users, so its permission check may be outdated. */
+ * requires credentials. Another member has then written the backup to a shared directory. This
+ * member lacks some of the backup's entries, and those may have changed the users. Its check of the
+ * client's permission may therefore be outdated. */
 bool service_scheduled_is_ahead(struct node *n, const struct backup_name *name);
 /* Opens a backup from -backup-dir for reading, like service_backup_open. The code is NOT_FOUND if
  * there is no backup of that name. */
@@ -383,12 +399,13 @@ void service_scheduled_open(struct node *n, const struct backup_name *name, stru
 /* service_upload replaces the whole store with a backup, at the same index on all members. Reads
  * see the old data before that index, and the new data from then on. A failure before that index
  * changes nothing. The backup is first read and verified completely, which affects only this
- * server's disk. The restore may take a long time, but each step takes at most SERVICE_DEADLINE_MS.
- * Writes that are acknowledged in the meantime are overwritten.
+ * server's disk. The restore may take a long time, but each of its log entries takes at most
+ * SERVICE_DEADLINE_MS. Writes that are acknowledged in the meantime are overwritten.
  *
  * The errors are those of service_write. CONFLICT means that this member is restoring another
- * backup. For INVALID, see backup->err. After UNKNOWN the last step may still take effect; after
- * any other error nothing has changed. */
+ * backup. INVALID means that the backup could not be read or is not valid, and backup->err has the
+ * cause. After UNKNOWN the restore may still take effect; after any other error nothing has
+ * changed. */
 struct reader;
 void service_upload(struct node *n, struct origin origin, struct reader *backup, struct service_result *r);
 /* Returns the size above which a backup is rejected, which is -max-db-size. */
@@ -402,7 +419,9 @@ struct service_member {
     char name[MEMBER_NAME_MAX];
     const char *role; /* "leader", "follower" (also a candidate), "learner" */
     bool voter, stays_learner;
-    bool is_unnamed;   /* as in wire/members.h */
+    /* True if the member was added by its peer address alone and has not started yet. Its ID then
+     * serves as its name. */
+    bool is_unnamed;
     uint64_t replaces; /* the member that this member replaces once it has caught up, or 0 */
     /* `client` is "" if the member was added but has not joined yet. */
     char client[ADDRESS_MAX], peer[ADDRESS_MAX];
@@ -417,14 +436,15 @@ struct service_member {
     bool tracked;
     uint64_t match, lag;
     int64_t last_contact_ms; /* -1 if there has been no contact */
-    /* If the member has not responded since the previous leader was last heard, the time for which
-     * it has been missed. Otherwise 0. */
+    /* If the member has not responded since the previous leader was last heard, this is the time
+     * for which the member has been silent. Otherwise it is 0. */
     uint64_t unheard_ms;
     bool active;
     /* True if the member lacks space. It then does not count towards the majority that must have
      * space for a write. The flag is valid only if `tracked` is true. */
     bool is_full;
-    /* True if the member's store is quarantined. The flag is valid only if `tracked` is true. */
+    /* True if the member's store is quarantined (corrupt or diverged, and not in use). The flag is
+     * valid only if `tracked` is true. */
     bool is_quarantined;
     /* True if the member needs a snapshot. Only the leader knows that. */
     bool needs_snapshot;
@@ -457,9 +477,9 @@ void service_cluster(struct node *n, struct service_cluster *out); /* does not b
 
 enum reconfig_kind {
     /* Adds a learner. Unless `role` is LEARNER, the learner becomes a voter when it has caught up,
-     * and then takes over from the member in `replaces`. The configuration records these
-     * intentions, so a later leader also carries them out. If the ID already exists, the attributes
-     * that differ are updated. service_reconfigure fills in `id`, `name` and `cluster`. */
+     * and then takes over from the member in `replaces`. The configuration records both plans, so a
+     * later leader also carries them out. If a member with the ID already exists, its attributes
+     * are updated. service_reconfigure fills in `id`, `name` and `cluster`. */
     RECONFIG_ADD,
     /* Adds an "expected" member: a learner at `peer` whose server does not exist yet. `name` may be
      * empty. service_reconfigure fills in `id`. */
@@ -467,16 +487,16 @@ enum reconfig_kind {
     RECONFIG_UPDATE, /* Changes a role or addresses. For UPDATE and REMOVE, `name` may be an ID. */
     RECONFIG_REMOVE,
     /* Turns the member in `replaces` into an expected learner with the ID `id`, so that a new
-     * server can later join as that member. The service uses it in place of an ADD if no server can
-     * be invited at that member's address. */
+     * server can later join as that member. The service uses this kind in place of RECONFIG_ADD if
+     * no server at that member's address can be asked to join yet. */
     RECONFIG_VACATE
 };
 struct service_reconfig {
     enum reconfig_kind kind;
     uint64_t cluster;
-    /* The member's ID, or 0 to have the server invited to join and report its own ID. The
-     * invitation goes to `client`, or to `peer` if `client` is "". If `name` is set, it must then
-     * match the server's own name. */
+    /* The member's ID. If it is 0, the leader sends the server an invitation, which asks it to join
+     * and to report its own ID. The invitation goes to `client`, or to `peer` if `client` is "". If
+     * `name` is set, the invited server must have that name. */
     uint64_t id;
     char name[MEMBER_NAME_MAX];
     char client[ADDRESS_MAX], peer[ADDRESS_MAX]; /* "" leaves an address unchanged */
@@ -494,8 +514,8 @@ struct service_reconfig {
      * the ID that the leader assigns. The result is NOT_FOUND until the leader expects the
      * server. */
     bool claims;
-    /* True if the server itself sent the request to the peer port, so that state/join_policy.h
-     * applies. */
+    /* True if the server itself sent the request to the peer port, so that the rules on which
+     * servers may add themselves apply (state/join_policy.h). */
     bool adds_itself;
     enum { SERVICE_ROLE_UNCHANGED, SERVICE_ROLE_VOTER, SERVICE_ROLE_LEARNER } role;
     /* For a new member, the name or ID of the member that it replaces, or "" for none. */
@@ -511,9 +531,9 @@ struct service_reconfig {
  * own vote transfers leadership, and leaves the reconfiguration to its successor. */
 void service_reconfigure(struct node *n, struct service_reconfig *c, unsigned deadline_ms, struct service_result *r);
 /* Removes the member `id`. Unlike service_reconfigure, it also works on a follower. The follower
- * checks the client's permission, and sends the request to the leader with the cluster secret. The
- * leader has to rely on that check, so the result is CONFLICT if the two are configured with
- * different users. */
+ * checks the client's permission, and sends the request to the leader, authenticated by the cluster
+ * secret. The leader has to rely on the follower's check, so the result is CONFLICT if the two
+ * members are configured with different users. */
 void service_remove(struct node *n, uint64_t id, unsigned deadline_ms, struct service_result *r);
 /* Transfers leadership to the given voter, or to the most suitable voter if `name_or_id` is "". The
  * result is OK when another member has become the leader. */
@@ -526,14 +546,15 @@ struct service_invitation {
     char leader[ADDRESS_MAX];
     bool learner;
     uint64_t replaces; /* the member that this server replaces, or 0 */
-    /* The leader's identity.backup_auth, which the joining server inherits. */
+    /* The kind of client credentials that the cluster must require because it was restored from a
+     * backup. The joining server inherits this requirement. */
     enum auth_mode backup_auth;
 };
 uint64_t service_invited(struct node *n, const struct service_invitation *i, struct service_result *r);
 
-/* service_knows_secret returns whether `mac` proves that the sender of a request knows -secret. If
- * not, it sets `challenge` to an HTTP header line that asks the sender for a MAC. The line has no
- * line ending. */
+/* service_knows_secret returns whether `mac`, a message authentication code of an HTTP request,
+ * proves that the sender knows the cluster secret (-secret). If not, it sets `challenge` to an HTTP
+ * header line that asks the sender for a MAC. The line has no line ending. */
 #define SERVICE_CHALLENGE_MAX 80
 bool service_knows_secret(struct node *n, struct view method, struct view target, struct view body, struct view mac,
                           char challenge[SERVICE_CHALLENGE_MAX]);
@@ -544,16 +565,22 @@ bool service_knows_secret(struct node *n, struct view method, struct view target
 struct counters {
     uint64_t elections, leader_changes, proposals, proposals_lost, reads, writes_to_disk, entries_written,
         batches_applied, messages_sent, messages_received, peers_refused, bytes_sent, bytes_received, snapshots_sent;
-    /* Write calls that ended without a result for their entry, or whose client disconnected. */
+    /* The number of write calls that ended without a result for their entry, or whose client
+     * disconnected. */
     uint64_t writes_failed;
-    struct histogram log_syncs;                         /* uses histogram_own_scale */
-    struct histogram log_syncs_for_etcd, store_commits; /* both use histogram_disk_scale */
+    /* The durations of log flushes, with the buckets of raftd's own metrics
+     * (histogram_own_scale). */
+    struct histogram log_syncs;
+    /* The durations of log flushes and of LMDB commits, with the buckets of etcd's disk metrics
+     * (histogram_disk_scale). */
+    struct histogram log_syncs_for_etcd, store_commits;
 };
 
 /* Counts of events on the links to and from another member, since that member became known. */
 struct peer_counters {
     uint64_t bytes_sent, bytes_received, sends_failed;
-    struct histogram round_trips; /* uses histogram_network_scale */
+    /* The round-trip times to the member, with the buckets of histogram_network_scale. */
+    struct histogram round_trips;
 };
 struct service_peer {
     uint64_t id;
@@ -564,7 +591,8 @@ unsigned service_peers(struct node *n, struct service_peer out[RAFT_MEMBERS_MAX]
 
 /* The status of this member's scheduled backups. */
 struct service_backups {
-    /* 0 if the member makes no scheduled backups; the other fields are then meaningless. */
+    /* The interval between backups. It is 0 if the member makes no scheduled backups, and the other
+     * fields are then meaningless. */
     uint64_t every_ms;
     uint64_t count;
     uint64_t time_ms, revision, age_ms; /* these describe the newest backup, if there is one */
@@ -577,7 +605,7 @@ struct service_backups {
 };
 
 struct service_status {
-    uint32_t cluster_token; /* as in struct options */
+    uint32_t cluster_token; /* a checksum of etcd's --initial-cluster-token, or 0 */
     const char *forming;    /* the -cluster list that the server was started with, or NULL */
     const char *peer;       /* the peer HOST:PORT */
     const char *version;
@@ -585,15 +613,19 @@ struct service_status {
     uint64_t cluster, id, leader, term, commit, applied, durable, log_first, log_last;
     uint64_t keys, store_used, store_file, store_max, log_file;
     uint64_t disk_free, disk_size; /* for the file system of DATADIR; the size is 0 if unknown */
-    uint64_t store_quota;          /* the value of store_used at which sets are rejected */
-    enum auth_mode backup_auth;    /* as in struct identity */
-    /* The history, which store_used does not include. `compact_revision` is 0 while there is no
-     * history. `compact_time_ms` is 0 if the history reaches back to the cluster's creation. */
+    /* The value of `store_used` at which writes that set keys are rejected. */
+    uint64_t store_quota;
+    /* The kind of client credentials that the cluster must require because it was restored from a
+     * backup. */
+    enum auth_mode backup_auth;
+    /* The extent and size of the history, which `store_used` does not include. `compact_revision`
+     * is 0 while there is no history. `compact_time_ms` is 0 if the history reaches back to the
+     * cluster's creation. */
     uint64_t compact_revision, compact_time_ms, history_bytes;
     uint64_t uptime_ms;
     uint64_t requests_waiting;
-    /* The number of waiting requests that are writes, and are in a batch or were proposed with
-     * one. */
+    /* The number of waiting requests that are batched writes: their batch is either still being
+     * collected, or has been proposed. */
     uint64_t writes_waiting;
     /* The number of keys whose TTL this member is tracking. Only a leader tracks TTLs. */
     uint64_t countdowns;
@@ -607,7 +639,8 @@ struct service_status {
      * majority. */
     bool store_quarantined;
     bool full; /* true if there is no space for the largest value */
-    /* The number of records verified, complete passes, and corrupt records found. */
+    /* The background verification of the store (the scrubber) counts the records that it has
+     * verified, its complete passes, and the corrupt records that it has found. */
     uint64_t records_scrubbed, scrub_passes, records_corrupt;
     struct service_backups backups;
     struct counters counters;
@@ -615,7 +648,8 @@ struct service_status {
 void service_status(struct node *n, struct service_status *out); /* does not block */
 void service_conditions(struct node *n, struct conditions *out); /* does not block */
 
-/* The figures for graphs. Unlike service_status, service_load reads only memory. */
+/* The figures for the web console's graphs. Unlike service_status, service_load reads only
+ * memory. */
 struct service_load {
     uint64_t uptime_ms;
     uint64_t entries, syncs, sync_us; /* log writes since the member started */
@@ -626,8 +660,8 @@ struct service_load {
 struct service_load service_load(struct node *n);
 
 /* Records that the event loop is running. The loop must call it in every iteration. After the first
- * call, service_notifier wakes the event loop periodically, and the member counts as stalled if the
- * calls stop. */
+ * call, service_notifier wakes the event loop periodically, and the member reports itself as
+ * stalled (making no progress) if the calls stop. */
 void service_record_turn(struct node *n);
 /* Returns whether a load balancer should send clients to this member: there is a leader, and the
  * member keeps up with it. If not, it writes the reason to `why`. */

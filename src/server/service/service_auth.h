@@ -3,12 +3,12 @@
  *
  * To change them, pass the operation SERVICE_AUTH to service_write or service_call_write. That is
  * an ordinary write, so a follower returns NOT_LEADER. With OK, r->applied.auth is AUTH_DONE. With
- * CONFLICT, r->applied.auth is the reason, and r->text is its auth_outcome_text. OLD_FORMAT means
- * that the cluster awaits its format upgrade.
+ * CONFLICT, r->applied.auth is the reason, and r->text is the message for that reason. OLD_FORMAT
+ * means that the cluster awaits its format upgrade.
  *
  * Reads come from memory, do not block, and may be made by any thread. A change is visible here
- * before its write is acknowledged. It is also visible once a later read barrier
- * (service_call_barrier) has ended. */
+ * before its write is acknowledged. A change that another member has acknowledged is visible here
+ * once a later read barrier (a linearizable read of no key, see service_call_barrier) has ended. */
 #ifndef SERVER_SERVICE_SERVICE_AUTH_H
 #define SERVER_SERVICE_SERVICE_AUTH_H
 
@@ -30,10 +30,11 @@ bool service_auth_get(struct node *n, enum auth_kind kind, struct view name, str
 /* Appends copies of all records of a kind, sorted by name. Read them with auth_update_take. */
 void service_auth_list(struct node *n, enum auth_kind kind, struct bytes *records);
 
-/* Registers the callback `follow`, and calls it immediately with the whole state. The applier later
- * calls it with each update, one at a time, before the update is visible elsewhere. The applier
- * waits for each call to return. The callback may use notifier_notify, but no function of the
- * service. A node has only one such callback; pass NULL to remove it. */
+/* Registers the callback `follow`, and calls it immediately with all users, roles, rate limits and
+ * the authentication setting. The applier later calls it with each update, one at a time, before
+ * the update is visible elsewhere. The applier waits for each call to return. The callback may wake
+ * the event loop with notifier_notify, but must call no function of the service. A node has only
+ * one such callback; pass NULL to remove it. */
 void service_auth_follow(struct node *n, auth_follower *follow, void *context);
 
 /* Returns false if this member has lost its store, or has not applied the entry by which it joined.
@@ -43,11 +44,11 @@ bool service_auth_is_known(struct node *n);
  * case if another member is the leader, or if this member is the leader and has yet to apply the
  * entries of earlier terms. */
 bool service_auth_may_lag(struct node *n);
-/* These functions record the version of the users (auth_version) against which a client's
- * permissions were checked: for the writes of the current thread, or for the call `c`. A write
- * fails with LOST if the leader has a newer user change from an earlier term. That change may have
- * been acknowledged before the client sent its request, so the permissions must be checked
- * again. */
+/* The users have a version number, which increases with each change to them (auth_version). These
+ * functions record the version against which a client's permissions were checked. The first does so
+ * for the writes of the current thread, and the second for the call `c`. A write fails with LOST if
+ * the leader has a newer user change from an earlier term. That change may have been acknowledged
+ * before the client sent its request, so the caller must check the permissions again. */
 void service_auth_vouch_for_thread(uint64_t version);
 void service_auth_vouch_for_call(struct service_call *c, uint64_t version);
 

@@ -10,7 +10,8 @@
 
 struct node;
 
-/* raftd-http(7), EVENTS, lists the types and causes. `type` and `cause` point to static strings. */
+/* One event. raftd-http(7), EVENTS, lists the types and causes. `type` and `cause` point to static
+ * strings. */
 struct service_event {
     uint64_t uptime_ms, term;
     const char *type;

@@ -26,7 +26,7 @@ void service_get_at(struct node *n, struct view key, struct service_as_of at, en
 /* ---- changes, newest first (service_changes.c) ---- */
 
 /* The position at which a page of changes starts: within `revision`, after skipping `passed` of its
- * changes. Only changes that match the query are counted, so the number reveals nothing about other
+ * changes. Only changes that match the query are counted, so `passed` reveals nothing about other
  * keys. */
 struct service_page {
     uint64_t revision; /* 0 starts with the newest change */
@@ -51,7 +51,9 @@ struct service_changes_query {
     /* Selects the changes after `since` and up to `until`. AS_OF_CURRENT means no bound. */
     struct service_as_of since, until;
     struct service_page page;
-    bool with_values, with_previous; /* as in struct history_query */
+    /* True to also read the record that each change has set, and the record that it has
+     * replaced. */
+    bool with_values, with_previous;
     enum service_consistency consistency;
 };
 
@@ -79,9 +81,13 @@ struct service_undo {
     uint64_t revision; /* for UNDO_REVISION */
 
     /* The fields of this group are for UNDO_PREFIX. */
-    struct view prefix, more_prefixes, user; /* as in struct history_choice */
+    /* The undo covers the keys that begin with `prefix`, or with one of the encoded `more_prefixes`
+     * (history_prefixes_append). If `user` is not empty, only that user's changes are undone. */
+    struct view prefix, more_prefixes, user;
     struct service_as_of to;
-    uint64_t seen; /* as in struct undo */
+    /* The undo fails if a key that it would set or delete has changed after this revision. 0
+     * disables that check. */
+    uint64_t seen;
 };
 
 struct service_undo_plan {
@@ -89,21 +95,22 @@ struct service_undo_plan {
     struct undo_plan effect;
     /* The bytes of existing LMDB pages that applying the undo will copy (wire/cost.h). */
     uint64_t copied;
-    struct bytes runs; /* the buffer that command.runs points into */
+    /* The encoded list of the history rows to undo. command.runs points into this buffer. */
+    struct bytes runs;
 };
 
-/* Computes what the undo would currently do, and calls `visit` for each key. Sets
- * r->store_revision, and for a prefix also r->at. The code is OLD_FORMAT if the undo has several
- * prefixes or a user, and the cluster awaits its format upgrade. After OK, the caller must clear
- * *out. */
+/* Computes what the undo would currently do (its plan), and calls `visit` for each affected key.
+ * Sets r->store_revision, and for a prefix also r->at. The code is OLD_FORMAT if the undo has
+ * several prefixes or a user, and the cluster awaits its format upgrade. After OK, the caller must
+ * clear *out. */
 void service_undo_plan(struct node *n, const struct service_undo *undo, undo_visitor *visit, void *context,
                        struct service_undo_plan *out, struct service_result *r);
 void service_undo_plan_clear(struct service_undo_plan *plan);
 
 enum service_undo_space {
     UNDO_FITS,
-    /* The undo fits if LMDB packs its pages tightly. If they stay half empty, it fills the
-     * store. */
+    /* The undo fits if LMDB packs its pages tightly. If the pages stay half empty, the undo fills
+     * the store. */
     UNDO_MAY_FILL,
     UNDO_LACKS_SPACE
 };

@@ -60,14 +60,16 @@ struct service_lock {
     uint64_t ttl_ms, left_ms;
 };
 struct service_locks {
-    /* The number of locks. For a lock that is not in `list`, each waiting key is also counted. */
+    /* The total number of locks. The number can be too high: for a lock that is not in `list`, each
+     * waiting key is counted as another lock. */
     uint64_t total;
     unsigned count;
     struct service_lock list[SERVICE_LISTED_MAX]; /* the first locks, in order of name */
 };
 
 /* Call service_scan_barrier before these functions. They return false if this member is not the
- * leader, has not found all leases since its election, or cannot read its store. */
+ * leader, has not finished scanning its store for TTLs since its election, or cannot read its
+ * store. */
 bool service_list_leases(struct node *n, struct service_leases *out);
 bool service_list_locks(struct node *n, struct service_locks *out);
 

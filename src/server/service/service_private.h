@@ -1,4 +1,4 @@
-/* service_private.h -- shared by the files of service/. */
+/* service_private.h -- declares the helper functions that the files of server/service share. */
 #ifndef SERVER_SERVICE_SERVICE_PRIVATE_H
 #define SERVER_SERVICE_SERVICE_PRIVATE_H
 
@@ -13,58 +13,71 @@ bool service_has_applied_join(const struct shared *s);
 bool service_has_applied_own_term(const struct shared *s);
 /* If this member is the leader, waits until it has applied an entry of the current term. */
 void service_await_own_term(struct node *n, raft_time until);
-/* service_vouched_version returns the version that this thread has passed to
- * service_auth_vouch_for_thread, or SERVICE_OF_NO_CLIENT if it has passed none. */
+/* The users have a version number, which increases with each change to them. A thread records the
+ * version against which it has checked its client's permissions, by calling
+ * service_auth_vouch_for_thread. service_vouched_version returns that version for the current
+ * thread, or SERVICE_OF_NO_CLIENT if the thread has recorded none. */
 #define SERVICE_OF_NO_CLIENT UINT64_MAX
 uint64_t service_vouched_version(void);
-/* Returns whether permissions that were checked as of `version` must be checked again. */
+/* Returns whether a client's permissions must be checked again, because they were checked against
+ * `version` of the users and an earlier leader has made a newer change to the users. */
 bool service_permissions_are_outdated(const struct shared *s, uint64_t version);
-/* Returns OK if this member is the leader and accepts proposals, and otherwise the reason. */
+/* Returns SERVICE_OK if this member is the leader and accepts proposals. Otherwise it returns the
+ * error code for the client. */
 enum service_code service_leads(const struct shared *s);
-/* Returns OK if this member is the leader and accepts new writes of keys, and otherwise the reason.
- * During a leadership transfer, such writes wait for the next leader. */
+/* Returns SERVICE_OK if this member is the leader and accepts new writes of keys. Otherwise it
+ * returns the error code for the client. During a leadership transfer, such writes wait for the
+ * next leader. */
 enum service_code service_may_begin(const struct shared *s);
-/* Returns whether requests for keys may be served; all such requests pass this check. The result is
- * false in these cases:
- * - The store is empty, or quarantined because it is corrupt or has diverged.
+/* Returns whether requests for keys may be served; every such request must pass this check. The
+ * result is false in these cases:
+ * - The store is empty, or is out of use (quarantined) because it is corrupt or has diverged.
  * - The store has the format of a release before 0.3.0.
- * - The store has not applied the entry that added this member. Authentication may have been
- *   enabled since the store's last entry.
+ * - The store has not yet applied the entry that added this member. Such a store may be too old to
+ *   show that authentication has been enabled.
  * All code that serves clients may therefore assume that there is a history, and that commands
  * carry their time and user (the envelope). */
 bool service_serves_keys(const struct shared *s);
-/* Pauses and returns true if a write that failed with NO_LEADER or LOST may be tried again. Returns
- * false if `until` has passed, or if this server is not serving. */
+/* Decides whether to retry a write that has failed with `code`. If the code is NO_LEADER or LOST,
+ * it pauses briefly and returns true. It returns false instead if `until` has passed, or if this
+ * server is not serving clients. */
 bool service_try_again(struct node *n, enum service_code code, raft_time until);
-/* Returns the entry for a command, including its metadata (the envelope) and the estimate of the
- * disk space that it needs (wire/cost.h). */
+/* Builds the log entry for a command. The entry includes the command's time and user, and an
+ * estimate of the disk space that the command needs (wire/cost.h). */
 struct entry *service_make_entry(struct node *n, const struct command *c);
-/* Takes the mutex like node_lock, and updates the measurement of free space (state/space.h). */
+/* Takes the mutex like node_lock, and records a fresh measurement of the free disk space in the
+ * shared state (state/space.h). */
 struct shared *service_lock_with_space(struct node *n);
 /* Decides whether a write that found no space should keep trying, and updates *tries. The caller
  * starts with SERVICE_SPACE_TRIES, and tries again after a short pause as long as *tries is not 0.
  * The first of these cases applies:
- * - If space is about to become available (space_is_coming), *tries is unchanged.
- * - If a disk check or an LMDB commit is pending, *tries is decremented, but not below 1.
- * - If dropping the history would make enough space, that is requested, and *tries is unchanged.
+ * - If space is about to become available, for example through a log compaction (space_is_coming),
+ *   *tries is unchanged.
+ * - If a measurement of the free disk space or an LMDB commit is pending, *tries is decremented,
+ *   but not below 1.
+ * - If discarding the whole history would free enough space, the function asks for that, and *tries
+ *   is unchanged.
  * - Otherwise *tries becomes 0, and the next attempt is the last. */
 void service_poll_for_space(struct node *n, struct cost cost, unsigned *tries);
 /* Waits until the store has space for `size` bytes, by polling with service_poll_for_space. Returns
  * false if the space does not become available. */
 bool service_await_space(struct node *n, uint64_t size);
-/* Returns the code for an error of a read from the store. A corrupt record quarantines the store.
- * `key` is the key that was read, if it is known. */
+/* Returns the service code for `err`, the error of a read from the store. If the error is a corrupt
+ * record, the member stops using its store (quarantines it). `key` is the key that was read, if it
+ * is known. */
 enum service_code service_of_store(struct node *n, int err, struct view key, struct service_result *r);
-/* Proposes the entry outside any batch, and begins the request `q` for it. With OK, it has consumed
- * the reference to `e`. BUSY means that too many entries are pending. */
+/* Proposes the entry `e` immediately, without batching it with other writes, and makes the request
+ * `q` wait for its result. With OK, the function has consumed the reference to `e`. BUSY means that
+ * too many entries are pending. */
 enum service_code service_propose(struct node *n, struct entry *e, struct request *q, struct service_stamp *stamp);
-/* Waits, without the mutex, for an entry that has been proposed or is in a batch. Returns OK, LOST,
- * BUSY or UNKNOWN. */
+/* Waits, without the mutex, for the result of the write request `q`, whose entry has been proposed
+ * or is waiting in a batch. Returns OK, LOST, BUSY or UNKNOWN. */
 enum service_code service_await_entry(struct node *n, struct request *q, raft_time until);
 /* Returns the code that corresponds to the request's state. */
 enum service_code service_request_code(const struct request *q);
 
-/* Sets the code and text in *r for an error on the file of a backup or a restore. */
+/* Sets the code and the message in *r for `err`, an error on the temporary file of a backup or a
+ * restore. */
 void service_backup_file_failed(struct service_result *r, int err);
 
 #endif

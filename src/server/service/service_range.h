@@ -2,10 +2,11 @@
  * as of one revision.
  *
  * A worker thread reads a range in one pass, within SERVICE_READ_MS. A thread pool reads a range in
- * several steps. Any time may pass between two steps, and each may run in another thread. Such a
- * range replaces its read transaction several times a second, so a slow client does not prevent the
- * reuse of the store's old pages. Once the range's revision has been compacted, a new transaction
- * could not read it. The range then keeps its transaction, for up to SERVICE_READ_MS.
+ * several steps. Any time may pass between two steps, and each may run in another thread. A range
+ * that is read in steps replaces its LMDB read transaction several times a second, so a slow client
+ * does not prevent the reuse of the store's old pages. Once the range's revision has been
+ * compacted, a new transaction could not read it. The range then keeps its transaction, for up to
+ * SERVICE_READ_MS.
  *
  * Besides the errors of any read, these functions report:
  * - TOO_LONG if the budget of work or time is exhausted. The range can continue with a new budget.
@@ -30,7 +31,10 @@ struct service_as_of {
 struct service_range_query {
     struct key_span keys;
     struct service_as_of at;
-    bool descends, is_counted, is_in_parts; /* as in struct kv_range_query */
+    /* `descends` selects descending key order. `is_counted` counts the keys when the range is
+     * opened. `is_in_parts` is true if the range is one page of a listing, or if its reader may
+     * pause; the range then uses little memory. */
+    bool descends, is_counted, is_in_parts;
 };
 
 struct service_range;
@@ -41,15 +45,19 @@ struct service_range;
 /* Opens a range for a worker, after waiting as service_scan_barrier does. */
 struct service_range *service_range_open(struct node *n, enum service_consistency c,
                                          const struct service_range_query *query, struct service_result *r);
-/* Opens a range for a thread pool. `index` is the stamp.index from service_call_barrier. The store
- * need not commit unless a key in the range has changed since the last commit, so the store that is
- * read may be older than `index`. */
+/* Opens a range for a thread pool. `index` is the entry that the range must reflect: the
+ * stamp.index from service_call_barrier. If no key in the range has changed since the last LMDB
+ * commit, the function does not wait for another commit. The state that is read may then be older
+ * than `index`. */
 struct service_range *service_range_open_after(struct node *n, uint64_t index, const struct service_range_query *query,
                                                struct budget *budget, struct service_result *r);
 void service_range_close(struct service_range *range); /* `range` may be NULL */
 
-/* These functions work like their counterparts in store/kv/kv_range.h. After a false result,
- * r->code is NOT_FOUND at the end of the range, or else an error. */
+/* These functions read the range as their counterparts in store/kv/kv_range.h do. `count` returns
+ * the number of keys, `next` returns the next record, and `seek` skips the keys before `key`. To
+ * look ahead, call `mark`, read records without verifying them with `skim`, and go back to the mark
+ * with `return`. After a false result, r->code is NOT_FOUND at the end of the range, or else an
+ * error. */
 uint64_t service_range_count(const struct service_range *range);
 bool service_range_next(struct service_range *range, struct record *out, struct service_result *r);
 void service_range_seek(struct service_range *range, struct view key);
@@ -61,8 +69,8 @@ void service_range_return(struct service_range *range);
 bool service_range_lease_ttl(struct service_range *range, const struct record *record, uint64_t *ttl_ms,
                              struct service_result *r);
 
-/* Ends a step. Returns false if too many ranges are paused, in which case the caller must close
- * this range. */
+/* Ends a step, and pauses the range until service_range_resume. Returns false if too many ranges
+ * are paused, in which case the caller must close this range. */
 bool service_range_pause(struct service_range *range);
 /* Lets a paused range replace its read transaction. Call it several times a second between two
  * steps. It does not block. */

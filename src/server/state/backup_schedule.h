@@ -15,8 +15,8 @@
 
 struct shared;
 
-/* The time of a past event, expressed as its age `ms` at the time `as_of`. A raft_time cannot hold
- * it, because the event may precede the start of the monotonic clock. */
+/* The time of a past event, expressed as its age `ms` at the time `as_of`. A single raft_time
+ * cannot represent that time, because the event may precede the start of the monotonic clock. */
 struct backup_age {
     uint64_t ms;
     raft_time as_of;
@@ -40,15 +40,16 @@ struct backup_schedule {
     uint64_t newest_time_ms, newest_revision;
     uint64_t oldest_time_ms, oldest_revision;
     struct backup_age made; /* the age of the newest file */
-    /* The time since the newest file was written, or since a check last found that it still matches
-     * the store. If there is no file, this is the time since the member started. */
+    /* The time since the newest file was written, or since a check last found that it still has the
+     * same data as the store. If there is no file, this is the time since the member started. */
     struct backup_age checked;
 };
 
 void backup_schedule_init(struct backup_schedule *b, raft_time now, raft_time every_ms);
 /* Resumes the schedule after startup. `age_ms` is the age of the newest file. */
 void backup_schedule_resume(struct backup_schedule *b, raft_time now, uint64_t age_ms);
-/* Records that the newest file contains the state of the store at the time `began`. */
+/* Records that the backup that was due exists: the newest file has the state that the store had at
+ * the time `began`. */
 void backup_schedule_met(struct backup_schedule *b, raft_time began);
 void backup_schedule_failed(const struct backup_schedule *b, raft_time now, struct backup_attempts *attempts);
 

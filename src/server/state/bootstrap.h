@@ -1,10 +1,11 @@
-/* bootstrap.h -- makes the bootstrap from a -cluster list all or nothing.
+/* bootstrap.h -- ensures that a new cluster that is created from a -cluster list (a bootstrap)
+ * either forms completely or accepts no writes.
  *
  * The first member creates the cluster alone, and the others join it. A join can still fail, for
  * example because of a duplicate name or a wrong secret. The first member therefore promotes no
- * learner until all have joined, and so remains the leader. It accepts no write until a majority of
- * the future voters have been promoted. The expected number of members is saved on disk
- * (identity.bootstrap_size), so these rules still apply after a restart. */
+ * learner until all have joined, and so remains the only voter and the leader. It accepts no write
+ * until a majority of the future voters have been promoted. The expected number of members is saved
+ * on disk (identity.bootstrap_size), so these rules still apply after a restart. */
 #ifndef SERVER_STATE_BOOTSTRAP_H
 #define SERVER_STATE_BOOTSTRAP_H
 

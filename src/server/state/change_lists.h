@@ -1,9 +1,10 @@
-/* change_lists.h -- keeps the changes of the latest entries in memory, for the watches that are up
- * to date. The values are in the log, and all older changes are in the store's history.
+/* change_lists.h -- keeps the key changes of the latest entries in memory, for the watches that are
+ * up to date. Each "change list" has the changes of a batch of applied entries. The values are in
+ * the log, and all older changes are in the store's history.
  *
- * The lists are limited in size. They also never reach back beyond any of these events: the
- * member's start, the last snapshot that it installed, or an entry whose list of changes was
- * incomplete. */
+ * The lists are limited in size. They also cover only the entries since the latest of these events:
+ * the member started, it installed a snapshot, or it applied an entry whose changes were not all
+ * listed. */
 #ifndef SERVER_STATE_CHANGE_LISTS_H
 #define SERVER_STATE_CHANGE_LISTS_H
 
@@ -18,8 +19,8 @@ struct change_lists {
     struct changes **lists;
     size_t begin, end, capacity;
     uint64_t bytes; /* the total size of the lists */
-    /* The first entry that had no list yet when change_lists_after was last called. It shows
-     * whether any watches are reading the lists. */
+    /* The first entry that had no list yet when change_lists_after was last called. If this index
+     * stays behind, no watch is reading the lists. */
     raft_index next_unread;
     bool awaited; /* true if the event loop is to be woken when the next list is added */
 };

@@ -1,10 +1,10 @@
-/* clocks.h -- determines the cluster's time. That is normally the leader's wall clock. If a
- * majority of the voters agree that the leader's clock is ahead, or that it is behind, the
- * cluster's time is instead the clock of that majority that is nearest to the leader's.
+/* clocks.h -- determines the cluster's time. That is normally the leader's wall clock. A majority
+ * of the voters may agree that the leader's clock is ahead, or that it is behind. The cluster's
+ * time then comes from that majority: of its clocks, the one nearest to the leader's is used.
  *
  * Members send their wall clock times with their periodic reports of free space (retention.h). Each
- * clock is stored as an offset from this member's monotonic clock, so it remains usable while its
- * member is silent. */
+ * clock is stored as an offset from this member's monotonic clock, so a member's time can still be
+ * computed while that member is silent. */
 #ifndef SERVER_STATE_CLOCKS_H
 #define SERVER_STATE_CLOCKS_H
 
@@ -35,7 +35,8 @@ struct clocks {
     raft_time steady_since;
 };
 
-/* Records the wall clock in a report from `p`. `wall_ms` is 0 if the report has none. */
+/* Records `wall_ms`, the wall clock time in a report from the peer `p`. It is 0 if the report has
+ * no time. */
 void clocks_reported(struct shared *s, raft_time now, struct peer *p, uint64_t wall_ms);
 /* Returns the cluster's time in ms since 1970, given that this member's wall clock shows
  * `own_ms`. */

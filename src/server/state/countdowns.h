@@ -6,8 +6,8 @@
  * is called "the search". The countdown depends on the length of the TTL:
  * - A short TTL (up to COUNTDOWNS_SHORT_MS) restarts in full, so its renewal needs no log entry.
  * - A long TTL continues from the start time in the key's record. That time is a value of the
- *   elapsed-time counter (elapsed.h). The renewal of a long TTL is a log entry that moves the start
- *   time forward.
+ *   elapsed-time counter, which leaders advance by their monotonic clocks and record in the log
+ *   (elapsed.h). The renewal of a long TTL is a log entry that moves the start time forward.
  * Neither case uses a wall clock.
  *
  * No key expires early, that is, less than one TTL after a client sent its last successful write or
@@ -85,7 +85,7 @@ struct countdowns {
     /* After an election or a restore, the store has keys with a TTL but no countdown. The expirer
      * searches for them once the store has published this index. 0 means no search is needed. */
     raft_index search_at;
-    /* The last entry, such as a restore, whose changed keys were not listed (wire/changes.h). */
+    /* The last entry whose changed keys are unknown, such as a restore (wire/changes.h). */
     raft_index unlisted;
     /* The last entry that may have changed keys without updating their countdowns. A countdown may
      * be obsolete because of this entry or an earlier one. */
@@ -146,8 +146,8 @@ bool countdowns_renewal_needs_entry(const struct shared *s, const struct record 
 /* Returns the command that logs the renewal of the record. The command is conditional on the
  * record's revision, so it fails if the key has changed in the meantime. */
 struct command countdowns_renewal_command(const struct record *r);
-/* Returns whether a renewal's entry may join the next batch (T3). `term` is the term that was
- * passed to countdowns_renew. */
+/* Returns whether a renewal's entry may be added to the next batch of writes, which is the case
+ * only in the renewal's own term (T3). `term` is the term that was passed to countdowns_renew. */
 bool countdowns_may_log_renewal(const struct shared *s, raft_term term);
 /* Returns the remaining TTL of the record, or 0 if the record has expired. */
 uint64_t countdowns_left_ms(struct shared *s, raft_time now, const struct record *r);

@@ -10,8 +10,8 @@
 #include "wire/frame.h"
 #include "wire/message.h"
 
-/* Decides whether to accept the sender of a hello. Returns 0 and sets *welcome, or returns
- * ERR_REFUSED and sets *refusal. */
+/* Decides whether to accept the server that has sent the hello `h`. Returns 0 and sets the response
+ * *welcome, or returns ERR_REFUSED and sets the response *refusal. */
 int deliver_hello(struct shared *s, const struct hello *h, struct welcome *welcome, struct refusal *refusal);
 
 /* Handles one decoded message on the connection that began with the hello `h`. Entries that the
@@ -26,9 +26,9 @@ int deliver_message(struct shared *s, raft_time now, const struct hello *h, stru
  * true. */
 void deliver_contact(struct shared *s, raft_time now, raft_id from);
 /* Returns whether a frame carries bulk data, such as a snapshot chunk. A series of such frames can
- * delay Raft messages for a long time, so they count as contact with the sender. Periodic frames do
- * not count: a leader that has stepped down may still send them, and would thereby prevent an
- * election. */
+ * delay Raft messages for a long time, so they count as contact with the sender. Periodic reports
+ * do not count. A leader that has stepped down may still send those, and its followers would then
+ * never start an election. */
 bool deliver_is_bulk(enum frame_type type, size_t size);
 
 /* Returns whether this member has caught up, which requires both of the following:

@@ -1,5 +1,5 @@
-/* elapsed.h -- the elapsed-time counter, by which a long TTL continues under the next leader
- * (countdowns.h).
+/* elapsed.h -- maintains the elapsed-time counter, which lets a new leader determine how much of a
+ * long TTL has already passed (countdowns.h).
  *
  * The counter measures milliseconds. A leader starts from the value in its store, and advances it
  * by its own monotonic clock. It writes the current value into the envelope (the metadata) of each
@@ -8,9 +8,9 @@
  * clusters without long TTLs log nothing for it.
  *
  * The counter must never run fast: between two log entries, it grows by no more than the time
- * between their proposals. Two rules ensure that. A leader starts counting only when all entries of
- * earlier terms exist. It also reads the counter when it proposes an entry, and not when it builds
- * the entry, because the term may change in between.
+ * between their proposals. Two rules ensure that. First, a leader starts counting only when all
+ * entries of earlier terms have been proposed and are in its log. Second, it reads the counter when
+ * it proposes an entry, and not when it builds the entry, because the term may change in between.
  *
  * When the leader changes, only the time since the last committed command goes uncounted. */
 #ifndef SERVER_STATE_ELAPSED_H
@@ -28,10 +28,12 @@ struct shared;
 struct elapsed {
     bool runs;
     uint64_t logged_ms; /* the last value that this leader has proposed, or 0 */
-    /* The counter's current value is its last value plus the time that has passed since this
-     * time. */
+    /* The time from which the counter is advancing. Its current value is the last logged or stored
+     * value, plus the time that has passed since then. */
     raft_time since;
-    raft_time retry_at; /* when to retry a COMMAND_ELAPSED that could not be proposed */
+    /* When to retry an entry that only logs the counter (COMMAND_ELAPSED), after its proposal has
+     * failed. */
+    raft_time retry_at;
 };
 
 void elapsed_start(struct shared *s, raft_time now); /* has no effect if the counter is running */

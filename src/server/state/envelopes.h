@@ -17,9 +17,9 @@ struct envelopes {
     const void *clock;
 };
 
-/* Builds an entry as command_entry does, and adds the time. The caller sets the user and client, if
- * any, in c->envelope.origin. shared_propose corrects the time if a majority disagrees with this
- * member's clock (clocks.h). */
+/* Encodes the command `c` as a log entry, with the current time in its envelope. The caller sets
+ * the user and client, if any, in c->envelope.origin. shared_propose corrects the time if a
+ * majority disagrees with this member's clock (clocks.h). */
 struct entry *envelopes_entry(const struct envelopes *e, const struct command *c);
 
 #endif

@@ -26,12 +26,14 @@ struct format_upgrade {
     /* The cluster's format, as far as this member has applied the log. Unlike the store's metadata,
      * it does not revert when a commit fails for lack of space. */
     unsigned format;
-    /* A random key for hashes. If this member proposes the upgrade to FORMAT_USERS, the key is part
-     * of that entry and becomes the cluster's key. */
+    /* A random secret key for computing HMACs of the store's hashes. If this member proposes the
+     * upgrade to FORMAT_USERS, the key is part of that entry and becomes the cluster's key. */
     struct hash_key hash_key;
-    raft_time wait_ms; /* FORMAT_UPGRADE_WAIT_MS, or less in tests */
+    /* How long all members must support a format before it is proposed: FORMAT_UPGRADE_WAIT_MS, or
+     * less in tests. */
+    raft_time wait_ms;
     raft_time poll_at; /* when the timer next checks the members' formats */
-    /* The fields of this group describe the timer's last check. */
+    /* The fields of this group describe the timer task's last check of the members' formats. */
     raft_term term;
     unsigned common_format; /* the highest format that all members support */
     raft_time ready_at;     /* the end of the waiting period (`wait_ms`) */
@@ -52,8 +54,8 @@ bool format_upgrade_has_old_store(const struct shared *s);
  * older than the window. The function then also raises a condition with the remedy. */
 bool format_upgrade_refuses_as_too_old(struct shared *s, const struct hello *h);
 
-/* format_upgrade_due returns the time at which the timer calls format_upgrade_poll, which returns
- * the format to propose, or 0 for none. */
+/* format_upgrade_due returns the time at which the timer task must call format_upgrade_poll. That
+ * function checks the members' formats, and returns the format to propose, or 0 for none. */
 raft_time format_upgrade_due(const struct shared *s);
 unsigned format_upgrade_poll(struct shared *s, raft_time now);
 void format_upgrade_proposed(struct shared *s, unsigned format);
@@ -69,9 +71,9 @@ bool format_upgrade_waits_for(const struct shared *s, raft_time now, raft_id id)
  * it only on the leader. */
 enum service_code format_upgrade_state(const struct shared *s, unsigned format);
 
-/* format_upgrade_min_protocol returns the first protocol version that supports `format`.
- * format_upgrade_format_of_protocol is its inverse, and returns 0 for a version older than the
- * window. */
+/* format_upgrade_min_protocol returns the first version of the peer protocol that supports
+ * `format`. format_upgrade_format_of_protocol is its inverse, and returns 0 for a version older
+ * than the window. */
 uint16_t format_upgrade_min_protocol(unsigned format);
 unsigned format_upgrade_format_of_protocol(uint64_t version);
 

@@ -39,8 +39,9 @@ struct reported_hash {
     raft_term term; /* the term of the report; reports from older terms are ignored */
     bool compared;
     /* The log index at which the peer's hash (`theirs`) and this member's hash (`ours`) were
-     * compared. If the same difference already existed at an older checkpoint (an index whose hash
-     * is kept for long), these fields describe that checkpoint. */
+     * compared. Members keep the hashes of certain indexes, called checkpoints, for longer than the
+     * others. If the same difference already existed at an older checkpoint, these fields describe
+     * that checkpoint. */
     raft_index index;
     uint64_t theirs, ours;
     /* The newest index at which the hashes were compared. Their difference, `theirs` - `ours`, was
@@ -48,18 +49,22 @@ struct reported_hash {
     raft_index last;
     /* The oldest index at which the hashes are known to have had this same difference. */
     raft_index from;
-    /* For each other peer, by its slot in shared.peers: the first index since `from` at which that
-     * peer's hash was found to equal this member's. It is 0 if there has been no such index. */
+    /* This array has one element for each other peer, in the order of shared.peers. It holds the
+     * first index since `from` at which that peer's hash was found to equal this member's. It is 0
+     * if there has been no such index. */
     raft_index agreed[RAFT_MEMBERS_MAX];
-    unsigned apart;     /* the number of consecutive reports that differed */
-    bool quarantined;   /* true if the peer has quarantined its store */
-    raft_index applied; /* if `quarantined`, the minimum index of a snapshot for the peer */
+    /* The number of consecutive reports whose hash differed from this member's. */
+    unsigned apart;
+    bool quarantined; /* true if the peer has quarantined its store */
+    /* If `quarantined` is set, the lowest index that a snapshot must have to replace the peer's
+     * store. */
+    raft_index applied;
     /* True if the peer has yet to be notified of a mismatch. The peer's sender task clears the
      * flag. */
     bool owed;
     bool logged; /* true if the difference has been logged */
-    /* If the peer is the leader, when to send it this member's next report. Written by the
-     * sender. */
+    /* If the peer is the leader, the time at which this member next sends it a hash report. The
+     * peer's sender task writes this field. */
     raft_time report_at;
 };
 
@@ -68,14 +73,15 @@ struct integrity {
     /* True once the quarantine has been recorded on disk, or recording it has failed. The scrubber
      * (the task that verifies all records) writes this field. */
     bool is_recorded;
-    /* True if the member has no usable store. The old store was set aside, and cannot be rebuilt
-     * because the log no longer begins at the first entry. */
+    /* True if the member has no usable store. The old store was unreadable and was moved aside. It
+     * cannot be rebuilt from the log, because the log no longer begins at the first entry. */
     bool empty;
     char reason[KV_REASON_MAX]; /* the reason for the quarantine, for the log and the status */
     /* The hash after the last applied entry; its index is 0 if it is not known yet. */
     struct hash_at last;
     struct hash_at checkpoints[INTEGRITY_CHECKPOINTS], recent[INTEGRITY_RECENT];
-    /* The scrubber writes the fields of this group. */
+    /* The scrubber, which verifies all records in the background, writes the fields of this
+     * group. */
     raft_time scrub_at;
     /* The number of records checked, complete passes and corrupt records since startup. */
     uint64_t scrubbed, passes, corrupt;
@@ -83,7 +89,7 @@ struct integrity {
 
 /* ---- this member's store ---- */
 
-/* Initializes the state from the store's position at startup. */
+/* Initializes s->integrity at startup, from the store's applied index and hash in *p. */
 void integrity_begin(struct shared *s, const struct kv_position *p);
 /* Records that `count` entries were applied, starting with `first`. hashes[i] is the store's hash
  * after the entry first + i. */
@@ -119,13 +125,13 @@ bool integrity_is_disputed(const struct shared *s);
  * the index of the comparison. Only the leader knows the results of other members. */
 enum service_store integrity_of(const struct shared *s, raft_id id, raft_index *index);
 
-/* Returns when the sender has a mismatch notice or a report to send to `p`, or RAFT_NEVER. */
+/* Returns when the sender task has a mismatch notice or a report to send to `p`, or RAFT_NEVER. */
 raft_time integrity_due(const struct shared *s, const struct peer *p);
 /* Encodes the mismatch notice or report that is due for `p`. Returns false if there is nothing to
  * send after all. */
 bool integrity_next(struct shared *s, raft_time now, struct peer *p, enum frame_type *type, struct bytes *frame);
-/* These functions handle a frame from a peer. They return ERR_MALFORMED if the frame names another
- * sender. */
+/* These functions handle a hash report and a mismatch notice from the peer whose handshake is `h`.
+ * They return ERR_MALFORMED if the message names a different sender than `h`. */
 int integrity_reported(struct shared *s, const struct hello *h, const struct hash_report *r);
 int integrity_mismatched(struct shared *s, const struct hello *h, const struct hash_mismatch *v);
 /* Returns whether the leader must send `p` a snapshot because `p` has quarantined its store. */

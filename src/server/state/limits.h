@@ -12,75 +12,92 @@
 
 /* A batch waits for further requests for a short time, its window. The window is BATCH_SPREAD_US,
  * plus BATCH_CLIENT_US for each client that is expected to send a request: 310 us for 8 clients.
- * These values match how far apart clients send their next requests after they got their responses
- * together. The window improves the performance of 8 writers by up to a tenth, and the p99 latency
- * of 8 readers by a sixth. */
+ * Clients that got their responses together send their next requests within about that time. The
+ * window improves the performance of 8 writers by up to a tenth, and the p99 latency of 8 readers
+ * by a sixth. */
 #define BATCH_SPREAD_US 150u
+/* Time that each expected client adds to a batch's window. */
 #define BATCH_CLIENT_US 20u
-/* The longest batch window. */
+/* Maximum length of a batch's window. */
 #define BATCH_WINDOW_MAX_US 10000u
-/* Fixed-point value of one client in request_batch.expected. */
+/* The number of clients that a batch expects (request_batch.expected) is a fixed-point number, in
+ * which this value represents one client. */
 #define BATCH_EXPECTED_UNIT 16u
-/* Replaces BATCH_CLIENT_US in a batch of TTL renewals. Renewals follow their clients' timers and do
- * not arrive together. With the same window as other requests, they would cost the members 50% more
- * CPU time. */
+/* Time that each expected client adds to the window of a batch of TTL renewals, in place of
+ * BATCH_CLIENT_US. It is longer because clients send renewals by their own timers, so that renewals
+ * do not arrive together. With the same window as other requests, renewals would cost the members
+ * 50% more CPU time. */
 #define BATCH_RENEWAL_US 150u
 
 _Static_assert(BATCH_SPREAD_US < BATCH_WINDOW_MAX_US, "a batch window grows with the expected clients");
 
 /* ---- requests that wait ---- */
 
-/* Number of eventcounts (base/eventcount.h) on which threads sleep while their requests wait.
- * task.c needs one bit for each eventcount in a 32-bit mask. */
+/* Number of eventcounts on which threads sleep while their requests wait. An eventcount is like a
+ * condition variable without a mutex (base/eventcount.h). task.c needs one bit for each eventcount
+ * in a 32-bit mask. */
 #define REQUEST_EVENTCOUNTS 31u
-/* Buckets in the table of writes, hashed by index. */
+/* Number of buckets in the hash table that finds the waiting writes by log index. */
 #define REQUEST_BUCKETS 1024u
-/* Buckets in the table of requests that wait for a change, hashed by key. */
+/* Number of buckets in the hash table that finds, by key, the reads that wait for their key to
+ * change. */
 #define REQUEST_WAIT_BUCKETS 8192u
-/* Largest change list whose keys are looked up in the table of requests that wait for a change. A
- * larger list wakes all of those requests, because the lookups would hold the mutex too long. */
+/* After a batch of entries is applied, each changed key is looked up to wake the reads that wait
+ * for that key to change. This is the maximum size, in bytes, of a list of changes for which that
+ * is done. A larger list wakes all such reads, because the lookups would hold the mutex too
+ * long. */
 #define REQUEST_WAKE_BYTES_MAX (4u << 20)
 /* A write keeps waiting after its deadline if a slow link may still be carrying it, or the writes
- * before it. The first value is the assumed rate of that link in bytes per ms, which is a little
- * under 1 Mbit/s shared by two followers. The second value limits the assumed transit time. */
+ * before it. This is the assumed rate of that link in bytes per ms, which is a little under 1
+ * Mbit/s shared by two followers. */
 #define REQUEST_SLOW_LINK_BYTES_A_MS 50u
-#define REQUEST_TRANSIT_MAX_MS       300000u
+/* Maximum time for which a write is assumed to be in transit on a slow link. */
+#define REQUEST_TRANSIT_MAX_MS 300000u
 
 /* ---- the log tail and change lists in memory ---- */
 
-/* Slots in the tail: half for entries that are on disk, and half for the others. */
+/* Maximum number of entries in the tail, the in-memory end of the log. Half of this number is for
+ * entries that are already on disk, and half for the others. */
 #define TAIL_ENTRIES_MAX (2u * RAFT_UNFINISHED_MAX)
-/* Cached bytes of entries that are on disk. 16 MB was no faster than 2 MB. */
+/* Maximum size of the entries that stay cached in the tail after they are on disk, in bytes. 16 MB
+ * was no faster than 2 MB. */
 #define TAIL_WINDOW_BYTES (1u << 20)
-/* Maximum size of the tail, including entries not yet on disk. Further writes get status 429. */
+/* Maximum size of the tail in bytes, including entries not yet on disk. Further writes get status
+ * 429. */
 #define TAIL_UNFINISHED_BYTES (64u << 20)
 
 _Static_assert((TAIL_ENTRIES_MAX & (TAIL_ENTRIES_MAX - 1)) == 0, "the size of the ring is a power of two");
 _Static_assert(TAIL_WINDOW_BYTES + OPTIONS_VALUE_SIZE_MAX + RECORD_KEY_MAX < TAIL_UNFINISHED_BYTES,
                "an idle member takes the largest value");
 
-/* Memory for change lists while the member has watches, and while it has no watches. Both limits
- * exclude the oldest and the newest list. */
-#define CHANGE_LISTS_BYTES_MAX        (4u << 20)
+/* Maximum size, in bytes, of the recent change lists that the member keeps while watches are
+ * reading them. The oldest and the newest list are not counted. */
+#define CHANGE_LISTS_BYTES_MAX (4u << 20)
+/* Maximum size, in bytes, of the recent change lists while no watch is reading them. The oldest and
+ * the newest list are not counted. */
 #define CHANGE_LISTS_UNREAD_BYTES_MAX (256u << 10)
-/* Spare slots added when the array of lists grows. */
+/* Number of spare elements that are added whenever the array of change lists is reallocated. */
 #define CHANGE_LISTS_SPARE 64
 
 /* ---- TTLs, which the leader tracks with one countdown per key (countdowns.h) ---- */
 
-/* Number and duration of the slots in the timer wheel of countdowns. */
-#define COUNTDOWNS_SLOTS   1024u
+/* Number of slots in the timer wheel that finds the expired countdowns. */
+#define COUNTDOWNS_SLOTS 1024u
+/* Time span that one slot of the timer wheel covers. */
 #define COUNTDOWNS_SLOT_MS 100u
-/* Trees in the hash table of countdowns: enough that the table need not grow under the mutex. */
+/* Number of buckets in the hash table of countdowns, each of which is a tree. There are so many
+ * that the table never has to grow while the mutex is held. */
 #define COUNTDOWNS_TREES 65536u
-/* Countdowns of deleted keys that are ended at a time. Ending more would hold the mutex too long.
- * The rest are ended with the next change lists and ticks of the timer wheel. */
+/* Maximum number of countdowns that are discarded at a time after their keys were deleted.
+ * Discarding more would hold the mutex too long. The rest are discarded when further entries are
+ * applied, or when the timer wheel advances. */
 #define COUNTDOWNS_ENDED_MAX 16384u
-/* Longest TTL that restarts in full under a new leader. A longer TTL continues from where it was.
- * All members need the same value. */
+/* Longest TTL that restarts in full under a new leader. A longer TTL keeps its remaining time. All
+ * members need the same value. */
 #define COUNTDOWNS_SHORT_MS 60000u
-/* Interval at which a leader logs the elapsed-time counter (elapsed.h) if there is no other
- * command. */
+/* A leader records the passing of time in its log entries, so that long TTLs can continue under the
+ * next leader (elapsed.h). While there is no other command, it proposes an entry for that purpose
+ * at this interval. */
 #define ELAPSED_PERIOD_MS 30000
 
 _Static_assert(COUNTDOWNS_SLOT_MS < RECORD_TTL_MIN_MS, "the wheel is finer than the shortest TTL");
@@ -88,100 +105,112 @@ _Static_assert(ELAPSED_PERIOD_MS < COUNTDOWNS_SHORT_MS, "the counter is logged w
 
 /* ---- space for log and history ---- */
 
-/* Free space below which a member counts as full, however small its maximum value size is. */
+/* Number of free bytes below which a member counts as full, however small -max-value-size is. */
 #define SPACE_FULL_MIN_BYTES (4u << 10)
 /* A member does not count as full while 1/N of -max-db-size is free, even if a value of the maximum
- * size would not fit. */
+ * size would not fit. Here and in the other *_PART macros, N is the macro's value. */
 #define SPACE_FULL_PART 8u
-/* Size below which the log is not shortened for lack of space. */
+/* When disk space is low, the log's size limit is lowered, but never below this many bytes. */
 #define SPACE_LOG_MIN_BYTES (4u << 20)
-/* The pause between two log compactions ends early once the log has grown by 1/N of its share of
- * the disk, and by at least the given number of bytes. Otherwise a client could write more during
- * one pause than a small disk holds. */
-#define SPACE_BURST_PART      8u
+/* The pause between two log compactions ends early once the log has grown by 1/N of the disk space
+ * that the log may use. Otherwise a client could write more during one pause than a small disk
+ * holds. */
+#define SPACE_BURST_PART 8u
+/* Minimum growth of the log, in bytes, that ends the pause between two log compactions early. */
 #define SPACE_BURST_MIN_BYTES (1u << 20)
-/* While the disk has less free space than this, each disk check makes the log return its free pages
- * to the file system. */
+/* While the disk has fewer free bytes than this, each periodic measurement of the disk makes the
+ * log return its free pages to the file system. */
 #define SPACE_DISK_LOW_BYTES (256u << 20)
-/* Free space that the history may never use, counted in writes of the maximum size. When only this
- * much is free, the whole history has been trimmed. For comparison, a member becomes full below one
- * such write, and stays full until there is space for one and a half. */
+/* Free space that the history may never use, as a number of writes of the maximum size. The history
+ * is trimmed as free space shrinks, and is empty when only this much is left. That happens before
+ * the member is full: a member becomes full when there is no space for one such write, and stays
+ * full until there is space for one and a half. */
 #define SPACE_SETS_RESERVED 2u
-/* Maximum ratio of the history's size in pages to its size in bytes. */
+/* Maximum assumed ratio of the disk space that the history's LMDB pages take to the size of the
+ * history's data. */
 #define SPACE_PAGE_OVERHEAD 2u
-/* Free space that remains available to the history even if the entries in flight are expected to
- * need it. Without this allowance, a small change could find no space, and the whole history would
- * be dropped. */
+/* Number of free bytes that remain available to the history even if the entries that are not
+ * applied yet are expected to need them. Without this allowance, a small change could find no
+ * space, and the whole history would be dropped. */
 #define SPACE_SMALL_CHANGES_BYTES (512u << 10)
-/* The sizes that a leader assumes for a follower's disk reserve (free space kept for deletes) and
- * ballast (a preallocated file that is released when the disk is full). Followers do not report
- * these sizes. */
+/* Number of bytes that a leader assumes each follower keeps free for deletes. Followers do not
+ * report this size. */
 #define SPACE_PEER_RESERVE_BYTES (KV_DISK_RESERVE / 8)
+/* Size, in bytes, that a leader assumes for each follower's ballast, a preallocated file that is
+ * released when the disk is full. Followers do not report this size. */
 #define SPACE_PEER_BALLAST_BYTES (BALLAST_BYTES_MAX / 2)
-/* Applying an entry makes LMDB copy existing pages. A worst-case estimate of their size needs no
- * reads. That estimate is used as long as it is at most 1/N of the free disk space; otherwise the
- * keys are read to refine it. */
+/* Applying an entry makes LMDB copy existing pages. The leader can estimate their worst-case size
+ * without reading the store. It uses that estimate if the estimate is at most 1/N of the free disk
+ * space. Otherwise it reads the entry's keys to get a better estimate. */
 #define SPACE_NEGLIGIBLE_PART 32u
 
 _Static_assert(SPACE_SETS_RESERVED >= 2, "the history is gone before a member is full");
 
-/* Number of periodic free-space reports (retention.h) that a member must miss to count as
- * silent. */
+/* Members report their free space periodically (retention.h). The leader ignores a member's free
+ * space once this many reports are missing. */
 #define RETENTION_REPORTS_MISSED 3u
 /* A member sends a free-space report immediately if one of its values has changed by more than 1/N
  * since the last report. */
 #define RETENTION_NEWS_PART 8u
-/* Time for the other members to apply a large deletion and report the space that it frees. */
+/* Time that the leader allows the other members to apply a large deletion, and to report the space
+ * that the deletion frees. */
 #define RETENTION_DELETION_MS 15000u
-/* Time for all members to apply a compaction and release the first pages. */
+/* Time that the leader allows all members to apply a compaction of the history, and to release the
+ * first pages. Writes that do not fit wait during this time. */
 #define RETENTION_FREEING_MS 1000u
-/* Minimum interval between log lines about lost history. */
+/* Minimum interval between log lines which report that the history was discarded for lack of
+ * space. */
 #define RETENTION_LOSS_LOG_MS 60000u
-/* Time for which a minority of members must be low on space before the history is trimmed for
- * them. */
+/* If only a minority of the members are low on space, the leader waits for this time before it
+ * trims the history for their sake. */
 #define RETENTION_WAIT_MS 600000u
-/* After RETENTION_WAIT_MS, the history is trimmed for such a minority in steps, at this interval,
- * so that its members can free the pages in between. Each step drops half of the history that they
- * have no space for. */
+/* After RETENTION_WAIT_MS, the history is trimmed in steps for a minority of members that are low
+ * on space. This is the interval between the steps, in which those members free the pages. Each
+ * step drops half of the history that those members have no space for. */
 #define RETENTION_STEP_MS 10000u
-/* The leader limits the history to each member's ceiling, which is the largest history that the
- * member recently had space for (retention.h). A single revision that exceeds the remaining ceiling
- * is nevertheless kept for a while, but only if it is also larger than 1/N of the original
- * ceiling. */
+/* The leader limits the history to each member's "ceiling", which is the largest history that the
+ * member recently had space for (retention.h). The ceiling falls as keys and values grow. A single
+ * revision that exceeds the current ceiling is nevertheless kept for a while, provided that the
+ * revision is also larger than 1/N of the ceiling as it was first recorded. */
 #define RETENTION_LARGE_PART 16u
 /* A condition is raised if the history covers less than 1/N of -history-time. */
 #define RETENTION_FAR_SHORTER_PART 10u
 
 /* ---- wall clocks ---- */
 
-/* The leader's wall clock is used as long as it is within this distance of the clocks of a
- * majority. The tolerance is needed because the other clocks are known only from delayed
- * reports. */
+/* Maximum difference between the leader's wall clock and the clocks of a majority, up to which the
+ * leader's clock is used as the cluster's time. The tolerance is needed because the other clocks
+ * are known only from delayed reports. */
 #define CLOCKS_TOLERANCE_MS 5000
-/* A wall clock counts as having been stepped if it jumps by more than this, relative to the
- * monotonic clock. A skew of more than this between members raises a condition. */
+/* A wall clock counts as having been reset if it jumps by more than this time, relative to the
+ * monotonic clock. A larger difference between the clocks of members also raises a condition. */
 #define CLOCKS_STEP_MS 30000
 
 /* ---- snapshot transfers ---- */
 
-/* Minimum, initial and maximum number of unacknowledged snapshot bytes (the window). The window
- * adapts to the receiver's rate, so heartbeats still get through on a slow link. */
-#define SNAPSHOT_WINDOW_MIN   (4u << 10)
+/* The "window" of a snapshot transfer is the number of bytes that may be sent but unacknowledged.
+ * It adapts to the receiver's rate, so that heartbeats still get through on a slow link. This is
+ * the minimum window. */
+#define SNAPSHOT_WINDOW_MIN (4u << 10)
+/* Initial window of a snapshot transfer, in bytes. */
 #define SNAPSHOT_WINDOW_FIRST (64u << 10)
-#define SNAPSHOT_WINDOW_MAX   (1u << 20)
-/* After a chunk, the leader pauses for this multiple of the time that sending it took, plus
- * 1 ms. */
+/* Maximum window of a snapshot transfer, in bytes. */
+#define SNAPSHOT_WINDOW_MAX (1u << 20)
+/* After sending a chunk of a snapshot, the leader pauses for this multiple of the time that the
+ * sending took, plus 1 ms. */
 #define SNAPSHOT_REST_FACTOR 2u
-/* After a failed send, the leader waits for 1/N of the response timeout, and then asks the peer how
- * many bytes it has. */
+/* After a chunk could not be sent, the leader waits for 1/N of the time that it allows for the
+ * response to a chunk. It then asks the peer how many bytes of the snapshot the peer has. */
 #define SNAPSHOT_RETRY_PART 8u
-/* Time, in response timeouts, for which a snapshot file is kept for a silent receiver, which may be
- * restarting. */
+/* Time for which the leader keeps a snapshot file for a silent receiver, which may be restarting.
+ * The unit is the time that the leader allows for the response to a chunk. */
 #define SNAPSHOT_AWAIT_FACTOR 50u
 /* After a snapshot could not be written or did not fit, the next attempt waits for this multiple of
- * the failed attempt's duration. The other two values bound that pause. */
+ * the failed attempt's duration. */
 #define SNAPSHOT_RETRY_FACTOR 4u
+/* Minimum pause after a failed attempt to write or receive a snapshot. */
 #define SNAPSHOT_RETRY_MIN_MS 1000u
+/* Maximum pause after a failed attempt to write or receive a snapshot. */
 #define SNAPSHOT_RETRY_MAX_MS 300000u
 /* If a snapshot file did not fit on its receivers' disks, the leader writes a new one once the
  * store has shrunk by 1/N. */
@@ -192,18 +221,24 @@ _Static_assert(SNAPSHOT_WINDOW_MIN <= SNAPSHOT_WINDOW_FIRST && SNAPSHOT_WINDOW_F
 
 /* ---- comparing the stores ---- */
 
-#define INTEGRITY_STEP             64u   /* index interval at which all members record the hash */
-#define INTEGRITY_CHECKPOINTS      1024u /* recorded hashes that are kept */
-#define INTEGRITY_RECENT           256u  /* hashes of the latest entries that are kept */
-#define INTEGRITY_KEY_LOGGED_BYTES 64u   /* bytes of a corrupt key that are logged */
+/* Number of log entries between checkpoints. A checkpoint is an index at which all members record
+ * their store's hash, in order to compare the hashes later. */
+#define INTEGRITY_STEP 64u
+/* Number of checkpoint hashes that a member keeps. */
+#define INTEGRITY_CHECKPOINTS 1024u
+/* Number of the latest entries for which a member also keeps the store's hash after each entry. */
+#define INTEGRITY_RECENT 256u
+/* Maximum number of bytes of a corrupt record's key that a log line shows. */
+#define INTEGRITY_KEY_LOGGED_BYTES 64u
 
-/* Consecutive mismatching reports from a member after which the leader logs that no majority agrees
- * on a hash. By then all voters have reported. */
+/* Number of consecutive reports with a differing hash, from one member, after which the leader logs
+ * that no majority agrees on a hash. By then all voters have had time to report. */
 #define INTEGRITY_PATIENCE 3u
 
 /* ---- scheduled backups ---- */
 
-/* First retry delay after a failure. It doubles up to -backup-every. */
+/* Delay before a failed backup is first retried. The delay doubles with each failure, up to
+ * -backup-every. */
 #define BACKUP_RETRY_MIN_MS 5000u
 /* A backup counts as overdue when it is late by more than -backup-every, and also by more than this
  * time, which allows for startup. */
@@ -211,39 +246,44 @@ _Static_assert(SNAPSHOT_WINDOW_MIN <= SNAPSHOT_WINDOW_FIRST && SNAPSHOT_WINDOW_F
 
 /* ---- members ---- */
 
-/* Time without progress after which a thread is stalled, and the timer's poll interval. */
-#define STALL_MS      5000u
+/* Time for which a busy thread must make no progress to count as stalled. */
+#define STALL_MS 5000u
+/* Interval at which the timer task checks the threads for progress. */
 #define STALL_POLL_MS 500u
-/* Lag, in committed entries, above which a member is not ready. */
+/* Maximum number of committed entries by which a member may lag and still report that it is ready
+ * for clients. */
 #define READY_LAG_MAX 1000
-/* Smallest forwarded message (a client request or its response) that counts as a sign that its
+/* Minimum size, in bytes, of a forwarded client request or response that counts as a sign that its
  * sender is alive. A shorter message may be a rejection from a former leader, which must not delay
  * an election. */
 #define DELIVER_BULK_MIN_BYTES 1024u
-/* Time for which two processes may share an identity before one of them exits. */
+/* If two processes run as the same member, the other members reject the second one. That process
+ * exits once it has been rejected for this time. */
 #define DUPLICATE_TIMEOUT_MS 3000
-/* Minimum interval between log lines about a term that is too far ahead. */
+/* Minimum interval between log lines about a peer whose term is implausibly far ahead. */
 #define ABSURD_TERM_LOG_MS 10000
 /* Time for which all members must support a newer format before the leader proposes the upgrade. */
 #define FORMAT_UPGRADE_WAIT_MS 60000
-/* Poll interval for the members' formats. */
+/* Interval at which the leader checks which formats the members support. */
 #define FORMAT_UPGRADE_POLL_MS 100
 
-/* Age up to which a new cluster of one member, bootstrapped or imported, stops serving if another
- * cluster expects its own member at this address (split_brain.h). The value is chosen to outlast an
- * outage of that other cluster. In an older cluster, such connections cause only a warning. */
+/* A new cluster of one member, created empty or imported from etcd, stops serving if another
+ * cluster connects to this address and expects its own member here (split_brain.h). This is the
+ * maximum age of the new cluster at which that happens. The value is chosen to outlast an outage of
+ * the other cluster. After this age, such connections cause only a warning. */
 #define PROVISIONAL_MS (UINT64_C(24) * 3600 * 1000)
-/* Time for which a connection from another cluster (split_brain.h) counts as recent. The first
- * value is in election timeouts, and is long enough to span an election in that cluster. The second
- * value is a lower bound in milliseconds. */
+/* Time for which a connection from another cluster (split_brain.h) counts as recent, in election
+ * timeouts. It is long enough to span an election in that cluster. */
 #define CALL_RECENT_TIMEOUTS 3
-#define CALL_RECENT_MIN_MS   3000
-/* Time after the start at which an incomplete bootstrap becomes a condition. */
+/* Minimum time for which a connection from another cluster counts as recent. */
+#define CALL_RECENT_MIN_MS 3000
+/* Time after startup at which a condition is raised if a new cluster is still waiting for servers
+ * in its -cluster list. */
 #define BOOTSTRAP_OVERDUE_MS 5000
 
-/* Events that GET /events can return, at about 0.5 KB each. Events are grouped by kind
- * (timeline.c). When the list is full, a new event replaces the oldest event of the largest
- * group. */
+/* Maximum number of events that a member keeps for GET /events, at about 0.5 KB each. Events are
+ * grouped by kind (timeline.c). When the list is full, a new event replaces the oldest event of the
+ * largest group. */
 #define TIMELINE_EVENTS_KEPT 200u
 
 _Static_assert(STALL_MS % STALL_POLL_MS == 0, "a stall is counted in polls");

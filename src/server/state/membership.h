@@ -3,7 +3,7 @@
  * all their attributes [thesis 4.1].
  *
  * `latest` is in effect. `previous` is the configuration before it, which is needed if the entry of
- * `latest` is truncated. The slots in shared.peers follow `latest`. */
+ * `latest` is truncated. The table of peers (shared.peers) is kept consistent with `latest`. */
 #ifndef SERVER_STATE_MEMBERSHIP_H
 #define SERVER_STATE_MEMBERSHIP_H
 

@@ -20,8 +20,8 @@
 
 struct shared;
 
-/* The slot of another server, which has its own sender task. Slots follow the latest configuration
- * (peers_assign).
+/* The slot of another server, which has its own sender task. peers_assign gives each member of the
+ * latest configuration a slot.
  *
  * A non-member peer is not in the latest configuration but must get a response: a leader or
  * candidate of a newer configuration, or a removed member that has to learn of its removal. It
@@ -36,8 +36,8 @@ struct peer {
     /* True if the sender has read entries from disk and has yet to send them. Written by the
      * sender. */
     bool loaded;
-    /* True if the sender has taken messages from shared.outboxes, such as forwarded client
-     * requests, and has sent only a part of them. Written by the sender. */
+    /* True if the sender has sent only a part of the messages that it has taken from the event
+     * loop's queue (shared.outboxes), such as forwarded client requests. Written by the sender. */
     bool forwarding;
     /* True if the link is open. Written by the sender, for log lines and the status. */
     bool connected;
@@ -47,8 +47,8 @@ struct peer {
     /* When the peer first rejected this member for the reason in `refused`. Written by the
      * sender. */
     raft_time refused_since;
-    /* When the sender next polls for messages even if it is not woken, or 0 for never. Written by
-     * the sender. */
+    /* When the sender next checks for messages to send, even if it is not woken, or 0 for never.
+     * Written by the sender. */
     raft_time poll_at;
     /* When a message or other data last arrived from the peer, or 0. Written by the receiver
      * threads. */
@@ -68,18 +68,22 @@ struct peer {
      * immediately, and the leader proposes a configuration that contains them. */
     struct hello last_hello;
     bool moved;
-    /* True if the peer is the leader but is not in this member's configuration. It must also be
-     * told this member's address. */
+    /* True if the peer is the leader but is not in this member's configuration. If this member's
+     * address has changed, such a peer must be told the new address too. */
     bool leads;
-    struct about about; /* the peer's latest description of itself; written by receivers */
-    /* The snapshot transfer to the peer; written by the sender and the snapshotter. */
+    /* The peer's latest description of itself, such as its version. Written by the receiver
+     * threads. */
+    struct about about;
+    /* The state of the snapshot transfer to the peer. Written by the sender, and by the task that
+     * writes the snapshot file (the snapshotter). */
     struct snapshot_out out;
     /* This member's response to the snapshot chunks that the peer has sent. Only the newest
      * response is kept. */
     struct chunk_taken response;
     /* True if `response` has yet to be sent. The sender clears this flag. */
     bool response_owed;
-    /* The hash of the peer's store, and the time at which this member reports its own hash. */
+    /* The hash that the peer has reported for its store, and the time at which this member next
+     * reports its own hash to the peer. */
     struct reported_hash reported;
     struct peer_space space;
     struct peer_clock clock;
@@ -101,10 +105,10 @@ void peer_record_received(struct shared *s, raft_id id, size_t bytes);
  * changed. */
 void peers_assign(struct shared *s);
 
-/* Makes each sender open its link once after startup. That tells the peer this member's current
- * version and whether it uses TLS. Two followers might otherwise never connect. A failed attempt is
- * not repeated: the peer is then not running, and will restart without outdated information about
- * this member. */
+/* Makes each sender open its link once after startup. That tells the peer which raftd version this
+ * member now runs, and whether this member uses TLS. Two followers might otherwise never connect. A
+ * failed attempt is not repeated. The peer is then not running, and after its restart it has no
+ * outdated information about this member. */
 void peers_announce_start(struct shared *s);
 /* Returns whether the senders must keep sending hellos to all members. They must do so after this
  * server's address has changed, until a committed configuration has the new address. They must also
@@ -115,16 +119,17 @@ bool peers_must_greet(const struct shared *s);
  * elect the leader that has to commit that entry. */
 void peers_record_hello(struct shared *s, const struct hello *h);
 /* Records the server that a peer has named in its response to this member's hello. The peer names
- * its leader or, if it knows none, a voter. If that server is unknown here, or known at another
- * address, it is also sent a hello. The call has no effect unless peers_must_greet is true. */
+ * its leader or, if it knows none, a voter. If this member does not know the named server, or knows
+ * it at another address, it also sends that server a hello. The call has no effect unless
+ * peers_must_greet is true. */
 void peers_record_leader(struct shared *s, raft_id leader, const char *address);
 /* Records that the member `id` has responded at an address that is not in the configuration. Unless
  * the member is connected, it is contacted at that address. If it does not respond there
  * (peer_record_miss), its old address is used again. */
 void peers_record_found(struct shared *s, raft_id id, const char *address);
 void peer_record_miss(struct shared *s, struct peer *p);
-/* Gives a free slot to an unknown server that must get a response, as a non-member. `address` comes
- * from its hello and may be "". The call has no effect for a member, or if no slot is free. */
+/* Gives a free slot to a server that is not a member but must get a response. `address` comes from
+ * that server's hello and may be "". The call has no effect for a member, or if no slot is free. */
 void peers_add_non_member(struct shared *s, raft_id id, const char *address);
 
 #endif

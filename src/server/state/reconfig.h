@@ -15,8 +15,10 @@ struct reconfig {
     uint64_t wall_ns;    /* the time of day, which is recorded for an added or removed member */
     raft_id random_id;   /* an unused member ID, in case the plan needs one */
     struct members next; /* the configuration after the change */
-    raft_time patience;  /* how long a new leader waits before it counts a member as unreachable */
-    raft_id claimed;     /* the ID that the joining server must adopt; 0 if it keeps its own */
+    /* How long a new leader waits for a member's first response before it counts the member as
+     * unreachable. */
+    raft_time patience;
+    raft_id claimed; /* the ID that the joining server must adopt; 0 if it keeps its own */
 };
 
 /* Formats a rejection message into r->text, and returns `code`. */

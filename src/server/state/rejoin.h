@@ -13,8 +13,8 @@
 
 #include "server/state/reconfig.h"
 
-/* Decides on an addition that has `rejoins` set. Call it only on the leader. For a rejection, it
- * sets the message in c->r. Returns:
+/* Decides on the request in `c`, by which a server with -rejoin asks to be added. Call it only on
+ * the leader. For a rejection, it sets the message in c->r. Returns:
  * - OK if the server is to be added, replacing any member of the same name.
  * - NOT_FOUND if that member cannot be replaced yet, so the server should try again.
  * - BUSY if that member was heard from very recently, and may or may not have stopped since.

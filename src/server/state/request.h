@@ -1,5 +1,5 @@
-/* request.h -- a client's request that is waiting for the result of its entry, or until a
- * linearizable read may be served.
+/* request.h -- tracks a client's waiting request. A write waits for the result of its log entry,
+ * and a linearizable read waits until it may be served.
  *
  * A request lives on the stack of its thread. These functions run under the mutex, but the thread
  * waits without the mutex (node_await). A hundred results can therefore wake a hundred threads
@@ -7,8 +7,8 @@
  * condition variable without a mutex. The requests of one batch share an eventcount, because they
  * usually end together.
  *
- * The simulator's clients use the same calls: they begin a request, poll its `state`, and may
- * abandon it. */
+ * The simulator's clients use the same calls: they begin a request, poll its field `state`, and may
+ * abandon the request. */
 #ifndef SERVER_STATE_REQUEST_H
 #define SERVER_STATE_REQUEST_H
 
@@ -26,55 +26,65 @@ struct shared;
 
 enum request_state {
     REQUEST_WAITING,
-    /* The entry is applied, and `result` is set if it was a command; or the read may be served. */
+    /* The request has succeeded. A write's entry is applied, and `result` is set if the entry was a
+     * command. A read may now be served. */
     REQUEST_DONE,
     REQUEST_LOST,   /* a write will never be applied, or no quorum has confirmed a read */
     REQUEST_BUSY,   /* the write was not proposed, because too many entries are uncommitted */
     REQUEST_UNKNOWN /* this member failed or stopped before it knew the result */
 };
 
-/* A special value of request.eventcount: the request wakes the event loop, through node.notifier,
- * instead of a thread that sleeps on an eventcount. */
+/* A special value of request.eventcount. When such a request ends, it wakes the event loop instead
+ * of a thread that sleeps on an eventcount. */
 #define REQUEST_NOTIFIER REQUEST_EVENTCOUNTS
 
 struct request {
-    /* Once the state is no longer WAITING, the request belongs to its thread. */
+    /* The request's state. Once it is no longer REQUEST_WAITING, only the thread that began the
+     * request may access this struct. */
     _Atomic enum request_state state;
     /* True if the event loop owns the request. When such a request ends, it wakes the event loop
      * and is returned by requests_take. Set this flag before the request begins. */
     bool notifies;
     unsigned eventcount; /* the index in node.eventcounts on which the request's thread waits */
-    /* A write's entry, or the entry that the store must reflect before a read is served. */
+    /* For a write, the index of its entry. For a read, the index that the store must reach before
+     * the read is served. */
     raft_index index;
     raft_term term; /* the term of a write's entry, or the term in which a TTL renewal began */
-    /* When a write's entry will have reached a follower even over the slowest link. */
+    /* The time by which a write's entry will have reached a follower, even over the slowest assumed
+     * link. */
     raft_time arrives_by;
-    uint64_t ticket; /* the number by which the Raft core identifies a read (raft_read) */
-    /* True if the read is for one key, so it waits for store.readable and not for
-     * store.published. */
+    /* The read's "ticket": the number by which the Raft core identifies a linearizable read
+     * (raft_read). */
+    uint64_t ticket;
+    /* True if the read is for one key. Such a read can see applied entries before the LMDB commit,
+     * so it need not wait until they are published. */
     bool of_key;
     bool is_local; /* true if the read does not contact the leader, and therefore has no ticket */
-    /* True if the read is for a TTL renewal, so it may wait longer for its batch to fill. */
+    /* True if the read is part of a TTL renewal. Such reads have their own batch, which waits
+     * longer for further requests. */
     bool renews;
     struct request_batch *batch; /* the batch that the request is in or was sent with, or NULL */
     struct entry *entry;         /* a write's entry, until it is proposed */
-    /* A batch is sent only when the mutex is released. This is the time, in microseconds, at which
-     * the request's thread must lock and unlock the mutex for that purpose. It is 0 if another
-     * thread is responsible. */
+    /* A batch is sent only when some thread releases the mutex. To ensure that this happens, one
+     * request of the batch has this field set: its thread must lock and unlock the mutex at this
+     * time, in microseconds. The field is 0 if another request's thread is responsible. */
     _Atomic uint64_t poll_at;
     struct request_times times;
     struct command_result result;
-    /* The output of a transaction, unless it exceeds the buffer's size limit. The request's owner
-     * frees it. */
+    /* The values and other results that a transaction returns. They are missing if they would
+     * exceed the size limit of this field (output.limit). The request's owner frees the field. */
     struct bytes output;
     struct request *next, *previous;
     bool queued;
     /* The fields of this group are for a read that waits for a change to its key. */
     uint64_t key_hash; /* 0 if the request is not waiting for a change */
     LIST_ENTRY(request) waits;
-    /* True if the read has ended, and the next change to the key is to begin another read. */
+    /* True if the read has found the key unchanged and has ended. The next change to the key then
+     * begins another read. */
     bool sleeps;
-    bool changed; /* true if the key has changed while `sleeps` was false */
+    /* True if the key has changed while a read was in progress, that is, while `sleeps` was
+     * false. */
+    bool changed;
 };
 
 /* A list of requests, in the order in which they were appended. */
@@ -84,15 +94,15 @@ struct request_list {
 
 /* Requests of one kind that are sent together, in order of arrival.
  *
- * A batch of writes costs each member a flush and some wake-ups, and a round of reads costs
- * messages, regardless of the number of requests. Clients that got their responses together usually
- * send their next requests together. A batch therefore waits until the expected number of clients
- * have arrived, but only for a limited time (see BATCH_SPREAD_US). A single client does not
- * wait. */
+ * A batch of writes costs each member one disk flush and some thread wake-ups, and a batch of reads
+ * costs one round of heartbeats. These costs do not depend on the number of requests. Clients that
+ * got their responses together usually send their next requests together. A batch therefore waits
+ * until the expected number of clients have arrived, but only for a limited time (see
+ * BATCH_SPREAD_US). A single client does not wait. */
 struct request_batch {
     struct request_list list;
     unsigned count;
-    struct cost cost; /* the total cost of the writes in the batch */
+    struct cost cost; /* the estimated disk space that the writes in the batch need */
     /* When requests_advance first saw a request in the batch, in microseconds; 0 if it has not
      * yet. */
     uint64_t since;
@@ -106,17 +116,18 @@ struct request_batch {
 struct requests {
     struct request_list writes[REQUEST_BUCKETS]; /* hashed by index */
     struct request_batch new_writes, new_reads, new_renewals;
-    struct request_list reads; /* in the order of their tickets */
+    struct request_list reads; /* the linearizable reads that have been sent, in ticket order */
     /* The first read in `reads` that no quorum has confirmed yet. The reads before it have their
      * `index` set. */
     struct request *unconfirmed;
-    /* The last entry that this member has acknowledged to a client. Local reads must reflect it. */
+    /* The last entry that this member has acknowledged to a client. Local reads (those that do not
+     * contact the leader) must reflect this entry. */
     raft_index responded;
-    struct request_list local_reads; /* in the order of their indexes */
+    struct request_list local_reads; /* the waiting local reads, in the order of their indexes */
     /* The index that the store must reach for the confirmed reads, or 0 if no read is waiting. */
     raft_index read_needs;
-    /* True if `read_needs` must be published for a scan, and not only visible to single-key
-     * reads. */
+    /* True if a scan (a read of several keys) is waiting, so that the entry `read_needs` must be
+     * published. For single-key reads, it suffices that the entry is applied. */
     bool read_is_scan;
     /* The eventcounts that must be signalled because a request has ended, as one bit each. Bit
      * REQUEST_NOTIFIER stands for the event loop. The next node_unlock signals them (task.c). */
@@ -124,27 +135,31 @@ struct requests {
     /* A stack of the ended requests that have `notifies` set. Other threads push them under the
      * mutex, and the event loop collects them without the mutex. */
     struct request *_Atomic ended;
-    /* The requests collected from `ended`, oldest first. */
+    /* The requests that the event loop has collected from `ended`, and that requests_take has yet
+     * to return. The oldest comes first. */
     struct request *collected;
-    LIST_HEAD(wait_list, request) waits[REQUEST_WAIT_BUCKETS]; /* hashed by key_hash */
+    /* The reads that wait for a change to their key, in a hash table by `key_hash`. */
+    LIST_HEAD(wait_list, request) waits[REQUEST_WAIT_BUCKETS];
     unsigned waits_open;
     unsigned eventcounts_taken;
     unsigned waiting;
     struct request_clock clock;
 };
 
-/* Adds a complete entry to the next batch of writes, and begins to wait for its result. Consumes
- * the reference to `e`. */
+/* Adds the entry `e` to the next batch of writes, and makes the request `r` wait for the entry's
+ * result. Consumes the reference to `e`. */
 void request_begin_batched_write(struct shared *s, struct request *r, struct entry *e);
-/* Begins to wait for the entry that was just proposed at `index` in `term`. */
+/* Makes the request `r` wait for the result of the entry that was just proposed at `index` in
+ * `term`. */
 void request_begin_write(struct shared *s, struct request *r, raft_index index, raft_term term);
 /* Begins a linearizable read. Returns false, without queueing `r`, if no leader is known. */
 bool request_begin_read(struct shared *s, struct request *r);
-/* Begins a local read of one key, which reflects all writes that this member has acknowledged. It
- * ends immediately unless one of those writes is not readable yet (store.readable). */
+/* Begins a local read of one key, which does not contact the leader but reflects all writes that
+ * this member has acknowledged to clients. The request ends immediately if the store already shows
+ * all of those writes to single-key reads. */
 void request_begin_local_read(struct shared *s, struct request *r);
-/* Records that this member acknowledges the write in the entry `index`, which it may not have
- * applied yet. */
+/* Records that this member is acknowledging the write in the entry `index` to a client, so that
+ * later local reads wait for that entry. This member may not have applied the entry yet. */
 void requests_record_response(struct shared *s, raft_index index);
 /* Returns whether the request is a write that is certain to get its result: its entry is committed,
  * and the applier is delayed only by other work. */
@@ -158,8 +173,9 @@ bool request_is_in_transit(const struct shared *s, const struct request *r, raft
 void request_abandon(struct shared *s, struct request *r);
 /* Ends the request with `state`, whether or not it has begun. */
 void request_end(struct shared *s, struct request *r, enum request_state state);
-/* Starts tracking changes to the key. In rare cases, a change to another key is also reported.
- * Begin the read after this call, and call request_sleep if the read finds the key unchanged. */
+/* Makes the request track changes to `key`, until request_end_wait. In rare cases, a change to
+ * another key is also reported. Begin the read after this call, and call request_sleep if the read
+ * finds the key unchanged. */
 void request_wait(struct shared *s, struct request *r, struct view key);
 /* Returns true between request_wait and request_end_wait. Only the request's owner may call it. */
 bool request_waits_for_change(const struct request *r);
@@ -169,9 +185,9 @@ void request_sleep(struct shared *s, struct request *r);
 /* Wakes a request that is waiting for a change, as if its key had changed. */
 void request_wake(struct shared *s, struct request *r);
 void request_end_wait(struct shared *s, struct request *r);
-/* Stops waiting for the request and removes it from the ended requests, so that it can be freed. If
- * the request is a write, the write may still be applied. Only the thread that calls requests_take
- * may call this function. */
+/* Removes the request from all queues, including that of the ended requests, so that its owner can
+ * free it. If the request is a write, the write may still be applied. Only the thread that calls
+ * requests_take may call this function. */
 void request_forget(struct shared *s, struct request *r, raft_time now);
 /* Returns the next ended request that has `notifies` set, or NULL if there is none. Each request is
  * returned once, in the order in which they ended, so that the first client gets the first
@@ -181,8 +197,8 @@ struct request *requests_take(struct requests *q);
 /* Makes the next node_unlock wake the event loop, even if none of the loop's requests has ended. */
 void requests_wake_loop(struct shared *s);
 
-/* Returns whether a request is waiting for the result of the entry `index`. A false result is
- * final, because no request begins to wait for an entry that is already in the log. */
+/* Returns whether a request is waiting for the result of the entry `index`. A false result cannot
+ * become true later, because no request begins to wait for an entry that is already in the log. */
 bool requests_await(const struct shared *s, raft_index index);
 /* Ends the requests for the entry `index` of `term`, which has been applied with `result`. `result`
  * is NULL if the entry is not a command. `outputs` holds the transaction outputs of all entries
@@ -197,9 +213,10 @@ void requests_changed(struct shared *s, const struct changes *changes);
 void requests_superseded(struct shared *s, raft_index index);
 /* Ends all requests with REQUEST_UNKNOWN. */
 void requests_give_up(struct shared *s);
-/* Sends the batches that are due, and ends the reads that are lost, or that are confirmed and
- * reflected in the store. It is called before each unlock. `now_us` comes from clock_now_us,
- * because a millisecond is too coarse for a batch. */
+/* Sends the batches that are due, and ends the reads that have failed or may now be served. A read
+ * may be served once a quorum has confirmed it and the store has reached its index. node_unlock
+ * calls this function before it releases the mutex. `now_us` comes from clock_now_us, because a
+ * millisecond is too coarse for a batch. */
 void requests_advance(struct shared *s, uint64_t now_us);
 
 #endif

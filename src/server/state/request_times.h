@@ -23,9 +23,9 @@ struct shared;
 /* The timestamps of one request, by clock_now_us. A timestamp is 0 until its stage is reached. */
 struct request_times {
     bool is_write;
-    uint64_t sent_us;    /* the request has left its batch */
-    uint64_t durable_us; /* the entry that the request is waiting for is on this member's disk */
-    uint64_t agreed_us;  /* a majority has that entry, or has confirmed the read */
+    uint64_t sent_us;    /* when the request's batch was sent */
+    uint64_t durable_us; /* when the entry that the request waits for reached this member's disk */
+    uint64_t agreed_us;  /* when a majority had that entry, or had confirmed the read */
     uint64_t done_us;
 };
 
@@ -36,11 +36,11 @@ struct request_clock {
     raft_index durable, commit;
 };
 
-/* Sets the current time. If the durable index or the commit index has advanced, it also sets the
- * timestamps of the requests that were waiting for that. */
+/* Sets the time in struct request_clock. If the durable index or the commit index has advanced, it
+ * also sets the timestamps of the requests that were waiting for that. */
 void request_times_advance(struct shared *s, uint64_t now_us);
-/* Sets the current time. A task calls this function before it ends requests, because the time from
- * the last release of the mutex may be long out of date. */
+/* Sets only the time in struct request_clock. A task calls this function before it ends requests,
+ * because the time from the last release of the mutex may be long out of date. */
 void request_times_record_now(struct shared *s, uint64_t now_us);
 /* Each of these functions records a request's timestamps. Call it after setting r->index:
  * - request_times_record_proposed for a write whose entry has been proposed,
@@ -52,8 +52,8 @@ void request_times_record_local(const struct shared *s, struct request *r);
 
 /* Adds the duration of each stage in `times` to the stopwatch `w`. The stopwatch is left running
  * for the last stage that the request has reached. If the request has ended, the stopwatch is left
- * counting the wait for the request's own thread (TIME_QUEUE), and the caller need not hold the
- * mutex. */
+ * counting the time until the request's own thread runs again (TIME_QUEUE), and the caller need not
+ * hold the mutex. */
 void request_times_replay(const struct request_times *times, struct stopwatch *w);
 
 #endif

@@ -10,8 +10,8 @@
  * if its capacity is less than the current size of the history.
  *
  * Followers send both sizes to the leader, in space reports. The leader ignores a member that has
- * stopped reporting. The leader also reports to the followers, because a full leader transfers
- * leadership, and the next leader needs the old leader's sizes.
+ * stopped reporting. The leader also reports its own sizes to the followers. A leader whose disk is
+ * full transfers leadership, and the next leader then needs those sizes.
  *
  * The leader uses the largest capacity, and the largest growth, that a majority of the voters have.
  * For example, if three voters have capacities of 9, 5 and 1 GB, it uses 5 GB. It raises the
@@ -80,8 +80,8 @@ struct peer_space {
 struct retention {
     uint64_t time_ms, size; /* -history-time and -history-size; 0 means no limit */
 
-    /* This member's own capacity and growth, as of the last call of space_record_measurement
-     * (space.h). */
+    /* This member's own capacity and growth, as of the last measurement of its free disk space
+     * (space_record_measurement). */
     struct space_report own;
     /* When the applier last began to lack the free space for an entry. */
     raft_time stuck_since;
@@ -96,7 +96,7 @@ struct retention {
     /* The capacity and growth that enough other voters have to form a majority without the leader.
      * With five voters, these are the third highest values among the four followers. */
     struct space_report without_self;
-    raft_id poorest; /* the member that reported with_self.capacity */
+    raft_id poorest; /* the follower whose capacity is the value in with_self.capacity */
     /* The lowest standing.allowance that is in force for any member. */
     struct history_bound allowance;
     /* The lowest ceiling of any member. Keys and values share the disk with the history, so each
@@ -129,7 +129,7 @@ struct retention {
     /* The state of the retainer, which periodically checks the history for revisions to trim. */
     raft_index proposed; /* the last entry that the retainer proposed */
     raft_term proposed_in;
-    raft_index checked;           /* store.published at the last check */
+    raft_index checked;           /* the store's published index at the retainer's last check */
     uint64_t checked_capacity;    /* the result of retention_capacity at the last check */
     uint64_t checked_size;        /* the result of retention_size at the last check */
     raft_time next_at;            /* the earliest time of the next check */
@@ -159,14 +159,15 @@ void retention_begin_term(struct shared *s, raft_time now);
  * cluster then continues without this member. */
 bool retention_waits_for_space(const struct shared *s, raft_time now);
 /* Records that the applier lacks the space to apply an entry. `left` is the remaining free space.
- * The applier can stay stuck for good, for example at a deletion whose old values do not fit on the
- * disk. A later compaction entry does not help, because entries are applied in order. After
- * RETENTION_WAIT_MS, this function therefore quarantines the store (marks it as unusable), so that
- * the leader replaces it with a snapshot. It does so only when there is enough free space for that
- * snapshot. */
+ * That can last indefinitely, for example at a deletion whose old values do not fit into the
+ * history on this disk. A later compaction entry does not help, because entries are applied in
+ * order. After RETENTION_WAIT_MS, this function therefore quarantines the store (marks it as
+ * unusable), so that the leader replaces it with a snapshot. It does so only when there is enough
+ * free space for that snapshot. */
 void retention_record_stuck(struct shared *s, raft_time now, const struct kv_space *left);
 /* Records that the applier has just deleted `bytes` of keys and values, which are now part of the
- * history. Call it after space_record_measurement. */
+ * history. Call it after recording a fresh measurement of the free space
+ * (space_record_measurement). */
 void retention_record_deletion(struct shared *s, raft_time now, uint64_t bytes);
 /* Returns when the next space report to the peer is due, or RAFT_NEVER if the peer gets none. */
 raft_time retention_report_due(const struct shared *s, const struct peer *p);
@@ -176,8 +177,8 @@ void retention_next_report(struct shared *s, raft_time now, uint64_t wall_ms, st
 /* ---- the leader's limits on the history ---- */
 
 /* Returns the lower of two limits: the capacity that a majority of the voters have, and the lowest
- * standing.allowance that is in force. The result is 0 bytes while retention_is_displaced is
- * true. */
+ * standing.allowance that is in force. The result is 0 bytes while a request to discard the whole
+ * history is pending (retention_is_displaced). */
 struct history_bound retention_capacity(const struct shared *s);
 /* Returns -history-size or the lowest ceiling of any member, whichever is lower. For -history-size,
  * the result's `member` is 0. */
@@ -187,9 +188,9 @@ bool retention_is_short_alone(const struct shared *s);
 /* Returns how much of RETENTION_WAIT_MS remains until the history is trimmed for the member `id`.
  * Returns 0 if the member is not short of space, is silent, or has already waited that long. */
 raft_time retention_wait_left(const struct shared *s, raft_time now, raft_id id);
-/* Returns envelope.history_limit for the next entry: the largest size that the history may have
- * after that entry. `cost` is the disk space that the entry itself needs, from cost_per_file
- * (wire/cost.h). */
+/* Returns the largest size that the history may have after the next entry. The leader writes this
+ * limit into the entry (envelope.history_limit). `cost` is the disk space that the entry itself
+ * needs in the log or in the store, whichever is more (cost_per_file). */
 uint64_t retention_history_capacity(const struct shared *s, uint64_t cost);
 /* Records that the history is about to be trimmed for lack of space. retention_frees_space then
  * returns true for RETENTION_FREEING_MS. */
@@ -207,10 +208,12 @@ bool retention_displace(struct shared *s, uint64_t lacking);
  * taken up. */
 bool retention_is_displaced(const struct shared *s);
 /* Records that the store has applied the entry `index` without keeping its history, because the
- * history would have exceeded the entry's envelope.history_limit. Logs a rate-limited warning. */
+ * history would have exceeded the size limit that the leader wrote into the entry. Logs a
+ * rate-limited warning. */
 void retention_record_loss(struct shared *s, raft_time now, raft_index index);
-/* Records why the compact revision rose, after the store has applied a COMMAND_AUTO_COMPACT.
- * `before` is the store's metadata before the batch that contained the command. */
+/* Records why the compact revision rose, after the store has applied a compaction that a leader
+ * proposed on its own initiative (COMMAND_AUTO_COMPACT). `before` is the store's metadata before
+ * the batch that contained the command. */
 void retention_record_compact_revision(struct shared *s, const struct metadata *before);
 /* Returns why the history covers far less time than -history-time: because of -history-size, or for
  * lack of space. Returns SHORTENED_NOT if the history is long enough, or if the cause is unknown.

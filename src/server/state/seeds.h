@@ -7,9 +7,10 @@
  * cluster therefore rejects key requests. It does so until another member joins it, or until the
  * seeds have left their clusters.
  *
- * Other clusters only report such a foreign seed, and continue to serve. That applies to a cluster
- * that was created empty or has ever had a second member. It also applies after `raftd recover`,
- * because the seeds are then former members that may return with their old data. */
+ * A seed in another cluster is called "foreign". In all other cases, a member only reports a
+ * foreign seed, and continues to serve. That applies to a cluster that was created empty or has
+ * ever had a second member. It also applies after `raftd recover`, because the seeds are then
+ * former members that may return with their old data. */
 #ifndef SERVER_STATE_SEEDS_H
 #define SERVER_STATE_SEEDS_H
 
@@ -28,14 +29,14 @@ struct foreign_seed {
     char address[ADDRESS_MAX];
 };
 
-/* Only the seeker writes this struct. */
+/* The seeds of this member. Only the seeker task writes this struct. */
 struct seeds {
     const char *list;    /* HOST:PORT[,...], or NULL if there are no seeds */
-    bool are_peer_ports; /* the result of options_list_peer_ports */
+    bool are_peer_ports; /* true if `list` is known to contain peer ports, not client ports */
     raft_time seek_at;   /* the earliest time for the next query */
     bool are_queried;    /* true if each seed has been queried at least once since startup */
-    /* Indexed by the position in `list`. If a -join list is longer, its further seeds are never
-     * recorded as foreign. */
+    /* The foreign seeds, indexed by their position in `list`. Seeds beyond the size of this array
+     * are never recorded as foreign. */
     struct foreign_seed foreign[RAFT_MEMBERS_MAX];
 };
 

@@ -45,13 +45,15 @@
 #include "wire/frame.h"
 
 enum phase {
-    /* Not in a cluster yet; rejects peers with NOT_READY and clients with status 503. */
+    /* The server is not in a cluster yet. It rejects peers as not ready, and clients with status
+     * 503. */
     PHASE_JOINING,
     PHASE_SERVING,
-    /* The member is empty, and is about to be wiped in order to join another cluster. It rejects
-     * new requests. */
+    /* The member has no client data, and has accepted another cluster's invitation to join. Its
+     * data directory is about to be erased. It rejects new requests. */
     PHASE_INVITED,
-    /* Stopping: rejects new requests, transfers leadership, and finishes the requests in flight. */
+    /* The member is stopping. It rejects new requests, transfers leadership, and finishes the
+     * requests in flight. */
     PHASE_DRAINING
 };
 
@@ -62,7 +64,7 @@ struct shared {
     /* Records the Raft core's inputs (-record), or is NULL. Written by the recorder task. */
     struct recorder *recorder;
 
-    /* This member, as of startup. */
+    /* The identity and settings of this member, as of startup. */
     struct {
         raft_id id;
         char name[MEMBER_NAME_MAX];
@@ -71,16 +73,20 @@ struct shared {
         enum profile profile;
         /* The description, such as its version, that this member sends to the others. */
         struct about about;
-        /* The cluster secret for new connections; written by the main thread. */
+        /* The cluster secret (-secret) for new peer connections. Written by the main thread. */
         struct secret secret;
         bool has_peer_tls;
         uint64_t cluster; /* 0 until the server is a member of a cluster */
         /* The configuration entry that added this member. */
         raft_index joined;
-        bool is_restored;           /* as in struct identity */
-        enum auth_mode backup_auth; /* as in struct identity */
-        unsigned bootstrap_size;    /* as in struct identity; the main thread clears it */
-        bool is_imported;           /* true if the data came from etcd's own directory */
+        bool is_restored; /* true if raftd restore created the cluster with this member */
+        /* The kind of client credentials that the cluster must require because it was restored from
+         * a backup. */
+        enum auth_mode backup_auth;
+        /* The number of servers in the -cluster list from which this member is creating a new
+         * cluster. The main thread sets it to 0 once that is complete. */
+        unsigned bootstrap_size;
+        bool is_imported; /* true if the data came from etcd's own directory */
         struct etcd_conventions etcd;
     } self;
 
@@ -99,27 +105,32 @@ struct shared {
         int failure;
         struct why failure_why;
         /* True if the member has failed because its data is an old copy: a peer has shown that it
-         * lacks entries which it once acknowledged. Written by senders and receivers. */
+         * lacks entries which it once acknowledged. Written by the threads that send to peers and
+         * receive from them (senders and receivers). */
         bool is_old_copy;
         /* The member is ready for clients once this index is published (deliver.c). Written by
          * receivers. */
         raft_index catch_up_to;
-        /* The wall clock time that corresponds to time 0 of the tasks' clock, as of startup. */
+        /* The wall clock time that corresponds to time 0 of the tasks' monotonic clock, in
+         * nanoseconds, as of startup. */
         uint64_t wall_ns;
     } lifecycle;
 
     struct {
-        /* Beyond either limit, the older half of the log is compacted. */
+        /* The limits on the log's size. If the log exceeds either limit, its older half is
+         * compacted. */
         uint64_t max_entries, max_bytes;
         uint64_t bytes, entries; /* the size of the log on disk; written by the writer */
-        raft_time compact_at;    /* compaction pauses until then; written by the snapshotter */
-        /* The bytes written to the log since the pause in `compact_at` began. Written by the writer
-         * and the snapshotter. */
+        /* The earliest time for the next log compaction. Written by the snapshotter. */
+        raft_time compact_at;
+        /* The bytes written to the log since `compact_at` was last set. Written by the writer and
+         * the snapshotter. */
         uint64_t written;
         /* The index up to which the store was synced to disk at the last log compaction. It is used
          * only in a log line. */
         raft_index last_snapshot;
-        /* The earliest time for a write that only deletes entries; written by the writer. */
+        /* The earliest time for a log write that only deletes compacted entries. Written by the
+         * writer. */
         raft_time delete_at;
         /* True if the log's journal should be moved into LMDB (a checkpoint), because the journal
          * is half full or the disk is nearly full. Written by the writer, the snapshotter and the
@@ -132,11 +143,13 @@ struct shared {
     /* The store's progress. Written by the applier, except for the last two fields. */
     struct {
         raft_index applied;       /* the last entry that is in the open transaction or published */
-        struct metadata metadata; /* as of `applied` */
-        /* When the applier next makes an LMDB commit whose only purpose is to trim the store
-         * (kv_store_needs_trim). It is RAFT_NEVER if there is nothing to trim. */
+        struct metadata metadata; /* the store's format and revisions as of `applied` */
+        /* When the applier next makes an LMDB commit whose only purpose is to delete history below
+         * the compact revision, or to release free pages. It is RAFT_NEVER if there is no such
+         * cleanup to do. */
         raft_time trim_at;
-        /* The last entry that is visible to single-key reads (kv_store_readable). */
+        /* The last entry that is visible to single-key reads. Such reads also see most entries that
+         * are applied but not yet published. */
         raft_index readable;
         /* The last entry that the applier has committed to LMDB, so that scans and backups see
          * it. */
@@ -155,7 +168,8 @@ struct shared {
         /* The size of the entries whose results the decider has computed, and that the applier has
          * not applied yet. */
         uint64_t decided_bytes;
-        /* Until this time, further scans (reads of several keys) are expected. */
+        /* Until this time, the applier expects further scans (reads of several keys), and therefore
+         * commits sooner. */
         raft_time scanning_until;
         /* When the first and the last entry were applied in the open transaction. */
         raft_time unpublished_since, unpublished_last;
@@ -179,19 +193,22 @@ struct shared {
         raft_time heard_at;
         /* The value of `heard_at` when the timer last logged that no other member responds. */
         raft_time silence_logged;
-        /* After a failed proposal, the leader proposes no entries of its own (tasks/housekeeping.h)
-         * until this time. 0 means no wait. */
+        /* After a failed proposal, the leader proposes no automatic entries, such as the promotion
+         * of a learner (tasks/housekeeping.h), until this time. 0 means no wait. */
         raft_time housekeeping_at;
         /* The term in which this member last began a leadership transfer (successor.h). */
         raft_term transfer_term;
-        /* The number of requests to remove or demote this member that it has forwarded to the next
-         * leader, and that are waiting for a response. */
+        /* A leader that is asked to remove or demote itself transfers leadership, and forwards the
+         * request to the next leader. This is the number of such forwarded requests that are
+         * waiting for a response. */
         unsigned forwarded_changes;
-        /* A member that knows no leader refers a connecting peer to some voter instead. This
-         * counter selects that voter, in rotation (deliver.c). */
+        /* When a peer connects, this member tells it who the leader is. If no leader is known, this
+         * member names some voter instead. This counter selects that voter, in rotation
+         * (deliver.c). */
         unsigned named;
-        /* The term of the last applied entry, and the version of the users (auth_version) when that
-         * term began. Written by the applier. */
+        /* The term of the last applied entry, and the version number that the users had when that
+         * term began. The version increases with each user change (auth_version). Written by the
+         * applier. */
         raft_term applied_term;
         uint64_t inherited_users;
         /* The earliest time for the next log line about a peer whose term is too far ahead. Written
@@ -217,24 +234,31 @@ struct shared {
         /* The snapshot that is being received. Written by receivers and, from SNAPSHOT_COMPLETE
          * onwards, by the applier. */
         struct snapshot_in incoming;
-        /* The last incoming snapshot that did not fit. Written by the snapshotter. */
+        /* The last incoming snapshot that did not fit on the disk. Written by the snapshotter. */
         struct snapshot_rejected rejected;
     } snapshot;
 
     /* `report_ms` is the interval between reports of the store's hash and of the free space.
      * `scrub_ms` is the interval at which the scrubber task verifies a few more records. */
     raft_time report_ms, scrub_ms;
-    /* COUNTDOWNS_SHORT_MS and ELAPSED_PERIOD_MS. Simulations use lower values, which must be the
-     * same on all members. */
+    /* `short_ttl_ms` is the longest TTL that restarts in full under a new leader
+     * (COUNTDOWNS_SHORT_MS). `elapsed_period_ms` is the interval at which an idle leader logs the
+     * passing of time for longer TTLs (ELAPSED_PERIOD_MS). Simulations use lower values, which must
+     * be the same on all members. */
     raft_time short_ttl_ms, elapsed_period_ms;
-    raft_time rejoin_after_ms;    /* -rejoin-after */
+    /* The value of -rejoin-after: how long a member must be silent before a server with the same
+     * name may replace it. */
+    raft_time rejoin_after_ms;
     struct integrity integrity;   /* written by the applier, the scrubber and receivers */
     struct stall stall;           /* written by the timer and the threads that it monitors */
     struct conditions conditions; /* the conditions that were raised; written by any thread */
     struct format_upgrade format_upgrade;
     struct revision_bump bump;
-    struct envelopes envelopes; /* also used without the mutex */
-    struct auth_mirror *auth;   /* also used without the mutex (store/kv/auth_mirror.h) */
+    /* Builds the log entries for commands. It may also be used without the mutex. */
+    struct envelopes envelopes;
+    /* An in-memory copy of the store's users and roles (store/kv/auth_mirror.h). It may also be
+     * used without the mutex. */
+    struct auth_mirror *auth;
     struct countdowns countdowns;
     struct change_lists change_lists;
     struct space space;
@@ -249,7 +273,7 @@ struct shared {
     struct bytes inbox;
     struct membership membership;
     struct peer peers[RAFT_MEMBERS_MAX];
-    /* Messages from service_send that are waiting to be sent, for each slot of `peers`. */
+    /* Messages from service_send that are waiting to be sent, for each element of `peers`. */
     struct bytes outboxes[RAFT_MEMBERS_MAX];
     struct surveys surveys;
     struct counters counters;
@@ -258,17 +282,18 @@ struct shared {
 
 void shared_close(struct shared *s);
 
-/* Records that the applier has committed, so that read transactions now see all applied entries. */
+/* Records that the applier has made an LMDB commit, so that read transactions now see all applied
+ * entries. */
 void shared_published(struct shared *s);
 /* Updates the core, membership, tail and requests after a snapshot has replaced the store and is on
  * disk. *p is the snapshot's position. */
 void shared_installed(struct shared *s, raft_time now, const struct kv_position *p);
 
-/* Appends a complete entry to the leader's log. It sets the entry's term and the leader's fields in
- * its metadata, consumes the reference to it, and updates the tail, membership and peers. `members`
- * is the content of a RAFT_CONFIG entry, and NULL for other entries. Returns the entry's index.
- * Returns 0, and leaves the reference with the caller, if this member is not the leader or too many
- * entries are pending. */
+/* Appends the entry `e` to the leader's log, and returns its index. It sets the entry's term, and
+ * the metadata that only the leader can supply, such as the history's size limit. It consumes the
+ * reference to `e`, and updates the tail, membership and peers. `members` is the content of a
+ * RAFT_CONFIG entry, and NULL for other entries. Returns 0, and leaves the reference with the
+ * caller, if this member is not the leader or too many entries are pending. */
 raft_index shared_propose(struct shared *s, raft_time now, struct entry *e, const struct members *members);
 
 /* Returns whether this server is stopping or has failed, in which case tasks begin no new work. */

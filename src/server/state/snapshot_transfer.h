@@ -2,11 +2,11 @@
  * behind [paper 7]. This header has the state that the mutex protects; wire/snapshot_transfer.h has
  * the frames.
  *
- * The leader sends chunks of a file whenever no message from the core is due. snapshotter.c writes
- * the file, and sender.c sends it. The receiver responds with the number of bytes that it has, and
- * the leader continues from there, even after a lost connection or a restart of the receiver.
- * Another leader's snapshot has a different position, so a new leader begins a new transfer. A slow
- * receiver delays only chunks, and no other messages.
+ * The leader sends the snapshot file in chunks, whenever no Raft message is due. snapshotter.c
+ * writes the file, and sender.c sends it. The receiver responds with the number of bytes that it
+ * has, and the leader continues from there, even after a lost connection or a restart of the
+ * receiver. Another leader's snapshot has a different position, so a new leader begins a new
+ * transfer. A slow receiver delays only chunks, and no other messages.
  *
  * A lack of disk space must not block a transfer permanently:
  * - A leader that has no space for the file reports a condition, and transfers leadership to a
@@ -26,28 +26,30 @@
 struct shared;
 struct peer;
 
-/* This member's snapshot file. The snapshotter writes it. */
+/* The state of the snapshot file that this member sends to peers. The snapshotter task writes the
+ * file. */
 struct dump {
     bool ready;        /* true if the file is complete, at DATADIR/dump */
     struct dump_id id; /* identifies the snapshot */
-    /* The file is not sent before this time, by which all members have reported their hashes
-     * (integrity.h). */
+    /* The file is not sent before this time, by which all members have reported the hashes of their
+     * stores (integrity.h). The delay keeps a wrong store from being copied. */
     raft_time offer_at;
     raft_time check_at; /* when to check whether the file is still needed */
     raft_time retry_at; /* when to retry after a failure; 0 means now */
     int failure;        /* the error of the last attempt to write the file, or 0 */
     uint64_t required;  /* the free disk space that the file needs, if `failure` is ERR_NO_SPACE */
-    /* The value of store.published_bytes when the file was written. */
+    /* The size of the store's published keys, values and history when the file was written. */
     uint64_t store_bytes;
 };
 
 /* The leader's side of a transfer. There is one for each peer. */
 struct snapshot_out {
-    /* True if the peer needs a snapshot and is responding, and no hash mismatch casts doubt on the
-     * leader's store (integrity_is_disputed). snapshot_poll sets it. */
+    /* True if the peer needs a snapshot and is responding, and the comparison of the members'
+     * stores does not suggest that the leader's store is wrong (integrity_is_disputed).
+     * snapshot_poll sets it. */
     bool wanted;
-    /* True if the peer needs the snapshot because it lacks compacted entries. It then also needs
-     * the entries after the snapshot. */
+    /* True if the peer needs the snapshot because it lacks entries that the leader has compacted.
+     * The peer then also needs the entries after the snapshot. */
     bool lacks_log;
     bool is_full; /* true if the peer reports that it lacks space */
     /* If the peer needs a snapshot but does not respond, the leader keeps the file until this time.
@@ -57,9 +59,9 @@ struct snapshot_out {
     bool begun;
     bool known; /* true if the peer has reported how many bytes it has */
     struct dump_id id;
-    uint64_t acked, sent; /* in bytes */
-    /* A repeated acknowledgement normally shows that a chunk was lost. Below this offset it does
-     * not, because those chunks were sent twice. */
+    uint64_t acked, sent; /* the bytes of the file that are acknowledged, and that are sent */
+    /* A repeated acknowledgement normally shows that a chunk was lost. A repeated acknowledgement
+     * of an offset below this one is expected, because those chunks were sent twice. */
     uint64_t again;
     /* The limit on bytes that are sent but not acknowledged. It adapts to the speed of the link. */
     uint64_t window;
@@ -95,7 +97,7 @@ struct snapshot_in {
     raft_time began_at; /* when this process first accepted an offer of the snapshot */
 };
 
-/* The last incoming snapshot that did not fit. */
+/* The last incoming snapshot that did not fit on this member's disk. */
 struct snapshot_rejected {
     struct dump_id id;
     raft_time until; /* snapshots that are at least as large are ignored until then */
@@ -105,7 +107,8 @@ struct snapshot_rejected {
 
 /* Returns the lowest index that a snapshot must have to be of use to all members that need one. For
  * a member that lacks entries, the leader's log must continue from that index. For a member whose
- * store is quarantined (integrity.h), the snapshot must be at least as new as that store. */
+ * store is known to be wrong (quarantined, see integrity.h), the snapshot must be at least as new
+ * as that store. */
 raft_index snapshot_min_index(const struct shared *s);
 
 /* Returns whether this member is the leader, and only a snapshot can bring the member `id` up to
@@ -121,7 +124,7 @@ bool snapshot_is_oversized(const struct shared *s);
  * ms. */
 raft_time snapshot_retry_delay(raft_time took);
 
-/* Queries the core whether `p` needs a snapshot, and updates p->out. */
+/* Asks the Raft core whether `p` needs a snapshot, and updates p->out. */
 void snapshot_poll(struct shared *s, raft_time now, struct peer *p);
 /* Returns when the sender has a chunk or a response to send to `p`, or RAFT_NEVER. */
 raft_time snapshot_due(const struct shared *s, const struct peer *p);
@@ -131,8 +134,8 @@ bool snapshot_next(struct shared *s, raft_time now, struct peer *p, struct chunk
 /* Records the result of sending a chunk: `err` is 0 on success, and sending took `took` ms. */
 void snapshot_sent(struct shared *s, raft_time now, raft_time took, struct peer *p, const struct chunk *c, size_t size,
                    int err);
-/* Handles the peer's response to a chunk. Returns ERR_MALFORMED if the frame names another
- * sender. */
+/* Handles the peer's response to a chunk. Returns ERR_MALFORMED if the response names a different
+ * sender than the connection's handshake `h`. */
 int snapshot_handle_response(struct shared *s, raft_time now, const struct hello *h, const struct chunk_taken *a);
 
 /* ---- the receiving side ---- */
@@ -140,8 +143,8 @@ int snapshot_handle_response(struct shared *s, raft_time now, const struct hello
 /* Records the result of verifying a file in the state SNAPSHOT_LEFT. If `err` is 0, the first
  * `good` bytes are valid. */
 void snapshot_resumed(struct shared *s, uint64_t good, int err);
-/* Returns whether the incoming snapshot should replace the store: it is newer, or it is equally new
- * and the store is quarantined. */
+/* Returns whether the incoming snapshot should replace the store: the snapshot is newer than the
+ * store, or it is equally new and the store is quarantined. */
 bool snapshot_replaces_store(const struct shared *s, const struct raft_status *status);
 /* Records that the snapshotter has deleted the incoming file. */
 void snapshot_dropped(struct shared *s, raft_time now);
@@ -150,7 +153,8 @@ uint64_t snapshot_rejected_size(const struct shared *s);
 
 /* snapshot_receive_chunk handles a received chunk. If it returns SNAPSHOT_WRITE, the caller writes
  * the chunk (incoming_write) and then calls snapshot_wrote. It returns 0 if there is nothing more
- * to do, and ERR_MALFORMED if the frame names another sender. */
+ * to do, and ERR_MALFORMED if the chunk names a different sender than the connection's handshake
+ * `h`. */
 #define SNAPSHOT_WRITE 1
 int snapshot_receive_chunk(struct shared *s, raft_time now, const struct hello *h, const struct chunk *c);
 void snapshot_wrote(struct shared *s, const struct chunk *c, int err);

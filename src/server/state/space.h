@@ -18,12 +18,13 @@
  * Why a committed entry fits on the leader and on enough followers to form a majority:
  * S1  An entry's cost is known before admission. cost_count_records counts its new records, on the
  *     assumption that they leave their pages half empty. kv_cost_complete adds the existing pages
- *     that LMDB will copy. For an undo, both numbers come from its plan. If only a few keys change,
- *     the copied pages are not counted, because the reserve covers them.
- * S2  The measurement understates the free space. kv_store_space subtracts the store's open
- *     transaction and the reserve, and offers puts half of the rest, because a value is written to
- *     both the log and the store. If the file system cannot punch holes, it may offer free pages of
- *     the store's file instead.
+ *     that LMDB will copy. For an undo, both numbers are computed beforehand, when its keys are
+ *     looked up in the history. If only a few keys change, the copied pages are not counted,
+ *     because the reserve covers them.
+ * S2  The measurement of the free space errs on the low side. kv_store_space subtracts the store's
+ *     open transaction and the reserve, and offers puts half of the rest, because a value is
+ *     written to both the log and the store. If the file system cannot punch holes, kv_store_space
+ *     may offer free pages of the store's file instead.
  * S3  An admitted write is "in flight", and is counted, until a measurement includes it.
  *     space_in_flight adds up the batch that awaits proposal, the unapplied entries
  *     (space_promise), and the bytes that the store has gained since the measurement. For copied
@@ -35,15 +36,16 @@
  *     queues or proposes the entry without releasing the mutex, so two writes are never admitted
  *     against the same space.
  * S5  Puts leave space for deletes. Only a delete is offered the reserve and the ballast, and it
- *     may take at most half of what remains, so that a smaller delete still fits (disk_lacks).
- *     Once the ballast is spent and the reserve is in use, no write is admitted (budget_writes).
+ *     may take at most half of what remains, so that a smaller delete still fits (disk_lacks). Once
+ *     the ballast is used up and less than the reserve is free, no write is admitted
+ *     (budget_writes).
  * S6  The history has a separate bound, which is not part of the cost. shared_propose records that
  *     bound in the entry (retention_history_capacity). If a change would exceed the bound, every
  *     member drops its history instead of failing (store/kv/kv_applying.c).
  * S7  The log is limited to a share of the disk (space_record_check, budget_log). On a small disk,
  *     that share is less than -log-max-size. If the log then grows to 1.5 times its limit, no put
  *     is admitted until the log has been compacted (budget_writes). This rule does not apply to a
- *     member whose store is quarantined (integrity.h).
+ *     member whose store is known to be wrong and is out of use (integrity.h).
  * S8  The quota applies only at admission (exceeds_limit). The store applies a committed entry even
  *     if the entry takes it beyond the quota, so members may have different quotas.
  *
@@ -100,24 +102,27 @@ struct space {
     uint64_t largest;               /* bytes of the largest key and value that clients may send */
     struct kv_space measured;       /* the latest measurement, which any thread may have made */
     struct space_promises promises; /* updated by the thread that adds an entry to the log */
-    raft_index first_promised;      /* the first entry added since startup; 0: none */
+    /* The first entry that was added to `promises` since startup, or 0 if there is none. */
+    raft_index first_promised;
     /* kv_cost_complete starts with a worst-case estimate of the pages that an entry copies. If that
      * estimate is at most this many bytes, it reads no keys to refine it. This field is read
      * without the mutex. */
     _Atomic uint64_t negligible;
 
-    /* The snapshotter checks the disk every second, and passes the result to space_record_check. */
-    raft_time check_at;         /* the time of the next disk check; 0: immediately */
-    bool was_full;              /* true if the last disk check found the member full */
-    uint64_t log_share;         /* bytes of the disk that the log may use, as of the last check */
-    uint64_t unmeasured;        /* the cost of the entries received since the last disk check */
-    raft_time compacting_until; /* until then, rejected writes wait for log compaction */
+    /* The snapshotter task measures the free disk space every second, and passes the result to
+     * space_record_check. This is called the "disk check". */
+    raft_time check_at;  /* the time of the next disk check; 0: immediately */
+    bool was_full;       /* true if the last disk check found the member full */
+    uint64_t log_share;  /* bytes of the disk that the log may use, as of the last check */
+    uint64_t unmeasured; /* the cost of the entries received since the last disk check */
+    /* Until this time, writes that do not fit wait for a log compaction to free space. */
+    raft_time compacting_until;
 
     /* When the writer retries a log write that found no space; 0: no write is failing. */
     raft_time retry_write_at;
     /* When the writer retries a write of only the term and vote. Such a write needs almost no
-     * space, so it does not wait for `retry_write_at`. It is delayed only after a write without
-     * entries has itself failed. */
+     * space, so it does not wait for `retry_write_at`. It is delayed, until this time, only after a
+     * write of the term and vote has itself failed. */
     raft_time retry_save_at;
 
     /* When the applier retries after the store, or a snapshot, found no space; 0: not failing. */
@@ -125,25 +130,26 @@ struct space {
     /* The maximum number of entries in a store transaction; 0: no limit. It is 1 after the store
      * has run out of space, and doubles with each successful commit. */
     unsigned apply_max;
-    /* True if the applier's open transaction takes much of the remaining space (struct
-     * kv_space). */
+    /* True if the applier's open transaction takes much of the remaining space, and should
+     * therefore be committed. */
     bool txn_is_large;
 };
 
 /* The division of the member's remaining space. Sizes are in bytes. */
 struct space_budget {
-    /* The state of the member. */
+    /* The fields of this group describe the state of the member. */
     /* True if the last disk check found little space. Small writes may still fit. */
     bool is_full;
     /* True if a log or store write has failed for lack of space, and is being retried. */
     bool is_exhausted;
     /* True if `is_full` or `is_exhausted` is set. The Raft core then treats the member as full. */
     bool lacks_space;
-    bool lacks_ballast;  /* true if less than the reserve is free, and the ballast is spent */
-    bool is_at_limit;    /* true if the quota leaves less space than the disk does */
-    uint64_t full_below; /* the next disk check sets is_full if less than this is left for puts */
+    bool lacks_ballast; /* true if less than the reserve is free, and the ballast is used up */
+    bool is_at_limit;   /* true if the quota leaves less space than the disk does */
+    /* The next disk check sets `is_full` if fewer bytes than this are left for puts. */
+    uint64_t full_below;
 
-    /* Writes. */
+    /* The fields of this group govern writes. */
     bool takes_deletes; /* true if deletes that fit are admitted */
     bool takes_sets;    /* true if puts that fit are admitted */
     uint64_t for_set;   /* the space for puts, both on the disk and within the quota */
@@ -151,7 +157,7 @@ struct space_budget {
     /* True if the applier must commit its open transaction instead of extending it. */
     bool commits_early;
 
-    /* The log. */
+    /* The fields of this group govern the log. */
     uint64_t for_log;  /* the log's size limit: -log-max-size, or less on a small disk */
     bool log_is_short; /* true if for_log is less than -log-max-size */
     /* Once the log has grown by this much, the pause between two compactions ends early. */
@@ -174,7 +180,8 @@ struct cost space_in_flight(const struct shared *s);
 
 /* Initializes s->space. `largest` is the size in bytes of the largest allowed key and value. */
 void space_init(struct shared *s, uint64_t largest);
-/* Records a fresh result of kv_store_space, and recomputes the space for this member's history. */
+/* Records a fresh measurement of the free space (from kv_store_space), and recomputes the space for
+ * this member's history. */
 void space_record_measurement(struct shared *s, const struct kv_space *measured);
 /* Records the snapshotter's periodic disk check. It calls space_record_measurement, and is the only
  * function that updates whether the member is full and the log's share of the disk. */
@@ -182,7 +189,8 @@ void space_record_check(struct shared *s, const struct kv_space *measured);
 /* Call this when the log or the store may have freed space. If the member is full, the snapshotter
  * checks the disk immediately. */
 void space_record_freed(struct shared *s);
-/* Tells the Raft core whether this member lacks space. Call this after changing retry_write_at or
+/* Tells the Raft core whether this member lacks space. Call this when a log or store write has
+ * failed for lack of space or has succeeded again, that is, after changing retry_write_at or
  * retry_apply_at. */
 void space_changed(struct shared *s);
 /* Counts the entry `index`, which is being added to the log, as in flight until it is applied (S3).
@@ -198,9 +206,10 @@ bool space_has(const struct shared *s, struct cost cost);
 /* Decides whether to admit a write, by calling space_has. If the write does not fit and the member
  * is not yet known to be full, it also requests an immediate disk check. */
 bool space_allows(struct shared *s, struct cost cost);
-/* Returns whether a write that space_allows has rejected should wait and be retried. It should if
- * it would fit without the writes in flight, if the log or the history is being compacted to free
- * space, or if this leader is about to transfer leadership to a member with space. */
+/* Returns whether a write that space_allows has rejected should wait and be retried. The result is
+ * true if the write would fit without the writes in flight, if the log or the history is being
+ * compacted to free space, or if this leader is about to transfer leadership to a member with
+ * space. */
 bool space_is_coming(const struct shared *s, raft_time now, struct cost cost);
 /* Asks for the whole history to be dropped, as the last resort for a rejected write. It does so
  * only if the history is at least as large as the disk space that the write lacks on this member,

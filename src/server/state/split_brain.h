@@ -1,5 +1,5 @@
-/* split_brain.h -- prevents a new cluster from serving clients alongside the cluster that its
- * server belongs to.
+/* split_brain.h -- prevents a server from serving clients as a new cluster while it is still a
+ * member of an old cluster.
  *
  * A member that is wiped and restarted without a list of other servers bootstraps a new cluster,
  * and so does every raftd restore. Clients still treat the server as a member of the old cluster,
@@ -41,14 +41,17 @@ enum listening { LISTENING_NO, LISTENING_AFTER_BOOTSTRAP, LISTENING_AFTER_RESTAR
 
 struct foreign_call {
     bool is_etcd;
-    char from[ADDRESS_MAX];      /* an address of the caller, for the operator */
-    raft_id member;              /* the ID of the expected member; 0 for etcd */
-    struct expectation expected; /* zeroed if the caller has not described the member */
+    char from[ADDRESS_MAX]; /* an address of the caller, for the operator */
+    raft_id member;         /* the ID of the member that the caller expects here; 0 for etcd */
+    /* The caller's description of the member that it expects here. It is zeroed if the caller has
+     * sent none. */
+    struct expectation expected;
 };
 
 struct split_brain {
     enum listening listening;
-    /* True if this member is fenced. node_news saves the flag in the data directory. */
+    /* True if this member is fenced. The main thread (node_news) saves the flag in the data
+     * directory. */
     bool is_fenced;
     bool restore_has_yielded; /* true if this restored member has yielded since startup */
     /* The call that fenced this member or made it yield. cause.from is "" if that call came before

@@ -25,24 +25,27 @@ enum stall_thread { STALL_WRITER, STALL_APPLIER, STALL_DECIDER, STALL_EVENT_LOOP
 
 struct stall {
     struct stall_watch {
-        bool works;     /* true if the thread has a job */
+        bool works;     /* true if the thread has work in progress */
         bool has_moved; /* true if the thread has made progress since the last check */
         unsigned polls; /* the number of consecutive checks that found it busy without progress */
     } threads[STALL_THREADS];
     raft_time poll_at;
-    uint64_t store_steps; /* the value of kv_store_steps at the last check */
+    /* The store's progress counter (kv_store_steps) at the last check. */
+    uint64_t store_steps;
     /* True if the event loop has run an iteration since the last check. The event loop sets this
      * flag without the mutex. */
     atomic_bool loop_has_turned;
     const char *reason; /* a sentence that names the stalled thread, or NULL if there is no stall */
 };
 
-/* A task calls these functions when it takes a job, and when it has finished the job. */
+/* A task calls these functions when it begins a piece of work, and when it has finished that
+ * work. */
 void stall_job_begins(struct shared *s, enum stall_thread thread);
 void stall_job_ends(struct shared *s, enum stall_thread thread);
 
-/* The timer calls stall_poll at the time that stall_poll_due returns. `store_steps` is the value of
- * kv_store_steps, which shows the applier's progress within a job. */
+/* The timer calls stall_poll at the time that stall_poll_due returns. `store_steps` is the store's
+ * progress counter (kv_store_steps), which also increases while the applier is in the middle of a
+ * long piece of work. */
 raft_time stall_poll_due(const struct shared *s);
 void stall_poll(struct shared *s, raft_time now, uint64_t store_steps);
 

@@ -1,9 +1,9 @@
 /* successor.h -- chooses the member to which a leader transfers leadership [thesis 3.10].
  *
- * A stalled member (stall.h) rejects a transfer, which the leader cannot know beforehand. After a
- * failed transfer, the leader therefore tries the other voters in turn. All transfers begin here,
- * so that the leader knows which voters it has tried. None of these functions has any effect while
- * a transfer is in progress. */
+ * A member rejects a transfer if one of its threads is stalled (stall.h), and the leader cannot
+ * know that beforehand. After a failed transfer, the leader therefore tries the other voters in
+ * turn. All transfers begin here, so that the leader knows which voters it has tried. None of these
+ * functions has any effect while a transfer is in progress. */
 #ifndef SERVER_STATE_SUCCESSOR_H
 #define SERVER_STATE_SUCCESSOR_H
 
@@ -12,11 +12,12 @@
 
 struct shared;
 
-/* Returns the active voter to try next, or 0 if no voter is eligible. */
+/* Returns the responding voter to which the leader should try to transfer leadership next, or 0 if
+ * no voter is eligible. */
 raft_id successor_best(const struct shared *s, raft_time now);
-/* Returns a voter that has space for the snapshot file which this leader cannot write. Returns 0 if
- * there is no such voter, or if no member is waiting for that file. Each voter is chosen at most
- * once in SNAPSHOT_RETRY_MAX_MS. */
+/* For a leader that lacks the disk space to write a snapshot file, returns a voter that has enough
+ * space. Returns 0 if there is no such voter, or if no member is waiting for that file. Each voter
+ * is chosen at most once in SNAPSHOT_RETRY_MAX_MS. */
 raft_id successor_for_snapshot(const struct shared *s);
 
 /* Begins a leadership transfer to `voter`. If `voter` is 0, the core chooses one. */

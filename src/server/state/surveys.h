@@ -20,7 +20,8 @@
 #include "wire/frame.h"
 #include "wire/survey.h"
 
-/* The slot in which a member surveys itself. The lower slots correspond to shared.peers. */
+/* The index in surveys.slots at which a member surveys itself. The lower indexes are for the peers,
+ * in the order of shared.peers. */
 #define SURVEYS_OWN_SLOT RAFT_MEMBERS_MAX
 
 struct shared;
@@ -29,7 +30,7 @@ struct shared;
  * means none. */
 struct survey_slot {
     /* The fields of this group are for the surveys that this member makes. */
-    uint64_t to_request; /* the survey whose request the sender is to send */
+    uint64_t to_request; /* the survey whose request the peer's sender task has yet to send */
     uint64_t settled;    /* the last survey that has an outcome */
     enum survey_outcome outcome;
     struct bytes heard; /* the peer's response, if `outcome` says that there is one */
@@ -37,7 +38,7 @@ struct survey_slot {
     /* The fields of this group are for the surveys that the peer makes. */
     uint64_t requested;  /* the survey whose request the event loop has yet to take */
     uint64_t responding; /* the survey whose request the event loop has taken */
-    uint64_t to_respond; /* the survey whose response the sender is to send */
+    uint64_t to_respond; /* the survey whose response the peer's sender task has yet to send */
     struct bytes unsent; /* the response for `to_respond` */
 };
 
@@ -53,7 +54,8 @@ struct surveys {
  * after a restart. A late response to a survey from before the restart therefore matches no new
  * survey. */
 uint64_t surveys_begin(struct shared *s, uint64_t now_us);
-/* Returns the slot of `member` if it has an outcome for the survey `number`, and otherwise NULL. */
+/* Returns the slot of `member` if the survey `number` of that member has an outcome, such as a
+ * response or a failure, and otherwise NULL. */
 const struct survey_slot *surveys_heard(const struct shared *s, raft_id member, uint64_t number);
 void surveys_end(struct shared *s);
 
@@ -66,7 +68,8 @@ void surveys_respond(struct shared *s, struct view response);
 /* ---- senders and receivers ---- */
 
 bool surveys_have_frame(const struct shared *s, unsigned slot);
-/* Encodes the next frame for the slot, and returns the number of its survey. */
+/* Encodes the next survey request or response for the peer in `slot`, and returns the number of
+ * that survey. */
 uint64_t surveys_next_frame(struct shared *s, unsigned slot, enum frame_type *type, struct bytes *payload);
 /* Records that the request of the survey `number` did not reach the member. */
 void surveys_miss(struct shared *s, unsigned slot, uint64_t number);

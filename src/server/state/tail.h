@@ -18,7 +18,8 @@ struct tail {
 void tail_init(struct tail *t, raft_index last);
 void tail_clear(struct tail *t);
 
-/* Returns whether another entry of `size` bytes fits, given the durable index. */
+/* Returns whether another entry of `size` bytes fits into the tail. `durable` is the last entry
+ * that is on disk. */
 bool tail_has_space(const struct tail *t, raft_index durable, uint32_t size);
 /* Returns the total size of the entries held, from the entry `from` onwards. */
 uint64_t tail_bytes_from(const struct tail *t, raft_index from);
@@ -28,8 +29,8 @@ uint64_t tail_bytes_from(const struct tail *t, raft_index from);
 void tail_put(struct tail *t, raft_index index, struct entry *e);
 /* Empties the tail, which then continues after the entry `last`. */
 void tail_reset(struct tail *t, raft_index last);
-/* Drops the oldest durable entries until the remaining durable entries fit into the window
- * (TAIL_WINDOW_BYTES). */
+/* Drops the oldest entries that are on disk (those up to `durable`), until the remaining ones take
+ * at most TAIL_WINDOW_BYTES. */
 void tail_trim(struct tail *t, raft_index durable);
 /* Sets `out` to new references to consecutive entries, starting with `first`. It takes as many as
  * are held, up to `max_count` and `max_bytes`, but at least one. Returns their number, which is 0

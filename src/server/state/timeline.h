@@ -47,7 +47,7 @@ struct timeline {
     /* When the last leader closed its connection, or 0 if it has not. */
     raft_time closed_at;
 
-    struct members applied; /* the store's configuration */
+    struct members applied; /* the configuration that the store has applied */
     /* Configuration entries up to this index produce no event when they are applied, because they
      * predate this start or have already produced one. */
     raft_index old_index;

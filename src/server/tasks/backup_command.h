@@ -17,14 +17,16 @@
 struct backup_command {
     const char *program; /* a path, or a name in PATH */
     uint64_t limit_ms;   /* the program is killed if it runs for longer */
-    /* True if RES_OPTIONS is to be removed from the program's environment. */
+    /* True if RES_OPTIONS (the DNS resolver's timeouts) is to be removed from the program's
+     * environment, because raftd has set that variable only for itself. */
     bool drops_res_options;
 
     pid_t pid; /* 0 if the program is not running */
     uint64_t started_ms;
     bool is_killed;
-    int lifeline[2]; /* a pipe; closing it kills the process group */
-    int output;      /* a pipe from the program's stdout and stderr */
+    /* A pipe whose closing, for example by raftd's exit, kills the program's process group. */
+    int lifeline[2];
+    int output; /* a pipe from the program's stdout and stderr */
     /* The last non-empty line of the output, where programs report the cause of a failure. Only the
      * end of a longer line is kept. */
     char line[BACKUP_COMMAND_LINE_SIZE];

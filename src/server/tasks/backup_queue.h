@@ -1,8 +1,9 @@
 /* backup_queue.h -- the queue of backups that -backup-command has yet to upload.
  *
  * New files are uploaded first, beginning with the oldest. Files whose upload has failed are then
- * retried in rotation, so that none blocks another. Only backup_queue.sent survives a restart, so
- * all files with a higher serial number are then uploaded again. */
+ * retried in rotation, so that none blocks another. Each file has an increasing serial number. Only
+ * the number up to which all files are done (backup_queue.sent) survives a restart, so all files
+ * with a higher number are then uploaded again. */
 #ifndef SERVER_TASKS_BACKUP_QUEUE_H
 #define SERVER_TASKS_BACKUP_QUEUE_H
 
@@ -20,7 +21,7 @@ struct backup_queue {
     size_t count;
     uint64_t failures;
     /* The fields of this group are serial numbers of files. */
-    uint64_t sent; /* no file up to this one is waiting; 0 before the first upload */
+    uint64_t sent; /* no file up to this number awaits upload; 0 before the first upload */
     uint64_t highest_done, highest_failed;
 };
 

@@ -24,23 +24,29 @@ enum housekeeping_kind {
 /* The plan for one entry. */
 struct housekeeping {
     enum housekeeping_kind kind;
-    struct members members;   /* CONFIG: the next configuration */
-    raft_index config_index;  /* CONFIG: the configuration on which `members` is based */
-    raft_index restoring;     /* ABANDON: the entry that began the restore */
-    unsigned format;          /* FORMAT: the new format of the store */
-    struct hash_key hash_key; /* FORMAT: the cluster's key for hashes */
+    struct members members; /* for HOUSEKEEPING_CONFIG, the next configuration */
+    /* For HOUSEKEEPING_CONFIG, the index of the configuration on which `members` is based. */
+    raft_index config_index;
+    /* For HOUSEKEEPING_ABANDON, the index of the entry that began the restore. */
+    raft_index restoring;
+    /* For HOUSEKEEPING_FORMAT, the new format of the store. */
+    unsigned format;
+    /* For HOUSEKEEPING_FORMAT, the secret key with which the cluster will compute HMACs of its
+     * store's hashes. */
+    struct hash_key hash_key;
 };
 
 /* Returns the time at which housekeeping_plan has work, or `latest` if that is earlier. */
 raft_time housekeeping_due(const struct shared *s, raft_time latest);
 /* Plans the most urgent entry, if there is one. It also transfers leadership, which needs no entry,
- * if this member's store is quarantined (state/integrity.h) or full, or if the member is being
- * replaced. */
+ * if this member's store is full or is known to be wrong (quarantined, see state/integrity.h), or
+ * if the member is being replaced. */
 void housekeeping_plan(struct shared *s, raft_time now, struct housekeeping *out);
 /* Builds the entry for a plan, or returns NULL for HOUSEKEEPING_NONE. It does not need the
  * mutex. */
 struct entry *housekeeping_entry(const struct envelopes *envelopes, const struct housekeeping *plan);
-/* Proposes the plan's entry unless it is outdated, and consumes the reference to it. */
+/* Proposes the plan's entry unless the plan is outdated. Consumes the reference to `entry` in
+ * either case. */
 void housekeeping_propose(struct shared *s, raft_time now, const struct housekeeping *plan, struct entry *entry);
 
 #endif

@@ -16,9 +16,9 @@
 struct shared;
 
 /* Starts recording the inputs of `s`. Call it before any thread uses `s`. The task recorder_ops
- * appends the inputs to the file. The file and its predecessor together take about `max_bytes`. A
- * full disk is not an error. Returns ERR_LOCKED if another process is writing to the file, and
- * ERR_EXISTS if the file is not a recording. */
+ * appends the inputs to the file. The file is rotated, and the current and the previous file
+ * together take about `max_bytes`. A full disk is not an error. Returns ERR_LOCKED if another
+ * process is writing to the file, and ERR_EXISTS if the file is not a recording. */
 int recorder_open(struct shared *s, const char *path, uint64_t max_bytes, struct why *why);
 /* Writes the remaining inputs. Call it after the threads of `s` have ended. It has no effect if
  * nothing was recorded. */
