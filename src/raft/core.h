@@ -26,9 +26,9 @@
 
 /* ---- terms.c: the log as the core knows it ---- */
 
-/* The terms of the log entries base.index + 1 .. last. A run is a sequence of entries with the same
- * term, and is stored as the position of its first entry. The first run may begin at or before the
- * base. */
+/* The terms of the log entries base.index + 1 .. last. "The base" is the position just before the
+ * first entry that the log still has. A run is a sequence of entries with the same term, and is
+ * stored as the position of its first entry. The first run may begin at or before the base. */
 struct terms {
     struct raft_pos base;
     raft_index last;
@@ -45,9 +45,9 @@ void terms_reset(struct terms *t, struct raft_pos base);
 raft_term terms_at(const struct terms *t, raft_index index); /* returns 0 if the term is unknown */
 struct raft_pos terms_last(const struct terms *t);
 bool terms_match(const struct terms *t, struct raft_pos pos);
-/* Makes space for an entry of `term` if it would exceed RAFT_TERM_RUNS_MAX runs, by deleting the
- * oldest runs. Only runs that end at or before `applied` are deleted. Returns whether it deleted
- * any. */
+/* Deletes the oldest runs if a new entry of `term` would otherwise bring their number above
+ * RAFT_TERM_RUNS_MAX. Only runs that end at or before `applied` are deleted. Returns whether it
+ * deleted any. */
 bool terms_trim(struct terms *t, raft_index applied, raft_term term);
 /* Reserves space for one more entry of `term`. Returns false if memory is exhausted. */
 bool terms_reserve(struct terms *t, raft_term term);
@@ -76,14 +76,15 @@ struct window {
 };
 
 /* This member's record of another server, including the messages that are due to be sent to it.
- * Each kind of response has a single slot, because a newer response supersedes an older one. */
+ * Only one pending response of each kind is kept, because a newer response supersedes an older
+ * one. */
 struct progress {
     raft_id id;
     /* True if the peer is in the latest configuration. If false, it is a non-member or is being
      * removed. */
     bool member;
-    /* When this slot was last used. In a full table, the least recently used slot of a non-member
-     * is reused. */
+    /* When this record was last used. If the table of peers is full, the least recently used record
+     * of a non-member is reused. */
     raft_time used;
     /* After a failed send, no message is sent to the peer before this time. */
     raft_time not_before;
@@ -98,8 +99,9 @@ struct progress {
         bool pending, ok;
         raft_index index; /* in a rejection, the prev.index that the leader should try next */
         raft_term hint;
-        /* The newest read round (see `round` in struct raft) that the peer's appends have
-         * carried. */
+        /* The newest read round that the peer's appends have carried. A read round is a round of
+         * heartbeats with which a leader confirms linearizable reads, and is identified by a
+         * number. */
         uint64_t round;
         raft_index acked; /* the highest index acknowledged in this term */
         raft_time at;     /* when this member last responded */
@@ -111,11 +113,15 @@ struct progress {
     /* The following fields are used while this member is a candidate or precandidate
      * (election.c). */
     bool granted, refused;
-    unsigned grants;   /* the number of grants received; only a MUTANT build counts them as votes */
+    /* The number of granted votes received from the peer, including duplicates. Only a MUTANT build
+     * counts each of them as a vote. */
+    unsigned grants;
     raft_time vote_at; /* when to send or repeat the vote request */
 
     /* The following fields are used while this member is the leader (progress.c). match < next
-     * always holds. In state RAFT_REPLICATE, the entries match + 1 .. next - 1 are in flight. */
+     * always holds. In state RAFT_PROBE, the leader is searching for the point up to which the
+     * peer's log matches. In state RAFT_REPLICATE, the entries match + 1 .. next - 1 are in
+     * flight. */
     enum raft_progress_state state;
     raft_index match, next;
     /* A rejection below `match` is either an old, delayed response, or shows that the peer has lost
@@ -134,7 +140,8 @@ struct progress {
     raft_time append_at;
     /* An append that would carry only a new commit index is delayed until this time. */
     raft_time commit_at;
-    /* True if the quorum does not need the peer, so appends to it are delayed (thrifty.c). */
+    /* True if the leader can reach a quorum without the peer. Appends to such a "thrifty" peer are
+     * delayed, and sent in larger batches (thrifty.c). */
     bool thrifty;
     raft_time thrifty_at; /* the earliest time of the next append, if `thrifty` is set */
     /* When to send or repeat TimeoutNow, if the peer is the target of a leadership transfer. */
@@ -148,8 +155,8 @@ struct progress {
     uint64_t round, round_sent;
     /* The peer's own number (ticket) for its pending ReadIndex request, or 0 if there is none. */
     uint64_t read_ticket;
-    /* The index to send in the ReadIndex response. It is 0 if the index is not known until the read
-     * with `own_ticket` is confirmed. */
+    /* The index to send in the ReadIndex response to the peer. It is 0 if the leader first has to
+     * confirm its own read, `own_ticket`, to learn that index. */
     raft_index read_index;
     /* The ticket of the read that the leader performs for the peer's ReadIndex request. */
     uint64_t own_ticket;
@@ -159,8 +166,8 @@ struct progress {
      * its removal. Otherwise 0. */
     raft_index removed_at;
     raft_time removed_until;
-    /* The leader measures whether a learner has caught up in rounds [thesis 4.2.1]. The current
-     * round ends when `match` reaches this index. */
+    /* The leader replicates to a learner in catch-up rounds, to measure whether the learner has
+     * caught up [thesis 4.2.1]. The current round ends when `match` reaches this index. */
     raft_index goal;
     raft_time goal_since;
     bool caught_up; /* true if the last catch-up round took less than an election timeout */
@@ -175,8 +182,8 @@ struct indexed_config {
     raft_index index;
 };
 
-/* A batch of confirmed reads: those with the tickets (read numbers) after + 1 .. until. They may be
- * served once `index` is applied. */
+/* A batch of confirmed reads: those with the tickets (read numbers) after + 1 .. until. These reads
+ * may be served once `index` is applied. */
 struct ready {
     uint64_t after, until;
     raft_index index;
@@ -220,15 +227,18 @@ struct raft {
     /* The disk. */
     struct raft_hard_state saved;
     raft_index durable; /* the log on disk matches `terms` up to this index */
-    raft_index writing; /* the highest index that the write in flight may make durable (D4) */
+    /* The highest index that the write in flight may make durable. A truncation lowers it (rule D4
+     * in raft.h). */
+    raft_index writing;
     bool write_in_flight;
     bool write_failed; /* true if the last write failed for lack of disk space */
     bool full;         /* true if the disk is too full for client data (raft_set_full) */
     /* When the write in flight began, plus any extra time allowed by raft_long_write. */
     raft_time write_since;
-    struct raft_pos keep; /* entries up to this position may be deleted on disk */
-    raft_index kept;      /* keep.index as of the last durable write */
-    /* True if the log on disk must be reset, after an installed snapshot or a revision bump. */
+    struct raft_pos keep; /* entries up to here are compacted, and may be deleted on disk */
+    raft_index kept;      /* the value of keep.index in the last write that reached the disk */
+    /* True if the log on disk must be reset (emptied), after an installed snapshot or a revision
+     * bump. */
     bool reset;
     struct raft_pos reset_base; /* the position after which the reset log begins */
 
@@ -268,7 +278,8 @@ struct raft {
      * fewer RAFT_EVENT_PRECANDIDATE events. */
     unsigned tries;
 
-    raft_tap *tap; /* the callback installed by raft_listen, or NULL */
+    /* The callback that sees each input, for recording it (raft_listen), or NULL. */
+    raft_tap *tap;
     void *tap_context;
 
     /* Points to `seen_before`. raft_check takes a const struct raft, and updates the field through
@@ -288,8 +299,8 @@ static inline uint64_t max(uint64_t a, uint64_t b)
 }
 
 /* Passes an input to the callback `tap`, if one is installed, and advances the core's time. Each
- * function in the list RAFT_VERBS (input.h) calls this, through INPUT, before it changes any
- * state. */
+ * function of raft.h that counts as an input (RAFT_VERBS in input.h) first calls this function,
+ * through the macro INPUT. */
 static inline void input_begin(struct raft *r, const struct raft_input *in)
 {
     if (r->tap != NULL)
@@ -302,7 +313,9 @@ static inline void input_begin(struct raft *r, const struct raft_input *in)
 /* Queues an event for raft_next_event. */
 void raft_queue_event(struct raft *r, enum raft_event_type type, raft_id peer, raft_index index);
 void raft_queue_vote_event(struct raft *r, enum raft_event_type type, raft_id peer, unsigned votes);
-bool term_jumps_too_far(const struct raft *r, raft_term term); /* see RAFT_TERM_JUMP_MAX */
+/* Returns whether `term` is so far ahead of the current term that its message must be ignored
+ * (RAFT_TERM_JUMP_MAX). */
+bool term_jumps_too_far(const struct raft *r, raft_term term);
 void term_raise(struct raft *r, raft_term term);
 /* Makes this member a follower of `leader` (0 if unknown). It adopts `term` if that is higher, and
  * a leader steps down. */
@@ -311,12 +324,13 @@ void become_follower(struct raft *r, raft_term term, raft_id leader);
 bool committed_in_this_term(const struct raft *r);
 void commit_to(struct raft *r, raft_index index); /* raises the commit index */
 void log_truncate(struct raft *r, raft_index first, raft_id leader);
-/* Makes space for one more entry of `term`. Returns false if memory is exhausted. */
+/* Makes space in the table of terms for one more entry of `term`. Returns false if memory is
+ * exhausted. */
 bool log_reserve_term(struct raft *r, raft_term term);
 /* Brings the election timer forward so that the voters start elections one after another, in ID
  * order, beginning at time `first`. This is used when the leader's process has exited or a
- * candidate cannot win. `loser` is a voter to leave out of the order because it has already tried,
- * or 0. */
+ * candidate cannot win. `loser` is a voter that has just failed to win and is left out of the
+ * order, or 0. */
 void timer_in_turn(struct raft *r, raft_time first, raft_id loser);
 void timer_reset(struct raft *r); /* restarts the election timer with a new random timeout */
 
@@ -351,10 +365,11 @@ bool is_voter(const struct raft *r);
 bool peer_is_voter(const struct raft *r, const struct progress *p);
 bool may_lead(const struct raft *r);
 bool has_other_voters(const struct raft *r);
-/* These two functions return the slot of peer `id` in the peer table, or NULL if it has none. */
+/* These two functions return the record of peer `id` in the table of peers, or NULL if it has
+ * none. */
 struct progress *progress_find(struct raft *r, raft_id id);
 const struct progress *progress_find_const(const struct raft *r, raft_id id);
-/* Returns the slot of peer `id`, and creates one if necessary, even for a non-member. */
+/* Returns the record of peer `id`, and creates one if necessary, even for a non-member. */
 struct progress *progress_slot(struct raft *r, raft_id id);
 void peers_sync(struct raft *r); /* updates the peer table to match the current configuration */
 
@@ -398,7 +413,8 @@ void follower_timeout_now(struct raft *r, const struct raft_message *m);
 void follower_refuse_term(struct raft *r, raft_id from);
 void follower_contact(struct raft *r, raft_id from);
 void follower_wrote(struct raft *r);
-/* Handles a snapshot offer, as described at raft_offered in raft.h. */
+/* Handles a leader's offer of a snapshot at `pos`, and returns whether this member needs that
+ * snapshot (see raft_offered in raft.h). */
 bool follower_offered(struct raft *r, raft_id from, raft_term term, struct raft_pos pos);
 /* Fills *m with the AppendEntries response for `p`. */
 void follower_make_response(const struct raft *r, const struct progress *p, struct raft_message *m);
@@ -407,7 +423,8 @@ void follower_make_response(const struct raft *r, const struct progress *p, stru
 void progress_begin(struct raft *r, struct progress *p);
 void progress_acked(struct raft *r, struct progress *p, raft_index index);
 void progress_refused(struct raft *r, struct progress *p, raft_index index, raft_term hint);
-/* Handles a rejection whose index is below p->match. `round` is the read round in that response. */
+/* Handles a rejected append whose index is below p->match, which may show that the peer has lost
+ * entries. `round` is the read round in that response. */
 void progress_contradicted(struct raft *r, struct progress *p, uint64_t round);
 /* Moves each peer whose next entry was compacted to state RAFT_NEEDS_SNAPSHOT. */
 void progress_compacted(struct raft *r);
@@ -432,7 +449,8 @@ void reads_lose(struct raft *r); /* fails all waiting reads, because the leader 
 /* Marks the reads that a quorum has confirmed as ready, and starts the next read round if one is
  * needed. The leader calls this after a response or a change of the commit index. */
 void reads_confirm(struct raft *r);
-/* Issues a ticket that no message has carried yet. Returns 0 if no leader is known. */
+/* Issues the ticket for a new read. No message has carried that ticket yet, so only a later read
+ * round can confirm the read. Returns 0 if no leader is known. */
 uint64_t reads_new_ticket(struct raft *r);
 void reads_tick(struct raft *r);
 raft_time reads_tick_due(const struct raft *r);

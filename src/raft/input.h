@@ -1,10 +1,11 @@
 /* input.h -- represents the core's inputs as values and its state as an array of numbers, for
  * recordings (wire/recording.h) and their replay (server/replay.h).
  *
- * Each function of raft.h that changes a running member, except raft_next_event, has a "verb" in
- * the list below. A "tap" is a callback that sees each such call before it takes effect. The core
- * is deterministic, because its random number generator is part of the state: the same inputs
- * applied to the same state give exactly the same result. */
+ * An "input" is a call of a function of raft.h that changes a running member, other than
+ * raft_next_event. Each such function has a name, its "verb", in the list below. A "tap" is a
+ * callback that sees each such call before it takes effect. The core is deterministic, because its
+ * random number generator is part of the state: the same inputs applied to the same state give
+ * exactly the same result. */
 #ifndef RAFT_INPUT_H
 #define RAFT_INPUT_H
 
@@ -58,15 +59,16 @@ struct raft_input {
     raft_id peer;
     struct raft_pos pos;
     raft_index index;
-    /* A verb has at most one further number, which a recording stores as `amount` (HAS_AMOUNT). */
+    /* An input has at most one further number, whose meaning depends on the verb. A recording
+     * stores it as `amount` (HAS_AMOUNT). */
     union {
         uint64_t amount;
-        uint64_t entry_type; /* PROPOSE */
-        uint64_t full;       /* SET_FULL: 0 or 1 */
-        raft_term term;      /* OFFERED: the leader's term */
-        uint64_t bytes;      /* SENDING */
-        uint64_t keep_max;   /* COMPACT */
-        raft_time more_ms;   /* LONG_WRITE */
+        uint64_t entry_type; /* for PROPOSE, the type of the entry */
+        uint64_t full;       /* for SET_FULL, 1 if the disk is full, else 0 */
+        raft_term term;      /* for OFFERED, the leader's term */
+        uint64_t bytes;      /* for SENDING, the size of the message's entries */
+        uint64_t keep_max;   /* for COMPACT, the maximum number of entries to retain */
+        raft_time more_ms;   /* for LONG_WRITE, the additional time for the write */
     };
     /* These pointers are NULL if the input has no such argument, and are valid only during the
      * call. */
@@ -80,8 +82,8 @@ struct raft_input {
 typedef void raft_tap(void *context, const struct raft *r, const struct raft_input *in);
 void raft_listen(struct raft *r, raft_tap *tap, void *context);
 
-/* Replays an input by calling the function of raft.h that it represents. Returns false only if that
- * function is raft_sending and it rejected the message. */
+/* Replays an input by calling the function of raft.h that it represents. Returns true, unless that
+ * function is raft_sending and has rejected the message as out of date. */
 bool raft_repeat(struct raft *r, const struct raft_input *in);
 
 /* The election state, for displaying a replay. */

@@ -6,25 +6,29 @@
 
 /* ---- members ---- */
 
-#define RAFT_MEMBERS_MAX 16 /* voters and learners together */
-/* Slots in the peer table, which holds members and the non-members that are owed a response. */
+/* Maximum number of members, counting voters and learners together. */
+#define RAFT_MEMBERS_MAX 16
+/* Maximum number of peers that the core tracks. They are the members, and the non-members that must
+ * be sent a response. */
 #define RAFT_PEERS_MAX (2 * RAFT_MEMBERS_MAX)
 
 /* ---- the log ---- */
 
-/* Entries that a leader accepts past its commit index, and a follower past its durable index.
- * Further entries are rejected. */
+/* Maximum number of entries that a leader accepts beyond its commit index, and that a follower
+ * accepts beyond the last entry on its disk. Further entries are rejected. */
 #define RAFT_UNFINISHED_MAX 8192
 /* Minimum number of indexes that a revision bump (raft_bumped) skips. */
 #define RAFT_BUMP_MIN ((uint64_t)4 * RAFT_UNFINISHED_MAX)
 /* The core stores the terms of the log as runs, where a run is a sequence of entries with the same
- * term. This is the size of that table. When the table is full, the oldest runs are treated as
- * compacted if they have been applied. If they have not, the table grows, and raft_save cannot save
- * it. */
+ * term. This is the number of runs that the table of terms normally holds. When the table is full,
+ * the oldest runs are treated as compacted if they have been applied. Otherwise the table grows,
+ * and the core's state can then not be saved for a recording (raft_save). */
 #define RAFT_TERM_RUNS_MAX 1024
-/* Highest index. No log reaches it, and adding a count to a lower index cannot overflow. */
+/* Maximum log index. No real log reaches it, and adding a count to a lower index cannot
+ * overflow. */
 #define RAFT_INDEX_MAX (UINT64_MAX / 2)
-/* Largest term increase. A message whose term is further ahead is ignored. */
+/* Maximum amount by which one message may raise a member's term. A message whose term is further
+ * ahead is ignored. */
 #define RAFT_TERM_JUMP_MAX ((uint64_t)1 << 32)
 
 _Static_assert(RAFT_UNFINISHED_MAX < RAFT_BUMP_MIN / 2, "voters tell by its length that a log has jumped");
@@ -33,46 +37,58 @@ _Static_assert(RAFT_UNFINISHED_MAX < RAFT_BUMP_MIN / 2, "voters tell by its leng
 
 /* Maximum number of entries in one AppendEntries request. */
 #define RAFT_APPEND_MAX 512
-/* Maximum number of AppendEntries requests in flight to one peer, and maximum size of their entries
- * in bytes. One request may exceed these limits. */
+/* Maximum number of AppendEntries requests in flight to one peer. */
 #define RAFT_WINDOW_MESSAGES_MAX 64
-#define RAFT_WINDOW_BYTES_MAX    (4U << 20)
+/* Maximum size of the entries in flight to one peer, in bytes. One request may exceed the limit. */
+#define RAFT_WINDOW_BYTES_MAX (4U << 20)
 /* Time for which the leader delays an AppendEntries request that would carry only a new commit
- * index, so that entries can be sent with it. The task that sends to the peer polls after the same
- * time (SENDER_POLL_MS). Together, the two improve the throughput of a single writer by about a
- * tenth. */
+ * index, in case new entries arrive that can be sent in the same request. The task that sends to
+ * the peer checks for messages again after the same time (SENDER_POLL_MS). Together, the two delays
+ * improve the throughput of a single writer by about a tenth. */
 #define RAFT_COMMIT_DELAY_MS 2
 
-/* Interval between appends to a voter that the quorum does not need (thrifty.c). */
+/* Minimum interval between AppendEntries requests to a voter, while the leader can reach a quorum
+ * without that voter (thrifty.c). */
 #define THRIFTY_MS 5
 
 /* ---- compaction: entries that are kept although the store contains them (store.c) ---- */
 
-#define RAFT_KEEP_TAIL       32    /* entries kept so that a slight lag needs no snapshot */
-#define RAFT_KEEP_BEHIND_MAX 65536 /* entries kept for a peer that is slow but still responds */
+/* Number of entries that a log compaction keeps, so that a peer with a slight lag needs no
+ * snapshot. */
+#define RAFT_KEEP_TAIL 32
+/* Maximum number of entries that a log compaction keeps for a peer that is slow but still
+ * responds. */
+#define RAFT_KEEP_BEHIND_MAX 65536
 
 _Static_assert(RAFT_KEEP_TAIL <= RAFT_KEEP_BEHIND_MAX, "a slow peer is kept no less than any other");
 
 /* ---- times, in election timeouts ---- */
 
-#define RAFT_HANG_TIMEOUTS    3 /* time until a disk write counts as hung */
-#define RAFT_REMOVED_TIMEOUTS 4 /* time for which a removed member still gets appends */
-/* Time for which entries are kept for a peer that is receiving a snapshot and has gone silent. */
+/* Number of election timeouts after which an unfinished disk write counts as hung. */
+#define RAFT_HANG_TIMEOUTS 3
+/* Number of election timeouts for which the leader still replicates to a removed member, so that
+ * the member learns of its removal. */
+#define RAFT_REMOVED_TIMEOUTS 4
+/* Number of election timeouts for which the leader keeps log entries for a peer that went silent
+ * while it was receiving a snapshot. */
 #define RAFT_SNAPSHOT_TIMEOUTS 100
 
 /* After the leader's process has exited, the voters start elections one after another, so that they
- * do not split the vote. They do so at intervals of 1/N of the election timeout. */
+ * do not split the vote. They do so at intervals of 1/N of the election timeout, where N is this
+ * value. */
 #define RAFT_TURN_PART 20
 
 /* ---- the core's state ---- */
 
-/* Maximum number of batches of confirmed reads that wait for the store. Each batch has its own read
- * index. If all reads shared one index, later reads would keep raising it under load, and earlier
- * reads would have to keep waiting. */
+/* Maximum number of batches of confirmed reads that wait for the store to apply their read index.
+ * Each batch has its own read index. If all reads shared one index, later reads would keep raising
+ * it under load, and earlier reads would have to keep waiting. */
 #define RAFT_READY_MAX 16
-/* Maximum number of events queued for the caller. A further event drops the oldest. */
+/* Maximum number of events, such as role changes, that are queued for raft_next_event. A further
+ * event drops the oldest. */
 #define RAFT_EVENTS_MAX 64
-/* Maximum length of the array that raft_save fills (input.h). state.c asserts that it suffices. */
+/* Maximum length of the array of numbers in which raft_save encodes the core's state (input.h).
+ * state.c asserts that it suffices. */
 #define RAFT_STATE_MAX 8192
 
 #endif

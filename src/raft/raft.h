@@ -2,15 +2,15 @@
  *
  * Properties:
  * - The core does no I/O, reads no clock, starts no thread and writes no log line. It allocates
- *   memory only in raft_new and when the log exceeds RAFT_TERM_RUNS_MAX terms, and it can fail only
- *   for lack of that memory. An invalid message is dropped, and an invalid state fails an assertion
- *   (raft_check).
+ *   memory only in raft_new and when the log contains more than RAFT_TERM_RUNS_MAX different terms,
+ *   and it can fail only for lack of that memory. An invalid message is dropped, and an invalid
+ *   state fails an assertion (raft_check).
  * - The core knows only the index and term of each log entry. The caller keeps the payloads, and
  *   applies committed entries to the "store", which is the paper's state machine.
  * - The core has no queue of outgoing messages. The caller's tasks ask when there is something to
  *   write, apply or send (the *_due functions), fetch that work (raft_next_*), do it, and report
- *   the result. Work that accumulates in the meantime is batched automatically, a newer
- *   acknowledgement replaces an older one, and memory is bounded.
+ *   the result. Work that accumulates in the meantime is batched automatically, and a newer
+ *   acknowledgement replaces an older one. The core's memory is therefore bounded.
  * - The core is not thread-safe. The caller's lock protects it (server/state/shared.h).
  *
  * Sections in brackets are those of "In Search of an Understandable Consensus Algorithm" (paper)
@@ -136,7 +136,8 @@ struct raft_message {
             struct raft_pos pos; /* the position of the snapshot that the leader offers */
         } snapshot;
         struct {
-            /* The follower's number for its read (raft_read). The response repeats it. */
+            /* The "ticket" by which the follower identifies its read (raft_read). The response
+             * repeats it. */
             uint64_t ticket;
             /* In a response, the index that must be applied before the read is served. */
             raft_index index;
@@ -178,7 +179,7 @@ void raft_start(struct raft *r, raft_time now, raft_index last, raft_index appli
  * is harmless. */
 void raft_tick(struct raft *r, raft_time now);
 
-/* The entries that raft_receive accepted from an AppendEntries request.
+/* The entries that raft_receive accepted from an AppendEntries request. The request's entries
  * heads[skip] .. heads[skip + count - 1] are now the log entries first .. first + count - 1, and
  * have replaced any old entries from `first` on. The caller must store their payloads before it
  * releases its lock. */
@@ -190,8 +191,8 @@ void raft_receive(struct raft *r, raft_time now, const struct raft_message *m, s
 
 /* Appends an entry to the leader's log and returns its index. Returns 0 if this member is not the
  * leader, is transferring leadership, is out of memory, or has RAFT_UNFINISHED_MAX uncommitted
- * entries. The last limit does not apply to a RAFT_NOOP. A RAFT_CONFIG entry takes effect at once
- * [thesis 4.1], and raft_may_reconfigure must allow it (this is asserted). */
+ * entries. The limit on uncommitted entries does not apply to a RAFT_NOOP. A RAFT_CONFIG entry
+ * takes effect at once [thesis 4.1], and raft_may_reconfigure must allow it (this is asserted). */
 raft_index raft_propose(struct raft *r, raft_time now, enum raft_entry_type type, const struct raft_config *c);
 
 /* Starts a linearizable read [thesis 6.4], and returns a ticket to pass to raft_read_poll. Returns
@@ -199,10 +200,11 @@ raft_index raft_propose(struct raft *r, raft_time now, enum raft_entry_type type
  * round. Reads that arrive while one round is in flight share the next round. */
 uint64_t raft_read(struct raft *r, raft_time now);
 
-/* Starts a leadership transfer to voter `to` [thesis 3.10]. If `to` is 0, the leader prefers an
- * active voter, then one with free disk space, then the one with the longest log. Proposals are
- * rejected until the transfer succeeds or an election timeout has passed. The call has no effect if
- * this member is not the leader, a transfer is in progress, or there is no such voter. */
+/* Starts a leadership transfer to voter `to` [thesis 3.10]. If `to` is 0, the leader prefers a
+ * voter that is active (has responded recently), then one with free disk space, then the one with
+ * the longest log. Proposals are rejected until the transfer succeeds or an election timeout has
+ * passed. The call has no effect if this member is not the leader, a transfer is in progress, or
+ * there is no such voter. */
 void raft_transfer(struct raft *r, raft_time now, raft_id to);
 
 /* Records whether this member's disk is too full for client data. A follower reports this to the
@@ -217,16 +219,16 @@ raft_id raft_target_with_space(const struct raft *r);
 bool raft_quorum_has_space(const struct raft *r);
 
 /* Reports that `peer` closed or reset its connection, as happens when its process exits. If `peer`
- * is the leader, a follower does not wait for its election timeout. It grants pre-votes at once,
- * and requests them itself after a short delay. Voters with higher IDs wait longer, which avoids a
- * split vote. This affects only liveness. Votes follow the usual rules, and a pre-vote still fails
- * while a quorum is in contact with the leader. */
+ * is the leader, a follower does not wait for its election timeout. The follower grants pre-votes
+ * at once, and requests pre-votes itself after a short delay. Voters with higher IDs wait longer,
+ * which avoids a split vote. The call affects only liveness. Votes follow the usual rules, and a
+ * pre-vote still fails while a quorum is in contact with the leader. */
 void raft_link_lost(struct raft *r, raft_time now, raft_id peer);
 
-/* Reports that data from `peer` is arriving, which may be delaying the peer's Raft messages. A
- * follower treats data from its leader as a heartbeat. A leader counts the peer as alive when it
- * checks that it still has a quorum. This affects only liveness: it acknowledges no new entry and
- * confirms no read. */
+/* Reports that data from `peer` is arriving, such as a large message that may be delaying the
+ * peer's Raft messages. A follower treats data from its leader as a heartbeat. A leader counts the
+ * peer as alive when it checks that it still has a quorum. The call affects only liveness: it
+ * acknowledges no new entry and confirms no read. */
 void raft_contact(struct raft *r, raft_time now, raft_id peer);
 
 /* Handles the offer of a snapshot at `pos` by `from`, the leader of `term`. A valid offer counts as
@@ -264,11 +266,11 @@ raft_time raft_send_due(const struct raft *r, raft_id peer);
  *   of a snapshot or a revision bump.
  * - Write the entries first .. last, which replace all entries from `first` on. There are none if
  *   first > last.
- * - Optionally, delete the entries before keep_from. */
+ * - Optionally, delete the entries whose index is below `keep_from`, which have been compacted. */
 struct raft_write {
     struct raft_hard_state hard;
     bool reset;
-    struct raft_pos base; /* used only if `reset` is set */
+    struct raft_pos base; /* the position after which the emptied log begins, if `reset` is set */
     raft_index first, last, keep_from;
 };
 /* Fills *w with the next disk write, and marks that write as in flight. */
@@ -288,9 +290,10 @@ void raft_next_message(const struct raft *r, raft_time now, raft_id peer, struct
  * removed), so drop it and ask for the next one. `bytes` is the size of the message's entries,
  * which the core needs because it limits the entries and bytes in flight to each peer.
  *
- * The caller builds a RAFT_SNAPSHOT message itself, and must pass it here before offering the
- * snapshot. The core then retains the log after the snapshot's position (see raft_compact). For a
- * snapshot, false means that the peer needs no snapshot, or a newer one. */
+ * The caller builds a RAFT_SNAPSHOT message itself, and must pass it to this function before
+ * offering the snapshot. The core then retains the log after the snapshot's position (see
+ * raft_compact). For a snapshot, false means that the peer needs no snapshot, or needs a newer
+ * one. */
 bool raft_sending(struct raft *r, raft_time now, const struct raft_message *m, uint32_t bytes);
 /* Reports that a send to `peer` failed. The core sends nothing to the peer for a heartbeat
  * interval. A leader then determines again up to where the peer's log matches (RAFT_PROBE). */
@@ -309,15 +312,16 @@ void raft_applied(struct raft *r, raft_time now, raft_index index);
  * applied exactly up to `pos`, the snapshot may still supply a configuration that this member
  * lacks.
  *
- * After a crash before the next write, the log on disk may not contain `pos`. The caller must then
- * reset the log to begin after `pos`, and recover from that log. */
+ * If the process crashes before the next log write, the log on disk may not contain `pos`. At the
+ * restart, the caller must then reset the log to begin after `pos`, and recover from that log. */
 void raft_installed(struct raft *r, raft_time now, struct raft_pos pos, const struct raft_config *c,
                     raft_index config_index);
 /* Call this instead of raft_applied if the first entry of the batch was a revision bump (an entry
  * that makes the log continue at a much higher index). The store must have moved to `index`, with
  * that entry's term, and be synced to disk. The log restarts there, as after a snapshot, and a
- * leader remains the leader. The caller must ensure that only no-ops follow a revision bump in any
- * log, because those entries are dropped even if they are committed. */
+ * leader remains the leader. Any entries after the revision bump are dropped, even if they are
+ * committed. The caller must therefore ensure that, in every member's log, those entries are only
+ * no-ops. */
 void raft_bumped(struct raft *r, raft_time now, raft_index index);
 /* Compacts the log: the store is durable up to `index`, so the entries up to there may be deleted.
  * The core retains the last 32 of them. It also retains the entries that a peer needs if the peer
@@ -462,7 +466,7 @@ struct raft_event {
     raft_id peer;
     union {
         raft_index index;
-        uint64_t votes; /* RAFT_EVENT_CANDIDATE, RAFT_EVENT_VOTED */
+        uint64_t votes; /* for RAFT_EVENT_CANDIDATE and RAFT_EVENT_VOTED, the number of votes */
     };
 };
 /* Moves the oldest event to *e. Returns false if there is no event. */
