@@ -15,8 +15,8 @@ enum activity_tally { BY_CLIENT, BY_USER, BY_FIRST_PREFIX, BY_SECOND_PREFIX };
 #define ACTIVITY_TALLIES (BY_SECOND_PREFIX + 1)
 
 struct activity;
-/* Returns empty counters. All times come from clock_now_us. `seed` should be random, so that the
- * names that collide in a hash bucket differ between members. */
+/* Returns a new set of counters, all zero. All times come from clock_now_us. `seed` should be
+ * random, so that the names that collide in a hash bucket differ between members. */
 struct activity *activity_new(uint64_t now_us, uint64_t seed);
 void activity_free(struct activity *a); /* `a` may be NULL */
 
@@ -29,7 +29,8 @@ struct counted_request {
 void activity_count(struct activity *a, uint64_t now_us, const struct counted_request *restrict request);
 
 struct activity_sums {
-    /* ACTIVITY_WINDOW_MS, or the time since counting began if that is shorter. */
+    /* The length of the period that the sums cover: ACTIVITY_WINDOW_MS, or the time since counting
+     * began if that is shorter. */
     uint64_t window_ms;
     struct load total, without_user;
     struct tally_sums by[ACTIVITY_TALLIES];

@@ -17,7 +17,8 @@
 
 struct call {
     struct calls *all;
-    /* The operation; set it up with service_call_get, service_call_write or a similar function. */
+    /* The operation to perform. Set it up with service_call_get, service_call_write or a similar
+     * function. */
     struct service_call *service;
     /* The completion callback. When it runs, the outcome is in all->result, and any value that was
      * read is in *value. The callback may free the call, or begin it again. */
@@ -37,8 +38,8 @@ struct calls {
      * stamp.index. */
     struct service_result *result;
     LIST_HEAD(call_list, call) open;
-    /* The open calls from call_begin_wait. There may be thousands, so their timeouts are checked
-     * only every HTTP_TICK_MS. */
+    /* The open calls that wait for a key to change (call_begin_wait). There may be thousands, so
+     * their timeouts are checked only every HTTP_TICK_MS. */
     struct call_list waits;
     uint64_t due_us; /* the earliest time at which a call in `open` has work to do */
     unsigned unbegun_count;
@@ -46,10 +47,12 @@ struct calls {
     struct call_list spares; /* freed calls, kept for reuse because most requests need a call */
     unsigned spare_count;
 
-    /* True if calls_record_read has been called in this iteration of the event loop. */
+    /* True if the event loop has read the store in its current iteration (calls_record_read). */
     bool has_read;
-    long disk_faults;       /* the number of pages for which this thread has waited for the disk */
-    uint64_t cold_until_ms; /* the time until which calls_store_is_cold is true */
+    long disk_faults; /* the number of pages for which this thread has waited for the disk */
+    /* Until this time, reads of the store are expected to wait for the disk
+     * (calls_store_is_cold). */
+    uint64_t cold_until_ms;
 };
 
 void calls_init(struct calls *all, struct node *node, struct loop *loop, struct service_result *result);
@@ -61,7 +64,8 @@ struct call *call_new(struct calls *all, void (*ended)(void *owner), void *owner
 void call_free(struct call *call); /* the call must not be open; `call` may be NULL */
 
 void call_begin(struct call *call);
-/* Begins a call that was set up with service_call_wait. It may time out up to HTTP_TICK_MS late. */
+/* Begins a call that waits for a key to change, as set up by service_call_wait. The call may time
+ * out up to HTTP_TICK_MS late. */
 void call_begin_wait(struct call *call);
 /* Ends an open call without calling `ended`. A write may still be applied. */
 void call_abandon(struct call *call);

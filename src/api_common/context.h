@@ -21,8 +21,8 @@
 struct api_options {
     uint64_t max_value_size;
     unsigned max_txn_ops; /* the maximum number of items in each list of etcd's Txn */
-    /* True if the server serves only this machine. Browsers must then use a local host name
-     * (screening.c). */
+    /* True if the server serves only this machine. Requests from browsers must then name a local
+     * host, which prevents DNS rebinding (screening.c). */
     bool local_only;
     const char *cors; /* comma-separated origins, as browsers send them, or NULL for none */
     struct etcd_conventions etcd;
@@ -30,8 +30,10 @@ struct api_options {
     unsigned watch_progress_ms;
     /* The interval of progress notifications for a watch of the etcd API. */
     unsigned progress_notify_ms;
-    const char *peer_url; /* this member's URL in MemberList, or NULL for http://PEER */
-    /* The duration from which a request is slow; 0 means that no request is slow. */
+    /* This member's peer URL, as etcd's MemberList call reports it. If it is NULL, the URL is
+     * "http://" followed by the member's peer address. */
+    const char *peer_url;
+    /* A request that takes at least this long counts as slow. With 0, no request counts as slow. */
     uint64_t slow_request_ms;
 };
 
@@ -50,7 +52,8 @@ struct api_context {
     struct passwords *passwords;
     struct inquiries *inquiries;
     struct inquiry_barrier *inquiry_barrier;
-    /* True if the last attempt to fetch user changes for inquiries did not reach the leader. */
+    /* True if the last attempt to fetch recent user changes from the leader, before rejecting a
+     * client, did not reach the leader. */
     bool has_missed_leader;
     struct watches watches;
     struct counts *counts;
@@ -71,9 +74,9 @@ struct scratch {
     struct bytes text;            /* the body of a response */
 };
 
-/* Creates the context, and adds the calls, watches and sampling to the event loop of `http`, which
- * must not be running yet. Until api_context_free, `users` is kept up to date with the store of
- * `node`. */
+/* Creates the context, and registers the handling of service calls, watches and counter samples
+ * with the event loop of `http`. That loop must not be running yet. Until api_context_free, `users`
+ * is kept up to date with the store of `node`. */
 struct api_context *api_context_new(const struct api_options *o, struct node *node, struct users *users,
                                     struct http *http);
 void api_context_free(struct api_context *api); /* call it after http_stop; `api` may be NULL */

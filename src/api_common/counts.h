@@ -26,20 +26,23 @@ struct type_counts {
     /* The fields of this group count individual requests. */
     uint64_t outcomes[OUTCOMES];
     uint64_t slow;
-    struct histogram durations; /* uses histogram_own_scale */
+    /* The durations of the requests, with the buckets of histogram_own_scale. */
+    struct histogram durations;
     struct time_spent spent;
 
-    /* The fields of this group follow etcd's gRPC metrics, and are used only for a type with a
-     * grpc_path. They include requests to the JSON gateway, and count a stream once. */
+    /* The fields of this group correspond to etcd's gRPC metrics, and are used only for the methods
+     * of the etcd API. They include requests to the JSON gateway, and count a stream once. */
     uint64_t started;
     uint64_t handled[GRPC_CODES];
-    struct histogram handling; /* uses histogram_call_scale */
+    /* The durations for etcd's metrics, with etcd's buckets (histogram_call_scale). */
+    struct histogram handling;
 };
 
 /* The counters of one HTTP method, for the requests and streams whose client received a status. */
 struct method_counts {
     uint64_t responses[STATUS_CLASSES];
-    struct histogram durations; /* uses histogram_own_scale */
+    /* The durations of the requests, with the buckets of histogram_own_scale. */
+    struct histogram durations;
 };
 
 /* Counters for the requests that were actually served. Redirected and rejected requests are
@@ -57,22 +60,24 @@ struct counts {
     /* The total size of the etcd API's protobuf messages. Each message is added when it is received
      * or sent, and not when its request ends, because a watch can last for days. */
     uint64_t message_bytes_in;
-    _Atomic uint64_t message_bytes_out; /* atomic because pool threads also add to it */
+    /* This total is atomic because the threads of a pool also add to it. */
+    _Atomic uint64_t message_bytes_out;
 
-    struct activity *last_minute; /* the load by client, user and prefix */
+    struct activity *last_minute; /* the last minute's requests by client, user and key prefix */
     struct slow_requests last_slow;
-    /* The duration from which a request is slow; 0 means that no request is slow. */
+    /* A request that takes at least this long counts as slow. With 0, no request counts as slow. */
     uint64_t slow_us;
 };
 
 struct counts *counts_new(uint64_t slow_ms);
 void counts_free(struct counts *counts);
 
-/* Returns the request type that has the name of `type`, and adds a row for it if it is new. Call it
- * before the event loop runs. The strings in `type` are not copied. */
+/* Returns the table's request type that has the same name as `type`. If there is none yet, it first
+ * adds a row for `type`. Call it before the event loop runs. The strings in `type` are not
+ * copied. */
 const struct request_type *counts_define(struct counts *counts, struct request_type type);
 
-/* Counts the start of a request or stream whose type has a grpc_path. */
+/* Counts the start of a request or stream of the etcd API, whose type has a grpc_path. */
 void counts_add_start(struct counts *counts, const struct request_type *type);
 /* Counts a finished request. request_ended calls it. */
 void counts_add_end(struct counts *counts, const struct ended_request *request);

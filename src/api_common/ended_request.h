@@ -27,7 +27,7 @@ struct request_type {
     const char *api;
     const char *name; /* unique among all types */
     enum request_kind kind;
-    /* /SERVICE/METHOD, or NULL if the type is not a method of the etcd API. */
+    /* The method's path, /SERVICE/METHOD, or NULL if the type is not a method of the etcd API. */
     const char *grpc_path;
     const char *grpc_type; /* the kind of gRPC method, as etcd's metrics name it */
     bool is_stream;        /* true if the method is a gRPC stream, in either direction */
@@ -74,8 +74,11 @@ struct ended_request {
     enum http_method method; /* POST for gRPC */
     const char *address;     /* the client's IP:PORT */
     const char *ip;          /* the client's IP address, without the port */
-    const struct user *user; /* NULL, or a user without a name, if the client is unknown */
-    struct view path;        /* without the query; empty if it adds nothing to `type` and `key` */
+    /* The client's user. If the client is unknown, this is NULL or a user without a name. */
+    const struct user *user;
+    /* The HTTP path without the query. It is empty if it would say no more than `type` and
+     * `key`. */
+    struct view path;
     /* The key, the prefix, or the first key of a transaction; may be empty. */
     struct view key;
     struct view range_end; /* range_end as in the etcd API, or empty if there is none */
@@ -88,7 +91,8 @@ struct ended_request {
     int grpc_code;     /* NO_GRPC_CODE if the request did not use the etcd API */
     uint64_t ended_us; /* by clock_now_us */
     uint64_t duration_us;
-    const struct time_spent *spent; /* the breakdown of the duration */
+    /* How the duration was divided among the disk, the majority, the store and so on. */
+    const struct time_spent *spent;
 };
 
 /* Returns whether the request's duration is recorded. A rate-limited request is excluded, because
@@ -98,8 +102,8 @@ static inline bool ended_request_is_timed(const struct ended_request *request)
     return request_type_is_timed(request->type) && request->outcome != OUTCOME_LIMITED;
 }
 
-/* Returns a description with everything that src/front knows about the request. Call it from the
- * `ended` callback of a struct http_protocol. */
+/* Returns the description of an HTTP/1.1 request, in which only the fields that the HTTP server
+ * (src/front) knows are set. Call it from the `ended` callback of a struct http_protocol. */
 struct ended_request ended_request_of_http1(const struct http_request *request, const struct request_type *type);
 
 /* A request's status for display: the name of its gRPC code, or else its HTTP status, or else

@@ -1,10 +1,11 @@
 /* feed.h -- delivers key changes to watches: each change exactly once, and in order.
  *
  * A watch is only a position in the sequence of all changes, so a slow watch costs no memory. A
- * watch that is up to date reads the change lists that the member keeps in memory. The feed
- * examines each list once, and marks the watches whose prefixes match as "due", which means that
- * they have output to produce. The other watches cost nothing. In a long list, a watch skips the
- * changes to other keys (changes_skip).
+ * watch that is up to date reads the change lists that the member keeps in memory. A change list
+ * has the key changes of a batch of applied entries. The feed examines each list once, and marks
+ * the watches whose prefixes match as "due", which means that they have output to produce. The
+ * other watches cost nothing. In a long list, a watch skips the changes to other keys
+ * (changes_skip).
  *
  * If a watch's next change is not in memory, the watch waits for a "catch-up batch". That is a list
  * of changes read from the store's history, which all waiting watches share.
@@ -39,9 +40,11 @@ struct watch_client {
 struct watch {
     /* The watch's owner sets the fields of this group, and zeroes all other fields. */
     void *owner;
-    /* Called by watches.c. Sends the results of feed_next until about `until_us` (clock_now_us). */
+    /* The callback that produces the watch's output. It sends the results of feed_next to the
+     * client, until about the time `until_us` (clock_now_us). watches.c calls it. */
     void (*serve)(struct watch *w, uint64_t until_us);
-    /* Returns the watch's client. The pointer is NULL if the member itself has opened the watch. */
+    /* Returns the watch's client. This function pointer is NULL if the member itself has opened the
+     * watch. */
     struct watch_client (*client)(const struct watch *w);
     struct watched_keys keys;
     bool wants_previous; /* true if every change for this watch must include the previous record */
@@ -54,13 +57,15 @@ struct watch {
      * examined. */
     raft_index until;
     raft_index open; /* the entry whose changes the watch has received only in part, or 0 */
-    /* The last entry from which the watch has read a value, if that entry is larger than a catch-up
-     * batch. If the entry leaves the cache, the watch reads the rest of it from the history. */
+    /* The last log entry from which the watch has read a value, if that entry is larger than a
+     * catch-up batch. If the entry leaves the feed's cache, the watch reads the entry's remaining
+     * changes from the history. */
     raft_index large_entry;
     /* Identifies the change list that the watch is reading, by the index of its first entry. */
     raft_index list;
-    /* The offset of the next change to examine: in the list of `hold` if the watch reads from
-     * there, and otherwise in the list that `list` identifies. */
+    /* The offset of the next change to examine. It refers to the change list that `hold` keeps in
+     * memory if the watch is reading that list, and otherwise to the list that `list`
+     * identifies. */
     size_t offset;
     struct prefix_item by_prefix;
     LIST_ENTRY(watch) link;
@@ -69,20 +74,23 @@ struct watch {
 
     /* A reference that keeps a partly read change list in memory (feed_private.h), or NULL. */
     struct hold *hold;
-    /* `hold` has all of the watch's changes from this position onwards. */
+    /* The change list that `hold` keeps has all of the watch's changes from this position
+     * onwards. */
     struct history_position held_from;
     LIST_ENTRY(watch) same_hold;
 
     /* True if the watch reads from the store, until a catch-up batch brings it up to date. */
     bool prefers_store;
-    bool is_waiting;        /* true if the watch is waiting for a catch-up batch */
-    struct watch **ordered; /* the watch's slot in feed.order, or NULL if it has none */
+    bool is_waiting; /* true if the watch is waiting for a catch-up batch */
+    /* While a catch-up batch is being read for this watch, this points to the watch's element in
+     * the batch's list of watches (feed.order). Otherwise it is NULL. */
+    struct watch **ordered;
     TAILQ_ENTRY(watch) waiting;
 };
 LIST_HEAD(watch_list, watch);
 TAILQ_HEAD(watch_queue, watch);
 
-/* feed_init sets these limits. Tests lower them. */
+/* The feed's limits. feed_init sets them, and tests lower them. */
 struct feed_limits {
     /* The maximum total size of the change lists that are kept in memory for slow watches. */
     uint64_t held_bytes;
@@ -103,12 +111,14 @@ struct feed {
 
     /* A cache of the last change list and the last entries from `source`, because many watches need
      * them one after another. The most recently used entry comes first. An entry also stays in
-     * memory while a watch.hold refers to it, so that slow readers share one copy. */
+     * memory while the field `hold` of any watch refers to it, so that slow readers share one
+     * copy. */
     struct changes *changes;
     struct entry *entries[FEED_ENTRIES];
     struct {
         size_t offset;
-        /* The entry that contains the change's value, or NULL; not a counted reference. */
+        /* The log entry that contains the change's value, or NULL. The pointer does not own a
+         * reference to the entry. */
         struct entry *entry;
     } given; /* the change that feed_next last returned as FEED_CHANGE */
 
@@ -120,7 +130,7 @@ struct feed {
     uint64_t order_count;
 };
 
-/* Initializes a feed. A feed without watches holds no memory. */
+/* Initializes a feed. A feed without watches has no allocated memory. */
 void feed_init(struct feed *f, struct feed_source source);
 /* Returns the range of revisions at which a watch may currently start. The result also has the
  * store's metadata, for the error that a watch gets if its position has been compacted. */
@@ -152,8 +162,8 @@ enum feed_result {
 };
 enum feed_result feed_next(struct feed *f, struct watch *w, struct key_change *out);
 /* Makes the watch receive the last change again, for example because its client has accepted only
- * part of the value. Call it immediately after FEED_CHANGE. The change stays in memory if there is
- * space, and is otherwise read again. */
+ * part of the value. Call it immediately after FEED_CHANGE. The change stays in memory if the limit
+ * `held_bytes` permits that, and is otherwise read again. */
 void feed_put_back(struct feed *f, struct watch *w);
 /* Makes the watch receive the changes of its current revision again, starting with the change at
  * position `number` in that revision. Call it within a revision, or immediately after
@@ -164,8 +174,8 @@ void feed_rewind(struct feed *f, struct watch *w, uint64_t number);
 
 bool feed_wants_batch(const struct feed *f);
 /* Returns an empty catch-up batch, which any thread may fill while the feed's thread continues.
- * Returns NULL if no batch is needed, or if earlier batches still occupy the memory and the due
- * watches must consume them first. */
+ * Returns NULL if no batch is needed. It also returns NULL if earlier batches leave no space within
+ * `held_bytes`; the due watches must then read those batches first. */
 struct catch_up_batch *feed_order_batch(struct feed *f);
 /* Takes back the batch from feed_order_batch, whether filled or not, and marks the watches that can
  * continue as due. */

@@ -1,4 +1,5 @@
-/* feed_private.h -- shared by feed.c, feed_memory.c and feed_store.c. */
+/* feed_private.h -- declares what the files of the feed (feed.c, feed_memory.c and feed_store.c)
+ * share. The feed delivers key changes to watches; see feed.h. */
 #ifndef API_COMMON_FEED_PRIVATE_H
 #define API_COMMON_FEED_PRIVATE_H
 
@@ -16,13 +17,15 @@ bool watch_has_had_all(const struct watch *w);
 
 /* ---- feed_memory.c ---- */
 
-/* A hold keeps a change list in memory for the watches that have read only part of it. The feed may
- * drop a hold at any time, because its watches know their positions and can read from there
- * again. */
+/* A "hold" keeps a change list (a sequence of key changes) in memory for the watches that have read
+ * only part of it. The feed may drop a hold at any time, because its watches know their positions
+ * and can read from there again. */
 struct hold {
-    struct changes *list; /* a catch-up batch, or one of the member's change lists */
-    /* The log entry that contains a value which the watches have to send again (feed_put_back), or
-     * NULL. */
+    /* The list that is kept. It is either one of the member's recent change lists, or a "catch-up
+     * batch" that was read from the store's history for watches that are behind. */
+    struct changes *list;
+    /* If the watches have to send a change again (feed_put_back), this is the log entry that
+     * contains the change's value. Otherwise it is NULL. */
     struct entry *entry;
     struct history_position end; /* the position at which `list` ends */
     uint64_t bytes;
@@ -33,8 +36,8 @@ struct hold {
 /* Sets f->changes to the change list that contains the entry after `index`. Returns false if the
  * member does not have that list. */
 bool feed_load_changes(struct feed *f, raft_index index);
-/* Returns the entry `index`, which is valid until the next call, or NULL if it is not in the
- * log. */
+/* Returns the log entry `index`, or NULL if the log does not have that entry. The result is valid
+ * until the next call. */
 struct entry *feed_load_entry(struct feed *f, const struct watch *w, raft_index index);
 void feed_drop_cache(struct feed *f);
 /* Returns whether the entry `index` is in the feed's cache. */
@@ -45,8 +48,8 @@ bool feed_has_entry(const struct feed *f, raft_index index);
 void feed_hold(struct feed *f, struct watch *w, struct changes *list, struct entry *entry, struct history_position end);
 void feed_use_hold(struct feed *f, struct hold *h);
 void feed_release(struct feed *f, struct watch *w); /* Releases the watch's hold, if it has one. */
-/* Drops the oldest holds until `bytes` more bytes fit. Returns false if it had to stop because a
- * watch is about to read the oldest hold. */
+/* Drops the oldest holds until `bytes` more bytes fit within the memory limit for holds. Returns
+ * false if it had to stop because a watch is about to read the oldest hold. */
 bool feed_make_space(struct feed *f, uint64_t bytes);
 
 /* ---- feed_store.c ---- */
@@ -54,7 +57,8 @@ bool feed_make_space(struct feed *f, uint64_t bytes);
 /* Makes the watch wait for a catch-up batch. Returns false if the store does not have the watch's
  * next changes. */
 bool feed_await_batch(struct feed *f, struct watch *w);
-/* Has no effect unless the watch is waiting. */
+/* Takes the watch out of the queue for a catch-up batch. It has no effect if the watch is not
+ * waiting for one. */
 void feed_stop_waiting(struct feed *f, struct watch *w);
 
 #endif

@@ -10,9 +10,9 @@ struct api_context;
 struct inquiry_barrier *inquiry_barrier_new(struct api_context *api);
 void inquiry_barrier_free(struct inquiry_barrier *b); /* call it before calls_free_spares */
 
-/* Returns whether this member must reach the leader before it may reject credentials as wrong. It
- * must once the store has had users, because this member may not know of a new token or password
- * yet. Users from the users file do not depend on the leader. */
+/* Returns whether this member must reach the leader before it may reject credentials as wrong. That
+ * is required once the store has ever had users, because this member may not have applied a new
+ * token or password yet. Users from the users file do not depend on the leader. */
 bool inquiry_barrier_must_confirm(const struct api_context *api);
 
 /* Begins a round. Pass this callback to inquiries_new, with the barrier as its context. */

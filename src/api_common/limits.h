@@ -7,88 +7,106 @@
 
 /* ---- service calls in the event loop ---- */
 
-/* Maximum new calls that start together and thus share a batch. */
+/* Maximum number of new calls that the event loop passes to the service at once, so that they share
+ * a batch. */
 #define CALLS_BEGUN_TOGETHER 256
 /* After the event loop has waited for a page of the store from disk, reads run in worker threads
  * for this time. */
 #define CALLS_COLD_MS 1000
-/* Finished calls that are kept for reuse. */
+/* Maximum number of finished calls that are kept for reuse. */
 #define CALLS_SPARES_MAX 256
 
 /* ---- responses ---- */
 
-#define SCRATCH_KEPT_MAX_BYTES 65536 /* largest buffer that a thread keeps between requests */
-#define RESPONSE_RETRY_AFTER_S 1     /* the value of Retry-After */
+/* Maximum size of a buffer that a thread keeps between requests, in bytes. */
+#define SCRATCH_KEPT_MAX_BYTES 65536
+/* The delay that the Retry-After header of an error response asks for, in seconds. */
+#define RESPONSE_RETRY_AFTER_S 1
 
 /* ---- watches in one iteration of the event loop ---- */
 
-/* Time that one iteration spends on watches: WATCHES_TURN_US, plus WATCHES_EVENT_US for each socket
- * event in the previous iteration. The second part lets watches keep up with many writers. */
-#define WATCHES_TURN_US  200
+/* Maximum time that one iteration of the event loop spends on watches, before WATCHES_EVENT_US is
+ * added. */
+#define WATCHES_TURN_US 200
+/* Additional time for watches, for each socket event in the previous iteration. The addition lets
+ * watches keep up with many writers. */
 #define WATCHES_EVENT_US 20
-/* Time by which the last watch of an iteration may exceed that limit. */
+/* Maximum time by which the last watch that an iteration serves may exceed the iteration's time for
+ * watches. */
 #define WATCHES_OVERRUN_US 200
-/* Change lists that the feed (feed.h) examines per iteration. */
+/* Maximum number of change lists that the feed (feed.h) examines in one iteration. A change list
+ * has the key changes of a batch of applied entries. */
 #define WATCHES_LISTS_MAX 16
-/* Changes to unwatched keys that one call of feed_next skips. */
+/* Maximum number of changes to other keys that a watch skips in one call of feed_next. */
 #define FEED_SKIPPED_MAX 256u
 /* Interval at which an idle watch is sent the current revision. Tests shorten it. */
 #define API_WATCH_PROGRESS_MS 10000
 
 /* ---- memory for watches ---- */
 
-/* Total memory for the change lists that slow watches have read only in part (struct hold). */
+/* Maximum total size, in bytes, of the change lists that are kept in memory because slow watches
+ * have read only part of them. */
 #define FEED_HELD_BYTES (16u << 20)
-/* If those lists have reached this size, free heap memory is returned to the system afterwards. The
- * gaps in the heap would otherwise stay resident. */
+/* Once the change lists kept for slow watches have reached this many bytes, free heap memory is
+ * returned to the system after those lists are freed. The gaps in the heap would otherwise stay
+ * resident. */
 #define FEED_TRIMMED_MIN_BYTES (8u << 20)
 /* Free heap memory is also returned after the number of watches has dropped by this amount. So many
  * watches occupy about 2 MB. */
 #define WATCHES_TRIMMED_MIN 4096u
-/* Number and total size of the log entries that are cached for watches to read values from. */
-#define FEED_ENTRIES          16u
+/* Maximum number of log entries that are cached for watches to read values from. */
+#define FEED_ENTRIES 16u
+/* Maximum total size of the log entries that are cached for watches, in bytes. */
 #define FEED_CACHED_MAX_BYTES (32u << 20)
 
 _Static_assert(FEED_TRIMMED_MIN_BYTES <= FEED_HELD_BYTES, "holds can reach the size after which the heap is trimmed");
 
 /* ---- watches that are behind ---- */
 
-/* Lag, in entries, above which a new watch starts from the store. */
+/* A new watch that is more than this many entries behind starts by reading the store's history. */
 #define FEED_ENTRIES_BEHIND 256
-/* Watches that are behind share batches of changes from the history. These are the maximum size of
- * such a catch-up batch, and the maximum number of history rows that are read for it. */
+/* Watches that are behind share batches of changes from the history. This is the maximum size of
+ * such a catch-up batch, in bytes. */
 #define CATCH_UP_BYTES (2u << 20)
-#define CATCH_UP_ROWS  250000
-/* Watches per catch-up batch, and the size of their keys, which the event loop copies. Watches
- * beyond these limits wait for the next batch. */
-#define CATCH_UP_WATCHES_MAX   16384u
+/* Maximum number of history rows that are read for one catch-up batch. */
+#define CATCH_UP_ROWS 250000
+/* Maximum number of watches that one catch-up batch serves. Further watches wait for the next
+ * batch. */
+#define CATCH_UP_WATCHES_MAX 16384u
+/* Maximum total size of the keys that the watches of one catch-up batch are watching, in bytes. The
+ * event loop copies those keys. Further watches wait for the next batch. */
 #define CATCH_UP_KEY_BYTES_MAX (4u << 20)
-/* Retry delay after a batch could not be read. */
+/* Delay before the next attempt after a catch-up batch could not be read. */
 #define CATCH_UP_RETRY_US 100000
 
 /* ---- activity: each member counts its last minute in fixed memory ---- */
 
-/* Length of the window, and the number of time slices that it has besides the current slice. */
+/* Length of the period (the window) over which a member counts its recent requests. */
 #define ACTIVITY_WINDOW_MS 60000u
-#define TALLY_SLICES       6u
-/* Size of a table that counts the load by name (tally.h): log2 of the number of buckets, and rows
- * per bucket. */
+/* Number of time slices into which the window is divided, not counting the current slice. */
+#define TALLY_SLICES 6u
+/* Log2 of the number of hash buckets in a tally, which is a table that counts requests by client,
+ * user or key prefix (tally.h). */
 #define TALLY_BUCKET_BITS 6
-#define TALLY_WAYS        4u
-/* Leading bytes of a name that are kept. */
+/* Number of rows in each bucket of a tally. Each row counts one name. */
+#define TALLY_WAYS 4u
+/* Maximum number of leading bytes of a name that a tally keeps. */
 #define TALLY_NAME_BYTES 64u
 /* Maximum number of request types that are counted separately, in both APIs together. */
 #define REQUEST_TYPES_MAX 112
-/* Recent slow requests that are kept, and the bytes kept of each key. */
+/* Maximum number of recent slow requests that a member keeps. */
 #define SLOW_REQUESTS_KEPT 32
-#define SLOW_KEY_MAX       128
-/* Samples for graphs: one hour, in 29 KB. A new sample replaces the oldest. */
+/* Maximum number of bytes that are kept of a slow request's key. */
+#define SLOW_KEY_MAX 128
+/* Interval at which a member samples its counters for the console's graphs. */
 #define SAMPLE_INTERVAL_MS 10000u
-#define SAMPLES_KEPT       (3600000u / SAMPLE_INTERVAL_MS + 1)
+/* Number of samples that are kept. They cover one hour, in 29 KB. A new sample replaces the
+ * oldest. */
+#define SAMPLES_KEPT (3600000u / SAMPLE_INTERVAL_MS + 1)
 
 /* ---- browsers ---- */
 
-/* Time for which a browser may cache a preflight response. */
+/* Time for which a browser may cache the response to a CORS preflight request, in seconds. */
 #define PAGE_PREFLIGHT_KEPT_S 600
 
 _Static_assert(ACTIVITY_WINDOW_MS % TALLY_SLICES == 0, "the window consists of whole slices");

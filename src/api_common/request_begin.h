@@ -41,8 +41,9 @@ struct new_request {
     const struct certificate *certificate;
     const char *ip; /* the address from which the credentials were sent */
     /* A user that has already been identified, or NULL. If it is set, the credentials are ignored.
-     * It is set when a request restarts. It is also set for a request that stems from a client's
-     * earlier request: a forwarded request, an internal request, or a renewal in a stream. */
+     * The field is set when a request begins again after an inquiry. It is also set for a request
+     * that stems from a client's earlier request: a request that another member has forwarded, an
+     * internal request, or a lease renewal in a stream. */
     const struct user *on_behalf_of;
 
     enum audience access; /* the clients that the request's handler admits */
@@ -50,7 +51,8 @@ struct new_request {
     bool needs_leader;    /* true if the client wants to be rejected if the member has no leader */
 };
 
-/* If several reasons for rejection apply, the first one in this list is reported. */
+/* The result of request_begin. If several reasons for rejection apply, the first one in this list
+ * is reported. */
 enum admission {
     ADMITTED,
     REFUSED_OVERDUE,

@@ -3,8 +3,9 @@
  * log line.
  *
  * A request ends when the kernel has accepted the last byte of its response, or when its client has
- * disconnected. It ends once, in the event loop of the member to which the client sent it, even if
- * that member forwarded it. A watch of the HTTP API ends here when its stream of changes begins. */
+ * disconnected. Each request ends once, in the event loop of the member to which the client sent
+ * it, even if that member forwarded the request to the leader. A watch of the HTTP API counts as
+ * ended when its stream of changes begins. */
 #ifndef API_COMMON_REQUEST_END_H
 #define API_COMMON_REQUEST_END_H
 

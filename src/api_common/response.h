@@ -2,9 +2,10 @@
  * headers, JSON bodies and errors.
  *
  * The Raftd-* headers of every response name the responding member and its leader. Their values
- * come from the argument or field `stamp`; if that is NULL, the member's current state is used.
- * Responses to GET and HEAD have "Cache-Control: no-cache", because a cache would make reads stale.
- * To add other headers, call http_response_header first. */
+ * come from the argument or field `stamp`, which the service fills in with each result. If `stamp`
+ * is NULL, the member's current state is used. Responses to GET and HEAD have "Cache-Control:
+ * no-cache", because a cache would make reads stale. To add other headers, call
+ * http_response_header first. */
 #ifndef API_COMMON_RESPONSE_H
 #define API_COMMON_RESPONSE_H
 

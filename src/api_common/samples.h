@@ -1,8 +1,8 @@
 /* samples.h -- keeps an hour of samples of a few of this member's counters, for the console's
  * graphs.
  *
- * Only the event loop uses the samples. Sampling needs no timer, because the stall detector wakes
- * the event loop regularly (service_record_turn). */
+ * Only the event loop uses the samples. Sampling needs no timer, because the member already wakes
+ * the event loop regularly to check that the loop is running (service_record_turn). */
 #ifndef API_COMMON_SAMPLES_H
 #define API_COMMON_SAMPLES_H
 

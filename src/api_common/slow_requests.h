@@ -14,7 +14,7 @@ struct slow_key {
     uint8_t data[SLOW_KEY_MAX];
 };
 
-/* A copy of a struct ended_request. */
+/* The part of a struct ended_request that is kept for a slow request. */
 struct slow_request {
     const char *api, *call; /* `api` and `name` of the request's type */
     char ip[ADDRESS_IP_MAX];

@@ -1,8 +1,10 @@
-/* tally.h -- counts the last minute's load by name, in fixed memory for any number of names.
+/* tally.h -- counts the last minute's load (requests, bytes and time) by name, such as a client
+ * address or a key prefix. It uses a fixed amount of memory for any number of names.
  *
  * It uses the Space-Saving algorithm of Metwally, Agrawal and El Abbadi. Each name is hashed to a
- * bucket of four rows. A row has counts, and a weight that sums them up. One request, one kilobyte
- * and one millisecond weigh the same, so a name can be heavy by any of the three measures.
+ * bucket of four rows. A row has the counts for one name, and a weight, which is a weighted sum of
+ * those counts. One request, one kilobyte and one millisecond each add the same weight, so a name
+ * can be heavy by any of the three measures.
  *
  * A name without a row takes over the lightest row of its bucket. It inherits that row's weight but
  * not its counts, so counts are never too high. A name keeps its row if it has more than a quarter

@@ -1,4 +1,5 @@
-/* watches.h -- runs the feed (feed.h) in the event loop, for the watches of both APIs.
+/* watches.h -- runs the feed in the event loop, for the watches of both APIs. The feed (feed.h)
+ * tracks which changes each watch has yet to receive.
  *
  * In each iteration of the event loop, the feed examines new changes. It then calls the `serve`
  * callback of each watch that has output to produce. The time for these callbacks is limited, so
@@ -21,7 +22,9 @@ struct watches {
     struct node *node;
     struct loop *loop;
     struct feed feed;
-    unsigned fed_at; /* the value of loop->notified when the feed was last up to date */
+    /* The event loop's count of wake-ups from the member (loop->notified) when the feed was last up
+     * to date. If the count has changed, there may be new changes. */
+    unsigned fed_at;
     /* When a periodic check first found the member without a leader; 0 if it has a leader. */
     uint64_t leaderless_since_ms;
     /* True if the change lists kept for slow watches have reached FEED_TRIMMED_MIN_BYTES since free
@@ -32,10 +35,12 @@ struct watches {
     atomic_uint count; /* a copy of feed.count that any thread may read */
 
     struct pool pool;
-    struct job job;               /* fills `batch` from the store */
-    struct catch_up_batch *batch; /* the last batch from feed_order_batch */
-    bool has_failed;              /* true if `job` could not read the batch */
-    uint64_t read_at_us;          /* the earliest time at which the next job may begin */
+    /* The job for `pool` that fills `batch` from the store's history. */
+    struct job job;
+    /* The latest batch of changes for the watches that are behind (feed_order_batch). */
+    struct catch_up_batch *batch;
+    bool has_failed;     /* true if `job` could not read the batch */
+    uint64_t read_at_us; /* the earliest time at which the next job may begin */
 };
 
 void watches_init(struct watches *all, struct node *node, struct loop *loop);
