@@ -1,5 +1,6 @@
 /* accounts.h -- a table of the users, roles and rate limits from one source, indexed by name and by
- * token. users.c has one table for the users file and one for the store, and locks them.
+ * token. users.c has one table for the users file and one for the store, and protects both with its
+ * lock.
  *
  * The cost of a change is linear in the size of its record, and logarithmic in the number of
  * records. */
@@ -34,8 +35,8 @@ struct account {
     bool is_admin;
     struct account_token *tokens;
     unsigned token_count;
-    /* The login token. It is derived from the user's record, and represents a client that has sent
-     * the user's password. */
+    /* The user's login token, which a client receives in return for the correct password, and then
+     * sends instead of the password. The token is derived from the user's record. */
     struct account_token login;
     int64_t last_use_s;
 
@@ -56,7 +57,8 @@ struct accounts {
  * hashes of a user's tokens. Any tokens in `record` are ignored. */
 void accounts_put(struct accounts *all, const struct auth_record *record, struct view tokens);
 void accounts_update(struct accounts *all, const struct auth_update *update);
-/* Copies the times of last use from the table `old`, which `all` replaces. */
+/* Copies the times at which users and tokens were last used from the table `old`, which `all`
+ * replaces. */
 void accounts_inherit(struct accounts *all, const struct accounts *old);
 void accounts_clear(struct accounts *all);
 
@@ -67,16 +69,16 @@ struct account *accounts_of_token(const struct accounts *all, const uint8_t hash
 void accounts_list(const struct accounts *all, struct bytes *array);
 
 void accounts_hash_token(struct view token, uint8_t hash[AUTH_TOKEN_HASH_SIZE]);
-/* Records a use of the token with this hash, if the user has it. */
+/* Records that the token with this hash was used at `time_s`, if the token belongs to `user`. */
 void accounts_record_token_use(struct account *user, const uint8_t hash[AUTH_TOKEN_HASH_SIZE], int64_t time_s);
 /* Returns whether a stored user is inactive. A user is inactive if it was imported from an etcd
  * cluster with authentication disabled, where it may have been a forgotten account. Neither its
  * password nor a certificate with its name is accepted. That lasts until authentication is first
- * enabled, or until the user gets a new password. Its token is accepted, because only raftd can
- * have issued a token. */
+ * enabled, or until the user gets a new password. The user's token is always accepted, because only
+ * raftd can have issued a token. */
 bool accounts_is_inactive(const struct accounts *all, const struct account *user);
-/* Computes the user's login token, an HMAC under the cluster's login key. Returns false if the user
- * has no password or is inactive, or if the cluster has no login key yet. */
+/* Computes the user's login token, an HMAC under the cluster's secret key for logins. Returns false
+ * if the user has no password or is inactive, or if the cluster has no login key yet. */
 bool accounts_login_token(const struct accounts *all, const struct account *user, char token[ACCOUNT_LOGIN_TOKEN_SIZE]);
 
 /* Returns whether the user has the permission (PERMISSION_READ or PERMISSION_WRITE) for all of

@@ -4,8 +4,8 @@
  *
  * Three rules make a user change take effect immediately on every member:
  * - A request that would be rejected is authorized again after an inquiry.
- * - A read is authorized again after it has waited for the leader's commit index, if users_version
- *   has changed in the meantime.
+ * - A read is authorized again after it has waited for the leader's commit index, if the users have
+ *   changed (users_version) in the meantime.
  * - A write is authorized by the leader. A new leader must first apply the user changes of earlier
  *   terms, and rejects any write that was authorized without them (service_auth.h).
  *
@@ -36,9 +36,9 @@ void inquiries_free(struct inquiries *all); /* call it after http_stop */
 void inquiries_end_round(struct inquiries *all);
 
 /* Begins an inquiry, which calls `ended` in a later iteration of the event loop. `login` is a name
- * and password to verify, and is copied. The outcome is that of password_check, or PASSWORD_WRONG
- * if `login` is NULL. The password may also be one of the named user's tokens, which is then passed
- * to `ended` as its `text`. */
+ * and password to verify, and is copied. `ended` receives the outcome of that verification, as for
+ * password_check, or PASSWORD_WRONG if `login` is NULL. A client may also send one of the named
+ * user's tokens as the password. `ended` then receives that token as its argument `text`. */
 struct inquiry *inquiry_begin(struct inquiries *all, const struct login *login, password_ended *ended, void *owner);
 /* Cancels the inquiry without calling `ended`. */
 void inquiry_abandon(struct inquiry *inquiry);

@@ -51,8 +51,9 @@ enum login_verdict {
 struct login_cache *login_cache_new(uint64_t seed);
 void login_cache_free(struct login_cache *cache);
 
-/* Returns the cache keys of the login. `hash` is the user's bcrypt hash, or "", and is part of the
- * keys. Each new hash has a new salt, so setting a password invalidates the cached entries. */
+/* Returns the cache keys of the login. `hash` is the bcrypt hash of the user's password, or "" if
+ * there is none. The keys depend on that hash. Each new hash has a new salt, so setting a password
+ * invalidates the cached entries. */
 struct login_key login_key_of(const struct login_cache *cache, const struct login *login, const char *hash);
 
 bool login_cache_is_throttled(const struct login_cache *cache, const struct login_key *key, uint64_t now_ms);

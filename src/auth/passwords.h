@@ -33,7 +33,8 @@ void passwords_free(struct passwords *all); /* call it after http_stop */
 /* Returns whether the password has at most PASSWORD_MAX_BYTES and contains no zero byte. Any thread
  * may call it. */
 bool password_is_valid(struct view password);
-/* Returns whether the cache accepts the password. If so, *out contains the login token. */
+/* Returns whether the cache of verified passwords accepts the login, without running bcrypt. If so,
+ * *out contains the login token, which represents the user from then on. */
 bool passwords_recall(struct passwords *all, const struct login *login, struct user_password *out);
 
 /* password_check starts a job that verifies a login, and password_hash starts one that hashes a

@@ -33,7 +33,8 @@ struct exceeded_limit {
     uint64_t limit;
     uint64_t retry_after_s; /* at least 1 */
 };
-/* Returns the error's cause: "requests", "write_bytes" or "watches". */
+/* Returns the name of the exceeded limit, for the error response: "requests", "write_bytes" or
+ * "watches". */
 const char *exceeded_limit_cause(const struct exceeded_limit *exceeded);
 /* Returns the error message, which is ASCII and does not contain the user's name. */
 struct why exceeded_limit_explain(const struct exceeded_limit *exceeded);
@@ -56,8 +57,8 @@ void throttle_free(struct throttle *t); /* call it after all watches are closed 
 
 bool throttle_take_request(struct throttle *t, struct throttled_user user, uint64_t now_ms,
                            struct exceeded_limit *exceeded);
-/* Admits a request that may write. A rejected request counts against neither the request limit nor
- * the write limit. */
+/* Admits a request that may write. The request counts against both the limit on requests and the
+ * limit on written bytes, but only if it is admitted. */
 bool throttle_take_write(struct throttle *t, struct throttled_user user, uint64_t bytes, uint64_t now_ms,
                          struct exceeded_limit *exceeded);
 /* A meter records one user's consumption. throttle_open_watch counts a watch even if the user has
@@ -75,12 +76,13 @@ struct throttled_release {
     uint64_t bytes;    /* the size of the request */
 };
 /* Admits and counts a release that throttle_take_write has rejected. Returns false if the same
- * release has just been admitted THROTTLE_RELEASE_TRIES times, and therefore stays rejected.
- * Several copies of a request can all appear to be releases, if they all read the key before the
- * first one deletes it. */
+ * release has just been admitted THROTTLE_RELEASE_TRIES times; the request then stays rejected.
+ * That limit is needed because several copies of a request all appear to be releases if they all
+ * read the key before the first one deletes it. */
 bool throttle_take_release(struct throttle *t, struct throttled_user user, struct throttled_release release,
                            uint64_t now_ms);
-/* Counts the part of a request body that has arrived after throttle_take_write. */
+/* Counts `bytes` of a request body, which have arrived after throttle_take_write, against the
+ * user's limit on written bytes. */
 void throttle_add_written(struct throttle *t, struct throttled_user user, uint64_t bytes, uint64_t now_ms);
 void throttle_close_watch(struct meter *meter); /* `meter` may be NULL */
 

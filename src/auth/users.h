@@ -1,9 +1,10 @@
 /* users.h -- the user table, which makes every access decision for both APIs (raftd-security(7)).
  *
- * Users come from two sources: the users file (-users) and the store. A user in the file shadows a
- * stored user of the same name. Authentication is enabled if the member has a users file, or if the
- * store's authentication setting is on. While authentication is disabled, every client has every
- * permission, except that with -tls-client-ca a client needs a valid certificate.
+ * Users come from two sources: the users file (-users) and the store. A user in the file shadows
+ * (takes precedence over) a stored user of the same name. Authentication is enabled if the member
+ * has a users file, or if the store's authentication setting is on. While authentication is
+ * disabled, every client has every permission, except that with -tls-client-ca a client needs a
+ * valid certificate.
  *
  * Any thread may call these functions. Their results reflect the entries that this member has
  * applied. inquiry.h describes how a request learns of a change that is not applied yet. */
@@ -103,19 +104,21 @@ bool users_find(struct users *users, struct view credentials, struct user *out);
  * they are wrong. Always sets *out. Returns false if the client has no permissions at all. */
 bool users_identify(struct users *users, struct view credentials, const struct certificate *certificate,
                     struct user *out);
-/* Records that a request of the user begins: sets u->name to the name that the token has on this
- * member, and updates the time of last use. Returns false if the user has no permissions at all. */
+/* Records that a request of the user begins: sets u->name to the name of the user that owns the
+ * token on this member, and updates the time of last use. Returns false if the user has no
+ * permissions at all. */
 bool users_record_use(struct users *users, struct user *u);
 /* Returns whether authentication is enabled and the credentials are valid. After a failed
  * permission check, use this function to choose between the errors "unauthenticated" and
- * "permission denied". Do not test PERMISSION_STATUS instead: if authentication has just been
- * disabled, every client has that permission. */
+ * "permission denied". Do not infer this from PERMISSION_STATUS, which every authenticated user
+ * has: if authentication has just been disabled, every client has that permission. */
 bool users_is_authenticated(struct users *users, const struct user *u);
 /* Returns whether a client with these credentials and this certificate would be an administrator if
  * authentication were enabled. It considers tokens and certificates, but verifies no password. */
 bool users_would_administer(struct users *users, struct view credentials, const struct certificate *certificate);
-/* Appends the hash of the user's token, for a request that is forwarded to the leader. If the hash
- * may be that of a password, it appends an invalid hash instead. */
+/* Appends the hash of the user's token, for a request that is forwarded to the leader. If the
+ * supposed token may really be a password, the function appends an invalid hash instead, so that no
+ * password hash leaves this member. */
 void users_append_token_hash(struct users *users, const struct user *u, struct bytes *out);
 /* Returns the user's name. Returns "" if `u` is NULL, if the user is unknown, or if its certificate
  * was rejected, because anybody can put any name in such a certificate. */
@@ -138,7 +141,8 @@ bool users_password_of(struct users *users, struct view name, struct user_passwo
 /* ---- authorization. PERMISSION_WRITE does not imply PERMISSION_READ ---- */
 
 /* Returns whether the user has the permission for all keys that begin with `prefix`.
- * PERMISSION_STATUS and PERMISSION_ADMIN do not depend on the prefix. */
+ * PERMISSION_STATUS (to read the cluster's status) and PERMISSION_ADMIN do not depend on the
+ * prefix. */
 bool users_may(struct users *users, const struct user *u, enum permission_type permission, struct view prefix);
 /* Returns whether the user has the permission for one key. An empty `key`, which is never a valid
  * key, stands for all keys. */
@@ -183,7 +187,9 @@ struct user_info {
     /* The user's roles and permissions, as sorted lists (wire/auth/auth.h). For a user from the
      * users file, `admin` appears as the role root, and `write` appears as AUTH_READWRITE. */
     struct view roles, permissions;
-    unsigned token_count; /* a stored user has 2 tokens during a token rotation */
+    /* The number of the user's tokens. A stored user has 2 during a token rotation, when the old
+     * and the new token are both valid. */
+    unsigned token_count;
     bool has_password;
     /* True if the user was imported from etcd and is inactive (accounts_is_inactive). */
     bool is_inactive;

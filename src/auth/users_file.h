@@ -43,7 +43,7 @@ static inline struct view permission_prefix(const struct permission *g)
  * users_file_clear. Returns ERR_INVALID for an invalid file, or the error of fopen. */
 int users_file_read(const char *path, enum tokens tokens, struct permissions *out, struct why *why);
 void users_file_clear(struct permissions *p);
-/* Adds an account for each user. */
+/* Adds an account to `out` for each user that has permissions in `p`. */
 void users_file_fill(const struct permissions *p, struct accounts *out);
 /* Appends a canonical encoding of the permissions. The encoding must not change, because members
  * compare its hash, even with members of other releases. */
