@@ -1,5 +1,6 @@
-/* api.h -- provides the HTTP API, and the profiles that emulate other systems, as a protocol for a
- * port of the HTTP server. Other directories include only this header of src/api. */
+/* api.h -- provides the HTTP API, as a protocol that a port of the HTTP server can serve. It also
+ * provides the "profiles", which are alternative APIs that emulate other systems. Other directories
+ * include only this header of src/api. */
 #ifndef API_API_H
 #define API_API_H
 
@@ -8,7 +9,8 @@
 #include "base/profile.h"
 #include "front/request.h"
 
-/* The context that a listener passes to api_protocol. */
+/* The context of one listening port, which the HTTP server passes to the callbacks of
+ * api_protocol. */
 struct api_port {
     struct api_context *api;
     enum profile profile;
@@ -21,10 +23,12 @@ struct api_port api_client_port(struct api_context *api, enum profile profile);
 struct api_port api_admin_port(struct api_context *api);
 struct api_port api_metrics_port(struct api_context *api);
 
-extern const struct http_protocol api_protocol; /* accepts every path */
+/* The HTTP server's callbacks for this API. They accept every request path. */
+extern const struct http_protocol api_protocol;
 
-/* The responder replies when a member asks for this member's recent client activity, for /activity.
- * activity_responder_new adds it to the event loop, which must not be running yet. */
+/* To serve /activity, a member asks all members for their recent client activity. The "responder"
+ * replies to those queries. activity_responder_new adds the responder to the event loop, which must
+ * not be running yet. */
 struct activity_responder;
 struct activity_responder *activity_responder_new(struct api_context *api);
 /* Frees the responder. Call it after http_stop; `r` may be NULL. */

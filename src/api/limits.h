@@ -8,18 +8,20 @@
 
 /* ---- requests ---- */
 
-/* Maximum size of a JSON body, such as a membership request. */
+/* Maximum size of a JSON body, such as a membership request, in bytes. */
 #define JSON_BODY_MAX_BYTES 65536
-/* Nesting depth of arrays and objects. jansson is recursive, and its own limit, 2048, would
- * overflow a worker's stack. */
+/* Maximum nesting depth of the arrays and objects in a JSON body. The parser (jansson) is
+ * recursive, and its own limit, 2048, would overflow a worker's stack. */
 #define JSON_DEPTH_MAX 8
-/* Maximum size of a body that a server signs with the cluster secret (a MAC). */
+/* Maximum size of a request body that a server signs with the cluster secret, in bytes. */
 #define SIGNED_BODY_MAX_BYTES 65536
-/* Maximum size of a body that is read and discarded, in a request for a key that needs no body. */
+/* Some requests for a key need no body. If such a request has a body anyway, the body is read and
+ * discarded. This is its maximum size, in bytes. */
 #define IGNORED_BODY_MAX_BYTES 65536
-/* Maximum length of a time in a query parameter. */
+/* Maximum length of a timestamp in a query parameter, in bytes. */
 #define QUERY_TIME_MAX_BYTES 64
-/* Maximum length of a list of change kinds. */
+/* Maximum length, in bytes, of the query parameter that lists the kinds of changes to select from
+ * the history. */
 #define QUERY_KINDS_MAX_BYTES 64
 /* Maximum number of handlers (struct action) for one path. */
 #define ROUTE_ACTIONS_MAX 6
@@ -28,27 +30,32 @@ _Static_assert(JSON_BODY_MAX_BYTES <= SIGNED_BODY_MAX_BYTES, "each request about
 
 /* ---- keys and transactions ---- */
 
-/* Maximum value of the parameter `wait`. */
+/* Maximum value of the query parameter `wait`, the time for which a read waits for its key to
+ * change. */
 #define KEY_WAIT_MAX_MS 600000
-/* Attempts of a write with a list of ETags while other clients keep changing the key. */
+/* Maximum number of attempts of a conditional write that lists several ETags, while other clients
+ * keep changing the key. */
 #define KEY_WRITE_TRIES_MAX 16
-/* Maximum lines in POST /txn, and maximum lines with a TTL. The second limit is lower because the
- * leader starts to track those TTLs while it holds the mutex. */
-#define TXN_LINES_MAX     500000
+/* Maximum number of lines (operations) in the body of POST /txn. */
+#define TXN_LINES_MAX 500000
+/* Maximum number of lines with a TTL in POST /txn. This limit is lower because the leader starts to
+ * track those TTLs while it holds the mutex. */
 #define TXN_TTL_LINES_MAX 10000
-/* Maximum size of a transaction's encoded operations. It leaves space in the log entry for a
- * condition on a prefix. */
+/* Maximum size of a transaction's encoded operations, in MiB and in bytes. The limit leaves space
+ * in the log entry for one more condition, that no key with a given prefix has changed. */
 #define TXN_BYTES_MAX_MIB 63
 #define TXN_BYTES_MAX     ((size_t)TXN_BYTES_MAX_MIB << 20)
-/* Maximum size of a transaction's body, including white space. */
+/* Maximum size of a transaction's body in bytes, including white space. */
 #define TXN_BODY_MAX_BYTES (512u << 20)
-/* Largest body that the event loop reads. A worker reads larger bodies. */
+/* Maximum size of a transaction's body that the event loop reads itself, in bytes. A worker reads
+ * larger bodies. */
 #define TXN_LOOP_BODY_MAX_BYTES 65536
-/* Largest body that is buffered. A larger body is parsed as it arrives. */
+/* Maximum size of a transaction's body that is buffered before it is parsed, in bytes. A larger
+ * body is parsed as it arrives. */
 #define TXN_SMALL_MAX_BYTES (9u << 20)
-/* For a chunked body, whose size is unknown, memory is reserved in steps of this size. The first
- * reservation may always wait for memory, whereas a later one may be refused (front/memory.h). The
- * step is therefore large enough for all but the largest transactions. */
+/* For a transaction with a chunked body, whose size is unknown, memory is reserved in steps of this
+ * many bytes. The first reservation may always wait for memory, whereas a later one may be refused
+ * (front/memory.h). The step is therefore large enough for all but the largest transactions. */
 #define TXN_CLAIM_STEP_BYTES TXN_SMALL_MAX_BYTES
 
 _Static_assert(2 * TXN_LINES_MAX < TXN_STEPS_MAX, "each line can be a comparison and a write, beside that of a prefix");
@@ -57,31 +64,41 @@ _Static_assert(TXN_BYTES_MAX + 3 * (size_t)RECORD_KEY_MAX < COMMAND_PART_MAX, "a
 
 /* ---- listings, watches and the history ---- */
 
-#define LISTING_PREVIEW_MAX_BYTES 1024  /* maximum value of preview= */
-#define WATCH_PIECE_BYTES         16384 /* output that a watch produces at a time */
-#define HISTORY_LIMIT_DEFAULT     100   /* changes per response without limit= */
+/* Maximum value of the query parameter `preview`, the number of bytes that a listing shows of each
+ * value. */
+#define LISTING_PREVIEW_MAX_BYTES 1024
+/* Number of bytes of output that a watch produces at a time. */
+#define WATCH_PIECE_BYTES 16384
+/* Maximum number of changes in a response from the history, if the query parameter `limit` is
+ * absent. */
+#define HISTORY_LIMIT_DEFAULT 100
 
-#define UNDO_NAMED_MAX   100 /* keys in each list of an undo's response */
-#define UNDO_IN_TEXT_MAX 5   /* keys named in an error message */
-#define UNDO_PLANS_MAX   4   /* attempts to plan an undo while its keys keep changing */
-/* A dry run of an undo shows the values of this many keys by default. It adds no further key once
- * the response has reached UNDO_DIFF_MAX_BYTES. */
+/* Maximum number of keys in each of the lists of keys in an undo's response. */
+#define UNDO_NAMED_MAX 100
+/* Maximum number of keys that an undo's error message names. */
+#define UNDO_IN_TEXT_MAX 5
+/* Maximum number of attempts of an undo whose keys keep changing between its preparation and its
+ * execution. */
+#define UNDO_PLANS_MAX 4
+/* Default number of keys whose values the dry run of an undo shows. */
 #define UNDO_DIFF_KEYS_DEFAULT 10000
-#define UNDO_DIFF_MAX_BYTES    (16u << 20)
+/* Size of a dry run's response, in bytes, at which the values of no further keys are added. */
+#define UNDO_DIFF_MAX_BYTES (16u << 20)
 
 _Static_assert(UNDO_IN_TEXT_MAX <= UNDO_NAMED_MAX, "the sentence names the first keys of a list");
 
 /* ---- /users ---- */
 
-/* Bytes of an invalid permission that the error quotes. */
+/* Maximum number of bytes of an invalid permission that the error message quotes. */
 #define USERS_WORD_QUOTED_BYTES 40
-/* Each member reports to the others when its users last sent a request (users/last_uses.h). It
- * reports at most LAST_USES_MAX users, most recent first, and each takes LAST_USE_BYTES. */
-#define LAST_USES_MAX  10000
+/* Each member reports to the others when each user last sent it a request (users/last_uses.h). This
+ * is the maximum number of users in such a report. The most recently active users come first. */
+#define LAST_USES_MAX 10000
+/* Number of bytes that each user takes in a report of last requests. */
 #define LAST_USE_BYTES 40
-/* For a user whose token is being rotated, a member also reports the last use of the old token. It
- * does so for at most this many users. For any further users, every request counts as a use of the
- * old token. */
+/* While a user's token is being replaced (rotated), the old token is still valid, and a member also
+ * reports its last use. The member does so for at most this many users. For any further users,
+ * every request counts as a use of the old token. */
 #define OLD_TOKEN_USES_MAX 2000
 
 _Static_assert((LAST_USES_MAX + OLD_TOKEN_USES_MAX) * LAST_USE_BYTES < SURVEY_RESPONSE_MAX_BYTES / 2,
@@ -89,14 +106,14 @@ _Static_assert((LAST_USES_MAX + OLD_TOKEN_USES_MAX) * LAST_USE_BYTES < SURVEY_RE
 
 /* ---- /activity and the console ---- */
 
-/* Rows in the lists of watches and of slow requests. */
+/* Maximum number of rows in the lists of watches and of slow requests in /activity. */
 #define ACTIVITY_ROWS_MAX 100
 /* The lists of clients, users and prefixes are ranked in three ways: by requests, by bytes and by
  * time. This many of the top rows are kept from each ranking. */
 #define ACTIVITY_HEAVIEST_MAX 50
 /* Before a leader lists its leases for /activity, it confirms its leadership with a quorum. This is
- * the timeout for that step. A leader without a quorum thus still responds in time, but omits the
- * leases. */
+ * the timeout for that confirmation. A leader without a quorum thus still responds to /activity in
+ * time, but omits the leases. */
 #define ACTIVITY_BARRIER_MS (SERVICE_SURVEY_MS / 2)
 
 _Static_assert(SLOW_REQUESTS_KEPT <= ACTIVITY_ROWS_MAX, "the list has space for all slow requests of a member");

@@ -38,8 +38,8 @@ struct action {
      * believe that it was checked. If the field is NULL, unknown parameters are ignored. */
     const char *parameters;
     const char *repeated; /* a parameter that may occur several times, or NULL */
-    /* Selects the requests that the action handles. NULL selects all requests that match
-     * `methods`. */
+    /* A predicate that selects the requests that this action handles. NULL selects all requests
+     * that match `methods`. */
     bool (*applies)(const struct exchange *x);
 };
 
@@ -48,15 +48,15 @@ enum path_match {
     PATH_AND_REST /* at least one more byte follows the route's path; the remainder is in x->rest */
 };
 
-/* The requests that a route accepts from a console that another member has served: none, GET or
- * POST (page.c). */
+/* The web console that one member has served also sends cross-origin requests to the other members.
+ * This enum says which such requests a route accepts: none, GET or POST (page.c). */
 enum page_access { PAGE_NEVER, PAGE_READS, PAGE_WRITES };
 
 struct route {
     const char *path;
     enum path_match match;
     const char *allow; /* the Allow header, for OPTIONS and for status 405 */
-    /* The first action that applies handles the request. */
+    /* The handlers of this path. The first action that applies handles the request. */
     struct action actions[ROUTE_ACTIONS_MAX];
     enum page_access page;
 };

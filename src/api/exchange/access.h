@@ -17,8 +17,8 @@
 
 /* ---- for dispatch.c ---- */
 
-/* Returns the input for request_begin: the request's credentials, and the clients that its route
- * admits. */
+/* Returns the input for request_begin: the request's credentials, and the kind of client
+ * (administrator, any user or anybody) that its route admits. */
 struct new_request access_describe(const struct exchange *x);
 /* Defers a request that is about to be rejected, and restarts it after an inquiry. Returns false,
  * without sending a response, if the request has already made its inquiry or if an inquiry could
@@ -26,7 +26,8 @@ struct new_request access_describe(const struct exchange *x);
 bool access_inquire(struct exchange *x);
 /* Sends the error response for an unauthenticated client. */
 void access_require_credentials(struct exchange *x);
-/* Returns whether the request has a MAC, and thus claims to come from a server. */
+/* Returns whether the request has a MAC (a signature made with the cluster secret), and thus claims
+ * to come from a server. */
 bool access_has_mac(const struct exchange *x);
 /* access_has_secret checks that an unauthenticated client is a server that knows the cluster secret
  * (-secret), and otherwise sends an error response. The proof is a MAC that covers the request
@@ -34,8 +35,8 @@ bool access_has_mac(const struct exchange *x);
  * access_has_secret must run in a worker thread. */
 bool access_awaits_body(const struct exchange *x);
 bool access_has_secret(struct exchange *x);
-/* Records that the request has the given permission. It sets x->privilege, so that
- * access_log_privilege logs an administrator's request. */
+/* Records that the request has the given permission. If that is PERMISSION_ADMIN and clients need
+ * credentials, access_log_privilege later logs the request. */
 void access_record_permission(struct exchange *x, enum permission_type permission);
 /* Logs the request if it was admitted to administer the cluster. Call it after the handler. */
 void access_log_privilege(const struct exchange *x);
@@ -48,20 +49,21 @@ bool access_may(struct exchange *x, enum permission_type permission, struct view
 bool access_may_key(struct exchange *x, enum permission_type permission, struct view key);
 /* Repeats the request's last permission check. If there was none, it checks the permission that the
  * route requires. Call it after a read, because this member may have applied a revocation while the
- * read was waiting. The key that was passed to the last check must still be valid. */
+ * read was waiting. The memory of the key that was passed to the last check must still be valid. */
 bool access_still_holds(struct exchange *x);
 /* Waits until this member has the leader's user changes, as an inquiry does. A failed permission
- * check does that by itself. Use this function if a missing permission would only reduce the
- * response, and would not reject the request. Call it only in a worker thread. */
+ * check does that by itself. Use this function where no check fails, because a missing permission
+ * only omits data from the response. Call it only in a worker thread. */
 void access_catch_up(struct exchange *x);
-/* Rejects the request as access_may would, for a handler that has called users_may itself. */
+/* Rejects the request as access_may would. It is for a handler that has found by itself, with
+ * users_may, that the user lacks the permission. */
 void access_forbid(struct exchange *x, enum permission_type permission, struct view key);
 /* Rejects the request without naming the affected keys, which the user may not be allowed to know.
  * The argument `keys` is a phrase that the message uses in their place. */
 void access_forbid_unnamed(struct exchange *x, enum permission_type permission, const char *keys);
-/* Replaces the store hash in *status with an HMAC of it, unless this client may read all keys. The
- * plain hash would let a client test guesses of values. If no HMAC can be computed, the hash is
- * reported as unknown. */
+/* Replaces the hash of the store's content in *status with an HMAC of it, unless this client may
+ * read all keys. The plain hash would let a client test guesses of values. If no HMAC can be
+ * computed, the hash is reported as unknown. */
 void access_mask_hash(const struct exchange *x, struct service_status *status);
 
 #endif

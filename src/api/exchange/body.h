@@ -21,7 +21,8 @@ bool body_is_announced(const struct exchange *x);
 /* Receives the whole body into x->request->body.received. Returns false if it has sent an error
  * response. */
 bool body_receive(struct exchange *x, struct body_limit limit);
-/* Calls body_receive for the value of a key, with -max-value-size as the limit. */
+/* Receives a body that is the value of a key, like body_receive, with -max-value-size as the
+ * limit. */
 bool body_receive_value(struct exchange *x);
 
 /* A body that is too large to buffer. A worker reads it in pieces. */

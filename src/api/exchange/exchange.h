@@ -41,7 +41,7 @@ struct requested_permission {
     bool is_prefix;
 };
 
-/* The state of a health request while it runs its checks. */
+/* The state of a request to a health endpoint while the request runs its checks. */
 struct health_progress {
     unsigned selected; /* the checks to run, as one bit per check */
     unsigned current;
@@ -59,8 +59,8 @@ struct exchange {
     /* dispatch.c and access.c set the fields of this group before the handler runs. Later
      * permission checks update some of them. */
     const struct action *action;
-    /* The group under which the request is counted and logged. It is that of `action`, unless the
-     * handler sets another. */
+    /* The group of similar requests under which this request is counted and logged. The group comes
+     * from `action`, unless the handler sets another. */
     enum request_family type;
     /* The part of the path that follows the route's path, as received (not percent-decoded). */
     struct view rest;
@@ -69,9 +69,10 @@ struct exchange {
     /* The step that restarts the request from its admission check, for example after the users have
      * changed. */
     exchange_step *begin_again;
-    /* The version of the user table when the request was admitted. */
+    /* The version number of the user table when the request was admitted. The number increases with
+     * each user change. */
     uint64_t users_version;
-    /* The last permission that the request was found to have. */
+    /* The permission that the request's last successful permission check was for. */
     struct requested_permission last_permission;
     /* The inquiry (auth/inquiry.h) that the request is waiting for. */
     struct inquiry *inquiry;
@@ -85,8 +86,9 @@ struct exchange {
     struct exceeded_limit exceeded; /* the rate limit that the request has exceeded, if any */
     /* For a write, the number of bytes that had arrived when the rate limits were checked. */
     uint64_t throttled_bytes;
-    /* For a watch, the user's usage record (auth/throttle.h) in which the watch is counted. The
-     * exchange must release that count, unless the watch's stream has taken it over. */
+    /* For a watch, the user's usage record (auth/throttle.h), which counts the watch against the
+     * user's limit on watches. The exchange must remove the watch from that count when the request
+     * ends, unless the watch's stream has taken over that duty. */
     struct meter *watch_meter;
 
     /* The key or prefix that the request refers to. The handler sets it. */
@@ -100,21 +102,24 @@ struct exchange {
     unsigned write_tries;
     /* The index up to which the client of a watch already has all changes (watch.c). */
     uint64_t watch_since;
-    /* The query parameter `seen` of a transaction, or 0 if it is absent (txn.c). */
+    /* The query parameter `seen` of a transaction, or 0 if it is absent. The transaction fails if a
+     * key with its prefix has been written after this revision (txn.c). */
     uint64_t txn_seen;
-    /* A copy of the key in the first line of a transaction. The field `key` points to it
-     * (txn.c). */
+    /* The body of a transaction has one operation per line. This is a copy of the key in the first
+     * line, and the field `key` points to the copy (txn.c). */
     struct bytes txn_key;
-    /* The TXN_COMPARE steps for the conditions in a transaction's lines (txn.c). */
+    /* The conditions in a transaction's lines, encoded as comparisons (TXN_COMPARE in wire/txn.h)
+     * by txn.c. */
     struct bytes txn_conditions;
     /* The conditions of a transaction that did not hold (txn.c). */
     struct command_failures txn_failed;
-    struct health_progress health; /* used by health_checks.c */
+    struct health_progress health; /* the progress of a health request (health_checks.c) */
 
     /* The fields of this group are internal to the functions in this header. */
     exchange_step *worker_step; /* the step that is waiting for a worker */
     struct call *call;
-    http_step *on_resume;                 /* the step that runs first when `call` has ended */
+    /* The callback that runs first when `call` has ended, before `after_call`. */
+    http_step *on_resume;
     exchange_step *after_call;            /* the handler's step that follows the read or write */
     enum service_consistency consistency; /* the consistency of the last read */
 
@@ -135,18 +140,19 @@ void exchange_free(struct http_request *request);
 /* Schedules a step that may block to run in a worker. If the caller is already in a worker, the
  * step runs immediately. */
 void exchange_in_worker(struct exchange *x, exchange_step *step);
-/* Reserves `bytes` of the request memory budget (front/memory.h), and then runs `step` in a worker.
- * The request occupies no worker while it waits for the memory, and is rejected with status 429 if
- * the wait takes too long. If the caller is already in a worker, `bytes` must be 0. */
+/* All requests together may use a limited amount of memory, the request memory budget
+ * (front/memory.h). This function reserves `bytes` of that budget, and then runs `step` in a
+ * worker. The request occupies no worker while it waits for the memory, and is rejected with status
+ * 429 if the wait takes too long. If the caller is already in a worker, `bytes` must be 0. */
 void exchange_in_worker_with_memory(struct exchange *x, uint64_t bytes, exchange_step *step);
 /* Reserves request memory for the value that has just been read. Returns false, without sending a
  * response, if the memory is not available at present. */
 bool exchange_claim_value(struct exchange *x);
 /* Returns how many bytes of a body or value a worker may hold without reserving request memory. */
 uint64_t exchange_worker_allowance(const struct exchange *x);
-/* Increases the memory reservation to cover `received_bytes`, for a transaction whose body has no
- * Content-Length. Call it in the request's worker, because it may block. Returns false, without
- * sending a response, if the memory is not granted. */
+/* Increases the request's reservation of request memory to cover `received_bytes`, for a
+ * transaction whose body has no Content-Length. Call it in the request's worker, because it may
+ * block. Returns false, without sending a response, if the memory is not granted. */
 bool exchange_claim_txn(struct exchange *x, uint64_t received_bytes);
 /* Responds with status 429, because the request memory budget is exhausted. */
 void exchange_refuse_for_memory(struct exchange *x);
@@ -198,8 +204,8 @@ void exchange_peek(struct exchange *x, struct view key, enum service_consistency
  * The request is rejected if the user has lost the permission to read the key by then. Call it only
  * in the event loop. */
 void exchange_wait(struct exchange *x, uint64_t revision, unsigned ms, exchange_step *next);
-/* Waits until scans of the store are as recent as `consistency` requires, without reading any key.
- * Call it only in the event loop. */
+/* Waits until scans (reads of several keys) of the store are as recent as `consistency` requires,
+ * without reading any key. Call it only in the event loop. */
 void exchange_barrier(struct exchange *x, enum service_consistency consistency, exchange_step *next);
 
 #endif

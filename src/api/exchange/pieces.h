@@ -1,6 +1,6 @@
 /* pieces.h -- sends a response with status 200 in pieces, while the handler is still reading the
- * store. The handler appends the body to x->scratch->text. Call these functions only in a worker
- * thread, because they may wait for the client.
+ * store. The handler appends the body to its thread's buffer x->scratch->text. Call these functions
+ * only in a worker thread, because they may wait for the client.
  *
  * A body of up to 64 KiB has a Content-Length, and a longer body is chunked. If a chunked body
  * cannot be completed, the connection is closed without the last chunk. */
@@ -11,10 +11,11 @@
 
 #include "api/exchange/exchange.h"
 
-/* Sends the buffered text if it fills a piece, preceded by the headers if they have not been sent.
- * Returns false if the client needs no more, because it has disconnected or the method is HEAD. */
+/* Sends the buffered part of the body once it has reached the size of a piece. The headers, with
+ * the Content-Type `type`, are sent before the first piece. Returns false if the client needs no
+ * more, because it has disconnected or the method is HEAD. */
 bool pieces_send_if_full(struct exchange *x, const char *type);
-/* Sends the remaining text, and completes the response. */
+/* Sends the rest of the buffered body, and completes the response. */
 void pieces_end(struct exchange *x, const char *type);
 /* Aborts a response whose body is incomplete. If nothing has been sent yet, it responds with status
  * 503 and the message `text`. */

@@ -10,7 +10,7 @@
 #include "api/exchange/exchange.h"
 #include "wire/history_filter.h"
 
-/* Zero the struct before use, and do not move or copy it. */
+/* The parsed parameters. Zero the struct before use, and do not move or copy it. */
 struct filter_query {
     struct history_choice rows;
     bool has_all_keys; /* true if one of the prefixes is empty, or no prefix was given */
@@ -23,7 +23,7 @@ struct filter_query {
 bool filter_query_take_prefixes(struct exchange *x, struct filter_query *c);
 bool filter_query_take_user(struct exchange *x, const char *name, struct filter_query *c);
 bool filter_query_take_kinds(struct exchange *x, struct filter_query *c);
-/* Checks the permission for each prefix, as access_may does. */
+/* Checks that the request's user has the permission for each prefix in `c`, as access_may does. */
 bool filter_query_is_allowed(struct exchange *x, enum permission_type permission, const struct filter_query *c);
 void filter_query_clear(struct filter_query *c);
 

@@ -28,8 +28,8 @@ struct listing_query {
     uint64_t preview_bytes;
 };
 
-/* Opens the range of the keys that begin with x->key, as of x->at. Returns NULL if it has sent an
- * error response. */
+/* Opens a read of the keys that begin with x->key, as of the revision or time x->at. Returns NULL
+ * if it has sent an error response. */
 struct service_range *listing_open(struct exchange *x, const struct listing_query *query,
                                    enum service_consistency consistency);
 

@@ -8,8 +8,9 @@
 #include "base/bytes.h"
 #include "front/stream.h"
 
-/* A protocol for http_response_continue. It streams the changes after x->watch_since to the keys
- * that begin with x->key, for as long as x->user may read those keys. */
+/* The callbacks with which http_response_continue streams the body of a watch's response. The body
+ * has the changes to the keys that begin with x->key, starting after the index x->watch_since. The
+ * stream continues for as long as x->user may read those keys. */
 extern const struct stream_protocol watch_lines_protocol;
 
 /* Appends the line that tells the client that it has received all changes up to the entry

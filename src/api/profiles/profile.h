@@ -1,5 +1,6 @@
-/* profile.h -- functions shared by the profiles that emulate other systems (raftd-profiles(7)). The
- * profiles are frozen, and get no new features. */
+/* profile.h -- functions shared by the profiles that emulate other systems (raftd-profiles(7)). A
+ * "profile" is an alternative API on the client port. The profiles are frozen, and get no new
+ * features. */
 #ifndef API_PROFILES_PROFILE_H
 #define API_PROFILES_PROFILE_H
 
@@ -10,8 +11,9 @@
 #include "auth/users.h"
 #include "base/bytes.h"
 
-/* Sets x->key to x->rest, percent-decoded once as under /db/. Returns false, after sending an error
- * response, if the key is invalid or the user lacks the permission for it. */
+/* Sets x->key to the part of the path that follows the route (x->rest), percent-decoded once as in
+ * raftd's own /db/ paths. Returns false, after sending an error response, if the key is invalid or
+ * the user lacks the permission for it. */
 bool profile_take_key(struct exchange *x, enum permission_type permission);
 /* Reads the key that profile_take_key finds in the path, and then runs `next`, which responds. */
 void profile_get(struct exchange *x, exchange_step *next);

@@ -15,8 +15,8 @@ struct node;
 void last_uses_add_to_response(struct users *users, json_t *response);
 
 struct last_uses {
-    /* For each user, the time since its last request and, during a token rotation, since the last
-     * request with its old token. Read them with last_uses_of. */
+    /* For each user, the time since its last request and, while its token is being replaced
+     * (rotated), since the last request with its old token. Read them with last_uses_of. */
     json_t *ages, *old_token_ages;
     /* The names of the members whose data is missing from `ages` and from `old_token_ages`. */
     json_t *unheard, *old_token_unheard;

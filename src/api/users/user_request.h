@@ -27,7 +27,9 @@ struct user_request {
     /* The roles and permissions in the request, as lists (wire/auth/auth.h). */
     struct bytes roles, permissions;
     struct rate_limits limits; /* each limit is AUTH_LIMIT_UNCHANGED unless the request sets it */
-    bool finish, cancel;       /* finish or cancel a token rotation; at most one is true */
+    /* True to finish or to cancel the replacement of a user's token (a rotation). At most one of
+     * the two is true. */
+    bool finish, cancel;
     bool on;
     bool force, dry_run;
     uint64_t deadline_ms; /* the deadline for all of the request's service calls, by clock_now_ms */
