@@ -12,6 +12,7 @@
 #include "base/check.h"
 #include "base/logger.h"
 #include "base/text.h"
+#include "wire/auth/file_users.h"
 #include "wire/txn.h"
 
 #define FIRST_KEY view_of("", 1) /* no key is empty */
@@ -682,6 +683,20 @@ void users_visit(struct users *users, users_visitor *visit, void *context)
     for (struct view rest = bytes_view(&names); rest.size > 0;)
         (void)users_visit_one(users, text_cut(&rest, '\0'), visit, context);
     bytes_clear(&names);
+}
+
+static void append_file_user(void *list, const struct user_info *info)
+{
+    const struct file_user user = {
+        .name = info->name, .roles = info->roles, .permissions = info->permissions, .has_token = info->token_count > 0};
+
+    if (info->source == USER_OF_FILE)
+        file_users_append(list, &user);
+}
+
+void users_list_file(struct users *users, struct bytes *list)
+{
+    users_visit(users, append_file_user, list);
 }
 
 enum user_source users_source_of(struct users *users, struct view name)

@@ -212,5 +212,7 @@ void users_visit(struct users *users, users_visitor *visit, void *context);
 bool users_visit_one(struct users *users, struct view name, users_visitor *visit, void *context);
 /* Returns the source of the user `name`, which is USER_OF_FILE if both sources have that name. */
 enum user_source users_source_of(struct users *users, struct view name);
+/* Appends the users of the users file to a list (wire/auth/file_users.h), in ascending order. */
+void users_list_file(struct users *users, struct bytes *list);
 
 #endif

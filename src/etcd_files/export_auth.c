@@ -10,6 +10,7 @@
 #include "etcd_files/export_pairs.h"
 #include "etcd_files/fields.h"
 #include "wire/auth/auth_lists.h"
+#include "wire/auth/file_users.h"
 
 /* Field numbers of etcd's messages. */
 enum { FIELD_NAME = 1 };
@@ -26,7 +27,7 @@ struct exporting {
     struct export_pairs *pairs;
     struct export_auth_info *info;
     bool has_root;
-    size_t file_users_added;
+    struct view file_users; /* those that have not been added yet */
     struct bytes message, added_roles, roles;
 };
 
@@ -78,17 +79,27 @@ static void encode_user(struct exporting *x, const struct auth_record *user)
     pb_close(&x->message, opened);
 }
 
+/* The password of an ordinary user named root must not become that of an administrator. */
+static void make_administrator(struct exporting *x, struct auth_record *root)
+{
+    x->has_root = true;
+    auth_names_append(&x->added_roles, root->name);
+    if (x->options->root_password.size > 0) {
+        root->password = x->options->root_password;
+        root->no_password = false;
+    } else if (!auth_names_have(root->roles, root->name)) {
+        root->password = view_of(NULL, 0);
+        x->info->has_added_root = true;
+    }
+}
+
 static void add_user(struct exporting *x, struct auth_record user, bool has_token)
 {
     const struct export_auth_options *o = x->options;
 
     bytes_reset(&x->added_roles);
-    if (auth_is_root(user.name) && o->root_password.size > 0) {
-        x->has_root = true;
-        user.password = o->root_password;
-        user.no_password = false;
-        auth_names_append(&x->added_roles, user.name);
-    }
+    if (auth_is_root(user.name) && x->info->is_enabled)
+        make_administrator(x, &user);
     if (user.permissions.size > 0)
         generate_role(x, &user);
     bytes_reset(&x->roles);
@@ -116,17 +127,15 @@ static bool would_be_activated(const struct exporting *x, const struct auth_reco
 static bool add_file_users(struct exporting *x, const struct view *last)
 {
     bool has_last = false;
+    struct file_user u;
 
-    for (; x->file_users_added < x->options->file_user_count; x->file_users_added++) {
-        const struct export_file_user *u = &x->options->file_users[x->file_users_added];
-
-        if (last != NULL && view_compare(u->name, *last) > 0)
+    for (struct view rest = x->file_users; file_users_take(&rest, &u); x->file_users = rest) {
+        if (last != NULL && view_compare(u.name, *last) > 0)
             break;
         add_user(
-            x,
-            (struct auth_record){.kind = AUTH_USER, .name = u->name, .roles = u->roles, .permissions = u->permissions},
-            u->has_token);
-        has_last = last != NULL && view_equal(u->name, *last);
+            x, (struct auth_record){.kind = AUTH_USER, .name = u.name, .roles = u.roles, .permissions = u.permissions},
+            u.has_token);
+        has_last = last != NULL && view_equal(u.name, *last);
     }
     return has_last;
 }
@@ -135,7 +144,11 @@ static void add_stored_user(struct exporting *x, const struct auth_record *user)
 {
     const bool is_shadowed = add_file_users(x, &user->name);
 
-    if (!is_shadowed && !would_be_activated(x, user))
+    if (is_shadowed)
+        return;
+    if (would_be_activated(x, user))
+        x->info->inactive_users++;
+    else
         add_user(x, *user, user->token.size > 0);
 }
 
@@ -166,19 +179,20 @@ void export_auth(struct reader *backup, const struct export_auth_options *option
     struct exporting x = {.options = options,
                           .metadata = &backup->header.metadata.auth,
                           .pairs = pairs,
+                          .file_users = options->file_users,
                           .info = info,
                           .message.limit = BYTES_NO_LIMIT,
                           .added_roles.limit = BYTES_NO_LIMIT,
                           .roles.limit = BYTES_NO_LIMIT};
     struct record record;
 
-    *info = (struct export_auth_info){.mode = options->file_user_count > 0 ? AUTH_MODE_USERS
+    *info = (struct export_auth_info){.mode = options->file_users.size > 0 ? AUTH_MODE_USERS
                                                                            : dump_auth_mode(&backup->header)};
     info->is_enabled = info->mode == AUTH_MODE_USERS || options->root_password.size > 0;
     while (!backup->in_lines && dump_read_auth(backup, &record))
         add_record(&x, &record);
     (void)add_file_users(&x, NULL);
-    if (options->root_password.size > 0 && !x.has_root)
+    if (info->is_enabled && !x.has_root)
         add_user(&x, (struct auth_record){.kind = AUTH_USER, .name = view_of_text(AUTH_ROOT)}, false);
     add_settings(&x);
     bytes_clear(&x.message);

@@ -7,23 +7,20 @@
  * - etcd grants permissions only to roles, so a user's direct permissions become a generated role.
  * - etcd has no rate limits.
  *
+ * There is one exception. With authentication enabled, etcd expires leases and checks its health as
+ * the administrator "root". If there is no such administrator, the export adds one without a
+ * password, and a client certificate with that name can then use it.
+ *
  * The original records are also copied to the extra bucket (buckets.h). */
 #ifndef ETCD_FILES_EXPORT_AUTH_H
 #define ETCD_FILES_EXPORT_AUTH_H
 
 #include "wire/reader.h"
 
-/* A user of a -users file. It shadows a stored user of the same name. */
-struct export_file_user {
-    struct view name;
-    struct view roles, permissions; /* as in struct auth_record */
-    bool has_token;
-};
-
 struct export_auth_options {
-    /* If there is any file user, authentication is enabled. The names must ascend. */
-    const struct export_file_user *file_users;
-    size_t file_user_count;
+    /* The users of the -users file (wire/auth/file_users.h), in ascending order. Each shadows a
+     * stored user of the same name. Unless the list is empty, authentication is enabled. */
+    struct view file_users;
     /* Unless this is empty, authentication is enabled, and etcd gets the administrator "root" with
      * this bcrypt hash. An import then ignores the extra bucket. */
     struct view root_password;
@@ -33,10 +30,13 @@ struct export_auth_options {
 };
 
 struct export_auth_info {
-    enum auth_mode mode;    /* the credentials that raftd required */
-    bool is_enabled;        /* etcd will require users to log in */
-    bool has_administrator; /* a user with the role root has a password */
-    uint64_t users, roles;  /* `roles` includes the generated ones */
+    /* True if "root" was not an administrator, and now is one without a password. */
+    bool has_added_root;
+    uint64_t inactive_users; /* omitted, because enabling authentication would activate them */
+    enum auth_mode mode;     /* the credentials that raftd required */
+    bool is_enabled;         /* etcd will require users to log in */
+    bool has_administrator;  /* a user with the role root has a password */
+    uint64_t users, roles;   /* `roles` includes the generated ones */
 };
 
 struct export_pairs;

@@ -8,6 +8,8 @@ libwire_a_SOURCES = \
 	src/wire/auth/auth_lists.h \
 	src/wire/auth/auth_update.c \
 	src/wire/auth/auth_update.h \
+	src/wire/auth/file_users.c \
+	src/wire/auth/file_users.h \
 	src/wire/auth/permission.c \
 	src/wire/auth/permission.h \
 	src/wire/backup_name.c \

@@ -15,7 +15,7 @@
 #include "wire/jsonl/jsonl.h"
 #include "wire/limits.h"
 
-#define BBOLT_MAGIC_AT 16u
+#define BBOLT_MAGIC_AT (READER_BBOLT_MAGIC_END - sizeof(uint32_t))
 
 struct reader *reader_new(reader_source *source, void *context, uint64_t size)
 {
@@ -55,7 +55,7 @@ void reader_free(struct reader *r)
 
 bool reader_has_bbolt(struct reader *r)
 {
-    if (!reader_has(r, BBOLT_MAGIC_AT + sizeof(uint32_t)))
+    if (!reader_has(r, READER_BBOLT_MAGIC_END))
         return false;
     /* The file begins with the number of its first page. */
     return codec_get_u64(r->rest.data) == 0 && codec_get_u32(r->rest.data + BBOLT_MAGIC_AT) == READER_BBOLT_MAGIC;

@@ -63,6 +63,8 @@ void reader_free(struct reader *r);
 /* reader_has_bbolt returns whether the input is a bbolt file, such as an etcd snapshot
  * (etcd_files/import.h). It consumes no input. */
 #define READER_BBOLT_MAGIC 0xed0cdaedu
+/* Bytes from the start of the file to the end of the magic number. */
+#define READER_BBOLT_MAGIC_END 20u
 bool reader_has_bbolt(struct reader *r);
 /* Reads the header of a backup, which is either a dump, optionally with a seal, or JSON Lines. */
 bool reader_begin_backup(struct reader *r);

@@ -715,9 +715,10 @@ void service_backup_open(struct node *n, enum backup_scope scope, enum service_c
     pthread_mutex_unlock(&n->lock);
 }
 
-void service_backup_use_etcd_format(struct service_backup *b, struct service_result *r)
+void service_backup_use_etcd_format(struct service_backup *b, struct view file_users, struct service_result *r)
 {
     (void)b;
+    (void)file_users;
     r->code = SERVICE_FAILED;
     snprintf(r->text, sizeof r->text, "the fake has no real dump to convert");
 }

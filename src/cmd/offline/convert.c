@@ -31,9 +31,8 @@ struct conversion {
     const char *password_file, *users_file; /* NULL: not given */
     /* The target's name until it is complete, and the prefix of temporary files. */
     struct path draft;
-    struct bytes root_password;          /* a bcrypt hash, or empty */
-    struct export_file_user *file_users; /* each has one allocation, at name.data */
-    size_t file_user_count;
+    struct bytes root_password; /* a bcrypt hash, or empty */
+    struct bytes file_users;    /* wire/auth/file_users.h */
 
     FILE *stream;
     struct reader *input;      /* reads `stream` or `dump` */
@@ -48,22 +47,6 @@ struct conversion {
 
 /* ---- the options ---- */
 
-static void add_file_user(void *context, const struct user_info *info)
-{
-    struct conversion *c = context;
-    struct bytes copy = {.limit = BYTES_NO_LIMIT};
-
-    bytes_append(&copy, info->name.data, info->name.size);
-    bytes_append(&copy, info->roles.data, info->roles.size);
-    bytes_append(&copy, info->permissions.data, info->permissions.size);
-    c->file_users = xrealloc(c->file_users, (c->file_user_count + 1) * sizeof *c->file_users);
-    c->file_users[c->file_user_count++] = (struct export_file_user){
-        .name = view_of(copy.data, info->name.size),
-        .roles = view_of(copy.data + info->name.size, info->roles.size),
-        .permissions = view_of(copy.data + info->name.size + info->roles.size, info->permissions.size),
-        .has_token = info->token_count > 0};
-}
-
 static int load_users_file(struct conversion *c, struct why *why)
 {
     struct users *users = users_new();
@@ -72,7 +55,7 @@ static int load_users_file(struct conversion *c, struct why *why)
     users_take_certificates(users, hash); /* so that a user needs no token */
     const int err = users_load(users, c->users_file, hash, why);
     if (err == 0)
-        users_visit(users, add_file_user, c);
+        users_list_file(users, &c->file_users);
     users_free(users);
     return err;
 }
@@ -163,8 +146,7 @@ static int read_source(struct conversion *c, struct why *why)
                                            .dump = c->dump,
                                            .scratch = c->draft.text,
                                            .seed = clock_random(),
-                                           .auth = {.file_users = c->file_users,
-                                                    .file_user_count = c->file_user_count,
+                                           .auth = {.file_users = bytes_view(&c->file_users),
                                                     .root_password = bytes_view(&c->root_password),
                                                     .on_token_user = add_token_user,
                                                     .context = c},
@@ -226,13 +208,33 @@ static int write_target(struct conversion *c, struct why *why)
                    export_reader(c->export)->size + DUMP_SEAL_SIZE, err_text(err));
 }
 
-/* The rename would replace a device, a pipe or a link, where the user meant to write into it. */
-static int check_target(const char *target, struct why *why)
+static bool is_snapshot_or_empty(const char *path)
 {
-    struct stat st;
+    uint8_t head[READER_BBOLT_MAGIC_END];
+    const int size = file_load(path, head, sizeof head);
+    struct reader *r = reader_of_view(view_of(head, (size_t)MAX(size, 0)));
+    const bool is_snapshot = reader_has_bbolt(r);
 
-    if (strcmp(target, "-") == 0 || (lstat(target, &st) == 0 && !S_ISREG(st.st_mode)))
+    reader_free(r);
+    return is_snapshot || size == 0;
+}
+
+/* Swapped arguments must not destroy a backup. The rename would also replace a device, a pipe or a
+ * link, where the user meant to write into it. */
+static int check_target(const struct conversion *c, struct why *why)
+{
+    const char *target = c->target;
+    struct stat st;
+    const bool exists = lstat(target, &st) == 0;
+
+    if (strcmp(target, "-") == 0 || (exists && !S_ISREG(st.st_mode)))
         return why_set(why, ERR_INVALID, "%.200s is not a regular file: specify the name of the new snapshot", target);
+    if (path_is_within(target, c->source) || path_is_within(c->draft.text, c->source))
+        return why_set(why, ERR_INVALID, "writing %.200s would change the source: specify another name", target);
+    if (exists && !is_snapshot_or_empty(target))
+        return why_set(why, ERR_EXISTS,
+                       "%.200s exists, and is not an etcd snapshot: specify the source first, and then a new name",
+                       target);
     return 0;
 }
 
@@ -248,7 +250,13 @@ static void print_authentication(const struct conversion *c, const struct export
         printf("etcd has no tokens. These users need a password (etcdctl user passwd) or a certificate:\n%.*s",
                (int)c->token_users.size, (const char *)c->token_users.data);
     if (auth->mode == AUTH_MODE_USERS && !c->backup->header.metadata.auth.is_on && c->users_file == NULL)
-        printf("Warning: the cluster had a users file. To include its users, convert again with -users FILE.\n");
+        printf("Warning: the cluster had a users file. Its users are missing, and the stored users that it\n"
+               "shadows can log in again. Convert again with -users FILE.\n");
+    if (auth->has_added_root)
+        printf("etcd needs an administrator named root, so the snapshot has one, without a password.\n");
+    if (auth->inactive_users > 0)
+        printf("Omitted: %" PRIu64 " user%s of an etcd that had authentication disabled.\n", auth->inactive_users,
+               text_plural(auth->inactive_users));
     if (auth->is_enabled && !auth->has_administrator)
         printf("Warning: no administrator has a password. Unless one has a client certificate, convert again\n"
                "with -root-password FILE.\n");
@@ -270,6 +278,8 @@ static void print_result(const struct conversion *c)
     if (info->keys_with_ttl > 0)
         printf("Keys with a TTL, each of which gets a lease of its own: %" PRIu64 ".\n", info->keys_with_ttl);
     print_authentication(c, &info->auth);
+    if (c->of_etcd != NULL)
+        etcd_file_print_warnings(etcd_file_finish(c->of_etcd));
     printf("Restore it with etcdutl snapshot restore; see raftd-etcd(7), RETURNING TO ETCD.\n");
 }
 
@@ -284,9 +294,7 @@ static void conversion_clear(struct conversion *c)
     dump_file_free(c->dump);
     if (c->stream != NULL)
         fclose(c->stream);
-    for (size_t i = 0; i < c->file_user_count; i++)
-        free((void *)(uintptr_t)c->file_users[i].name.data);
-    free(c->file_users);
+    bytes_clear(&c->file_users);
     bytes_clear(&c->root_password);
     bytes_clear(&c->token_users);
 }
@@ -294,7 +302,7 @@ static void conversion_clear(struct conversion *c)
 static int convert(struct conversion *c, struct why *why)
 {
     struct why cause = {""};
-    int err = check_target(c->target, why);
+    int err = check_target(c, why);
 
     if (err == 0 && c->users_file != NULL)
         err = load_users_file(c, why);
@@ -310,7 +318,8 @@ static int convert(struct conversion *c, struct why *why)
 
 int convert_main(int argc, char **argv)
 {
-    struct conversion c = {.root_password.limit = BYTES_NO_LIMIT, .token_users.limit = BYTES_NO_LIMIT};
+    struct conversion c = {
+        .file_users.limit = BYTES_NO_LIMIT, .root_password.limit = BYTES_NO_LIMIT, .token_users.limit = BYTES_NO_LIMIT};
     const char *arguments[2] = {NULL, NULL};
     const struct subcommand command = {
         .name = "convert",

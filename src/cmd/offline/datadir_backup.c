@@ -1,6 +1,6 @@
 #include "cmd/offline/datadir_backup.h"
 
-#include <stdlib.h>
+#include <sys/stat.h>
 
 #include "cmd/limits.h"
 #include "store/datadir.h"
@@ -96,13 +96,15 @@ static int check_member(const struct datadir *d, struct why *why)
 
 int datadir_backup(const char *path, const char *scratch, struct dump_file *file, struct why *why)
 {
-    struct path directory = path_add(scratch, ".XXXXXX");
+    const struct path directory = path_add(scratch, ".store");
     struct datadir *d = NULL;
     int err = datadir_open_read_only(path, &d, why);
 
     if (err == 0)
         err = check_member(d, why);
-    if (err == 0 && mkdtemp(directory.text) == NULL)
+    if (err == 0) /* an interrupted run may have left it */
+        err = file_remove_tree(directory.text, why);
+    if (err == 0 && mkdir(directory.text, 0700) != 0)
         err = file_failed(why, "create", directory.text);
     if (err == 0) {
         err = back_up_copy(d, directory.text, file, why);

@@ -7,8 +7,8 @@
 
 /* Writes the backup, with users, to `file`, which must be empty and open for writing. It includes
  * every entry of the log, as raftd recover would, because the member cannot know which of the last
- * entries were committed. These entries are applied to a temporary copy of the store, in a
- * directory whose name begins with `scratch`. */
+ * entries were committed. These entries are applied to a temporary copy of the store, in the
+ * directory SCRATCH.store. */
 int datadir_backup(const char *path, const char *scratch, struct dump_file *file, struct why *why);
 
 #endif

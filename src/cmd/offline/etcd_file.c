@@ -127,14 +127,22 @@ static void print_users(const struct import_auth_info *auth)
                auth->invalid_permissions, text_plural(auth->invalid_permissions));
 }
 
+void etcd_file_print_warnings(const struct import_info *info)
+{
+    if (info->extra == IMPORT_EXTRA_STALE)
+        printf("etcd has changed the data since raftd exported it, so tokens, rate limits and lease owners are not "
+               "restored.\n");
+    if (!info->has_checksum)
+        printf("The file has no checksum, so corruption within a key or value cannot be detected. If it is a "
+               "member/snap/db,\n"
+               "it lacks the writes that were only in etcd's log when etcd stopped.\n");
+}
+
 void etcd_file_print_notes(const struct import_info *info)
 {
     printf("Skipped: %" PRIu64 " old revision%s, and etcd's members.\n", info->old_revisions,
            text_plural(info->old_revisions));
     print_users(&info->auth);
-    if (info->extra == IMPORT_EXTRA_STALE)
-        printf("etcd has changed the data since raftd exported it, so tokens, rate limits and lease owners are not "
-               "restored.\n");
     if (info->lost_leases == 1)
         printf("1 key has a lease that etcd has lost. It is kept without a lease, and does not expire.\n");
     if (info->lost_leases > 1)
@@ -143,10 +151,7 @@ void etcd_file_print_notes(const struct import_info *info)
     if (info->largest_value > OPTIONS_VALUE_SIZE_DEFAULT)
         printf("The largest value has %zu bytes. To write such values, raftd needs a higher -max-value-size.\n",
                info->largest_value);
-    if (!info->has_checksum)
-        printf("The file has no checksum, so corruption within a key or value cannot be detected. If it is a "
-               "member/snap/db,\n"
-               "it lacks the writes that were only in etcd's log when etcd stopped.\n");
+    etcd_file_print_warnings(info);
 }
 
 bool etcd_file_refuse_directory(const char *path)

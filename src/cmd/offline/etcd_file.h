@@ -26,7 +26,9 @@ struct reader *etcd_file_reader(struct etcd_file *f);
 /* Returns a summary of the import. Call it when reading has ended, before printing anything
  * else. */
 const struct import_info *etcd_file_finish(struct etcd_file *f);
-/* Prints what a restore leaves out, and other information that the user needs. */
+/* Prints a warning if the file has no checksum, or if its extra bucket is stale. */
+void etcd_file_print_warnings(const struct import_info *info);
+/* Prints what a restore leaves out and what it imports, followed by the warnings above. */
 void etcd_file_print_notes(const struct import_info *info);
 
 /* Returns whether `path` is an etcd data directory. If so, prints a line to stderr that names the

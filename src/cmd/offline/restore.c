@@ -220,6 +220,8 @@ static void print_result(const struct restoration *r, const struct import_info *
         etcd_file_print_notes(etcd);
     else
         print_users(r);
+    if (etcd == NULL && r->of_etcd != NULL)
+        etcd_file_print_warnings(etcd_file_finish(r->of_etcd));
     print_next_step(r);
     if ((etcd != NULL ? etcd->keys : r->backup->keys) == 0)
         fprintf(stderr,

@@ -67,6 +67,7 @@ static bool verify_snapshot_of_etcd(const char *name, FILE *file, struct reader 
 
     if (whole && facts->extra == IMPORT_EXTRA_USED) {
         print_backup(name, "backup in etcd's format", etcd_file_reader(f));
+        etcd_file_print_warnings(facts);
     } else if (whole) {
         printf("%s: a whole snapshot of etcd: %" PRIu64 " key%s and %" PRIu64 " lease%s as of revision %" PRIu64 "\n",
                name, facts->keys, text_plural(facts->keys), facts->leases, text_plural(facts->leases), facts->revision);

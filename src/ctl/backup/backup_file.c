@@ -89,6 +89,10 @@ static void convert_etcd_snapshot(struct spool *file, enum backup_use use)
     }
     progress_end(&progress);
     exit_if_invalid(dump, file, use);
+    if (!import_info(import)->has_checksum)
+        warnx("%s has no checksum, so corruption can go undetected; a member/snap/db also lacks the writes that were "
+              "only in etcd's log",
+              file->name);
     reader_free(dump);
     import_free(import);
     reader_free(in);

@@ -323,16 +323,28 @@ static void send_next_blob(struct rpc *r)
     }
 }
 
+/* etcd has no users file, so its users are exported, and the stored users that they shadow are
+ * not. */
+static void use_etcd_format(struct rpc *r, struct backup_stream *s, enum backup_scope scope)
+{
+    struct bytes file_users = {.limit = BYTES_NO_LIMIT};
+
+    if (scope == BACKUP_WITH_USERS)
+        users_list_file(r->api->users, &file_users);
+    service_backup_use_etcd_format(s->backup, bytes_view(&file_users), r->result);
+    bytes_clear(&file_users);
+}
+
 static void open_backup(struct rpc *r)
 {
     const bool is_administrator = users_may(r->api->users, &r->caller.user, PERMISSION_ADMIN, NO_KEY);
+    const enum backup_scope scope = is_administrator ? BACKUP_WITH_USERS : BACKUP_OF_KEYS;
     struct backup_stream *s = r->kept;
 
     CHECK(rpc_is_offloaded(r));
-    service_backup_open(r->api->node, is_administrator ? BACKUP_WITH_USERS : BACKUP_OF_KEYS, s->consistency,
-                        SERVICE_DEADLINE_MS, &s->backup, r->result);
+    service_backup_open(r->api->node, scope, s->consistency, SERVICE_DEADLINE_MS, &s->backup, r->result);
     if (r->result->code == SERVICE_OK && r->api->options.etcd.sends_etcd_snapshots)
-        service_backup_use_etcd_format(s->backup, r->result);
+        use_etcd_format(r, s, scope);
     if (!rpc_check_result(r))
         return;
     s->unsent_bytes = roundup(service_backup_info(s->backup)->size, DUMP_SEAL_BLOCK);

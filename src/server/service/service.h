@@ -358,10 +358,11 @@ struct service_backup_info {
  * progress, and NO_SPACE if the file does not fit. */
 void service_backup_open(struct node *n, enum backup_scope scope, enum service_consistency c, unsigned deadline_ms,
                          struct service_backup **out, struct service_result *r);
-/* Makes service_backup_read return the pages of a snapshot in etcd's format, without the final
- * SHA-256, and changes the size in service_backup_info accordingly. Call it before any read. It
- * reads the whole backup once, and sets r->code if it fails. */
-void service_backup_use_etcd_format(struct service_backup *b, struct service_result *r);
+/* Makes service_backup_read return the pages of a snapshot in etcd's format, without the SHA-256
+ * that ends such a file, and changes the size in service_backup_info accordingly. The snapshot also
+ * gets the users in `file_users` (wire/auth/file_users.h). Call this before any read. It reads the
+ * whole backup once, and sets r->code if it fails. */
+void service_backup_use_etcd_format(struct service_backup *b, struct view file_users, struct service_result *r);
 const struct service_backup_info *service_backup_info(const struct service_backup *b);
 /* Appends up to `size` further bytes of the dump (raftd-protocol(7)). Returns false at the end of
  * the dump, or on a read error. */

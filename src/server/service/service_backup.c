@@ -195,12 +195,13 @@ void service_scheduled_open(struct node *n, const struct backup_name *name, stru
     hand_out(b, out, r);
 }
 
-void service_backup_use_etcd_format(struct service_backup *b, struct service_result *r)
+void service_backup_use_etcd_format(struct service_backup *b, struct view file_users, struct service_result *r)
 {
     const struct export_options options = {.backup = b->reader,
                                            .dump = b->file,
                                            .scratch = datadir_path(b->node->datadir, DATADIR_SCRATCH),
                                            .seed = clock_random(),
+                                           .auth.file_users = file_users,
                                            .cancel = &b->node->leaving};
     const int err = dump_read_header(b->reader) ? export_open(&options, &b->export, NULL) : b->reader->err;
 

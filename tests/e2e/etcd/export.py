@@ -265,12 +265,12 @@ def a_users_file_keeps_etcd_closed():
     with etcd() as client:
         failure(client.range, key=b"a")
         same(login("old", "old"), None)
-    assert re.search("-users FILE.*-root-password", shell("raftd convert snapshot.db snapshot.db"), re.S)
+    assert re.search("-users FILE.*-root-password", shell("raftd convert snapshot.db new.db"), re.S)
     for wrong in b"", b"one\ntwo\n", "root".encode("utf-16"), b"x" * 73:
         (HOME / "password").write_bytes(wrong)
-        assert "one line" in shell("raftd convert -root-password password snapshot.db snapshot.db", check=False)
+        assert "one line" in shell("raftd convert -root-password password snapshot.db new.db", check=False)
     (HOME / "password").write_bytes(b"\xef\xbb\xbfroot\r\n")
-    shell("raftd convert -root-password password snapshot.db snapshot.db")
+    shell("raftd convert -root-password password snapshot.db new.db; mv new.db snapshot.db")
     restore_with_etcd()
     for server in etcd, raftd:
         with server(stop=signal.SIGTERM) as client:
@@ -288,15 +288,49 @@ def the_users_of_a_file_are_included_on_request():
         save()
     digest = hashlib.sha256(b"token").hexdigest()
     (HOME / "users").write_text(f"shadowed write:app/ sha256:{digest}\nzz read\n")
-    assert re.search(r"certificate:\n    shadowed\n(?! )", shell("raftd convert -users users snapshot.db snapshot.db"))
+    report = shell("raftd convert -users users snapshot.db new.db; mv new.db snapshot.db")
+    assert re.search(r"certificate:\n    shadowed\n(?! )", report)
     restore_with_etcd()
     with etcd():
         root = login("a", "stored")
-        same(root.user_list().users, ["a", "shadowed", "z", "zz"])
+        same(root.user_list().users, ["a", "root", "shadowed", "z", "zz"])
         same(login("shadowed", "stored"), None)
         root.user_password(name="shadowed", password="new")
         login("shadowed", "new").set(b"app/a")
         assert "permission denied" in failure(login("shadowed", "new").set, b"other")[1]
+
+
+@case()
+def etcd_gets_the_root_that_it_needs_and_no_shadowed_user():
+    begin()
+    ops, other = (hashlib.sha256(token).hexdigest() for token in (b"token", b"other"))
+    (HOME / "users").write_text(f"ops admin sha256:{ops}\nshadowed read:public/ sha256:{other}\n")
+    with raftd() as client:
+        for name in "boss", "root", "shadowed":
+            client.user_add(name=name, password="stored")
+        for name in "boss", "shadowed":
+            client.user_grant(user=name, role="root")
+    for has_ordinary_root in True, False:
+        with variable("RAFTD_USERS", HOME / "users"), raftd():
+            boss = login("boss", "stored")
+            if not has_ordinary_root:
+                boss.user_delete(name="root")
+            until(lambda: saves_a_lease(boss))
+        DATA.rename(HOME / "raftd")
+        restore_with_etcd()
+        with etcd():
+            same((login("root", "stored"), login("shadowed", "stored")), (None, None))
+            boss = login("boss", "stored")
+            same(boss.user_list().users, ["boss", "ops", "root", "shadowed"])
+            until(lambda: boss.get(b"brief") is None)
+        shutil.rmtree(DATA)
+        (HOME / "raftd").rename(DATA)
+
+
+def saves_a_lease(client):
+    client.set(b"brief", lease=client.grant(TTL=2).ID)
+    etcdctl("--user=ops:token", "snapshot", "save", SNAPSHOT)
+    return b"brief" in SNAPSHOT.read_bytes()
 
 
 # ---- the commands ----
@@ -327,6 +361,13 @@ def every_command_reads_the_snapshot():
         shell(f"raftd convert {source} out.db", check=False)
     shell("head -c -1 dump | raftd convert - out.db", check=False)
     same(list(HOME.glob("out.db*")), [])
+    shell("cp dump kept; cp dump z.db.part; head -c -32 snapshot.db >unsealed")
+    for arguments in "dump dump", "snapshot.db snapshot.db", "snapshot.db dump", "z.db.part z.db", f"{DATA} {DATA}/new":
+        shell(f"raftd convert {arguments}", check=False)
+    shell("cmp dump kept; cmp z.db.part kept")
+    for command in ["raftd verify unsealed", "raftd restore unsealed new", "raftd convert unsealed out.db",
+                    "raftctl get -from unsealed app/a"]:
+        assert "no checksum" in shell(command), command
 
 
 @case()
@@ -335,7 +376,7 @@ def the_option_selects_the_format():
     with variable("RAFTD_SNAPSHOT_FORMAT", "raftd"), raftd():
         save()
     same(SNAPSHOT.read_bytes()[:8], b"RFDDUMP1")
-    shell("raftd convert snapshot.db snapshot.db")
+    shell("raftd convert snapshot.db new.db; mv new.db snapshot.db")
     assert "etcd's format" in shell("raftd verify snapshot.db")
     assert "raftd or etcd" in shell("raftd -snapshot-format bbolt unused", check=False)
 
@@ -351,6 +392,7 @@ def convert_includes_the_log_and_changes_nothing():
         for number in range(200):
             client.set(b"k%d" % number)
     before = files()
+    (HOME / "snapshot.db.part.store/kv").mkdir(parents=True)  # as an interrupted run leaves it
     assert "200 keys" in shell(f"raftd convert {DATA} snapshot.db")
     assert files() == before
     same(sorted(path.name for path in HOME.iterdir()), ["data", "snapshot.db"])
