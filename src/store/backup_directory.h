@@ -24,8 +24,9 @@ struct kv_store;
 
 /* ---- the backups of all members ---- */
 
-/* Returns ERR_INVALID if `directory` is a URL instead of a path. Release 0.4.0 treated a URL as a
- * path, and created a directory with that name. If such a directory exists, the URL is accepted. */
+/* Returns ERR_INVALID if `directory` is a URL instead of a path. The exception is a URL that names
+ * an existing local directory: release 0.4.0 treated a URL as a path, and created such
+ * directories. */
 int backup_directory_check_path(const char *directory, struct why *why);
 /* Lists the backups that are regular files, sorted by name. A missing directory has none. */
 int backup_directory_list(const char *directory, struct backup_files *out, struct why *why);
@@ -40,15 +41,15 @@ struct backup_directory {
     const atomic_bool *cancel; /* when it becomes true, long calls end with ERR_STOPPED */
 };
 
-/* Creates the directory if needed, and removes any draft that a crash has left. */
+/* Creates the directory if needed, and removes any unfinished backup that a crash has left. */
 int backup_directory_prepare(const struct backup_directory *f, struct why *why);
-/* Lists this member's backups, in the order of backup_retention_sort. */
+/* Lists this member's backups by the age of their data, oldest first. */
 int backup_directory_list_own(const struct backup_directory *f, struct backup_files *out, struct why *why);
 /* Returns whether the backup contains keys or users. */
 bool backup_directory_has_data(const struct backup_directory *f, const struct backup_name *name);
 /* Returns whether a new backup would be the same as the backup `name`. That backup must be intact,
- * and must have the store's current content. It must also record that clients need the credentials
- * that this member's options require (`auth`). */
+ * and must have the store's current content. If this member's options require clients to
+ * authenticate (`auth`), the backup must also record that requirement. */
 bool backup_directory_is_current(const struct backup_directory *f, const struct backup_name *name, struct kv_store *kv,
                                  enum auth_mode auth);
 
@@ -62,10 +63,10 @@ struct backup_order {
     uint64_t wall_ms;
     uint64_t written; /* set by backup_directory_add, even on failure: the bytes written */
 };
-/* Writes a backup as a draft, reads it back from the disk as raftd verify would, and only then
- * gives it its final name. If the directory is on the same disk as DATADIR, the function returns
- * ERR_NO_SPACE instead of using space that the log and the store may need. ERR_CORRUPT means that
- * the store is corrupt. An error leaves no draft. */
+/* Writes a backup under a temporary name (a draft), reads it back from the disk as raftd verify
+ * would, and only then gives it its final name. If the directory is on the same disk as DATADIR,
+ * the function returns ERR_NO_SPACE instead of using space that the log and the store may need.
+ * ERR_CORRUPT means that the store is corrupt. An error leaves no draft. */
 int backup_directory_add(const struct backup_directory *f, struct backup_order *order, struct backup_name *out,
                          struct why *why);
 
@@ -73,15 +74,16 @@ int backup_directory_add(const struct backup_directory *f, struct backup_order *
 int backup_directory_prune(const struct backup_directory *f, const struct backup_retention *rules,
                            struct backup_files *own, struct why *why);
 /* Frees space for the backup `order`, after backup_directory_add has returned ERR_NO_SPACE. Removes
- * backups from the directory and from *own: the lowest enum backup_rank first, and within a rank
- * the oldest first. It removes as many as needed, or none if it cannot free enough space. It always
- * keeps the newest valid backup, and the newest valid backup with keys. Returns the number of
- * removed files. */
+ * backups from the directory and from *own: the least important first (enum backup_rank), and among
+ * equally important ones the oldest first. It removes as many as needed, or none if it cannot free
+ * enough space. It always keeps the newest valid backup, and the newest valid backup with keys.
+ * Returns the number of removed files. */
 size_t backup_directory_free_space(const struct backup_directory *f, const struct backup_order *order,
                                    const struct backup_retention *rules, struct backup_files *own);
 
-/* Returns the serial number up to which -backup-command has completed. Returns 0 if it never has,
- * or if the .sent file is lost, in which case the backups are sent again. */
+/* Returns the serial number of the last backup for which -backup-command, which uploads backups,
+ * has completed. Returns 0 if there is none, or if the .sent file is lost. The backups are then
+ * uploaded again. */
 uint64_t backup_directory_sent(const struct backup_directory *f);
 int backup_directory_record_sent(const struct backup_directory *f, uint64_t serial, struct why *why);
 

@@ -10,9 +10,10 @@
 struct backup_retention {
     uint64_t recent; /* the number of newest backups to keep; at least 1 */
     /* The first backup of a day is kept for `days` days, and the first backup of a week for `weeks`
-     * weeks. Days and weeks are in UTC, and count only if they have a backup that contains keys. */
+     * weeks. Days and weeks are in UTC. Only those in which a backup with keys was written are
+     * counted. */
     uint64_t days, weeks;
-    uint64_t every_ms; /* -backup-every */
+    uint64_t every_ms; /* the interval between backups (-backup-every) */
     /* The store's revision. Backups with a higher revision exist if all members were rolled back to
      * older copies of their disks. Such backups contain changes that the cluster has lost, so they
      * are kept, and do not count towards the limits. */
@@ -24,8 +25,8 @@ struct backup_retention {
 enum backup_rank {
     BACKUP_EXPIRED,
     BACKUP_RECENT,
-    /* The first backup of a day or week. An idle store writes no backups, so if an idle period
-     * precedes that first backup, the last backup before the idle period also has this rank. */
+    /* The first backup of a day or week. If the store was idle before that backup, the preceding
+     * backup also has this rank, since it shows the store during the idle period. */
     BACKUP_LONG_TERM,
     BACKUP_PINNED /* never removed */
 };
@@ -35,8 +36,8 @@ void backup_retention_sort(struct backup_files *files);
 /* Returns the number of backups whose revision is at most `revision`, the store's revision. The
  * retention rules treat the last of these backups as the newest one. */
 size_t backup_retention_end(const struct backup_files *files, uint64_t revision);
-/* Returns an array with the rank of each file, which the caller frees. While the newest backup has
- * no keys, no backup with keys expires. */
+/* Returns an array with the rank of each file, which the caller frees. If the newest backup is
+ * empty of keys, all backups that have keys are kept. */
 enum backup_rank *backup_retention_rank(const struct backup_files *files, const struct backup_retention *rules);
 
 #endif

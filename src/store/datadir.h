@@ -6,19 +6,20 @@
  *       ballast         reserved space for the log and store on a full disk (ballast.h)
  *       log/            LMDB environment of the log (log_store.h)
  *       kv/             LMDB environment of the key-value store (kv_store.h)
- *       kv.doubt        the reason for the store's quarantine, until a snapshot or a salvage
- *       kv.damaged/     an unreadable store, kept until a snapshot or a salvage
+ *       kv.doubt        why the store must not be read, until it is replaced or repaired
+ *       kv.damaged/     an unreadable store, kept until it is replaced or repaired
  *       dump, dump.new  a snapshot to be sent, and one being written (dump_file.h)
  *       kv.next/        the store being loaded from a snapshot (env.h)
  *       scratch.XXXXXX  a temporary file for a backup or a restore, until it is unlinked
  *       incoming        a snapshot being received; the transfer resumes after a restart
  *       etcd-checksum   checksum of the imported etcd files (cmd/as_etcd/etcd_takeover.c)
  *       etcd-forced     the last start had --force-new-cluster (cmd/as_etcd/as_etcd.c)
- *       scratch.etcd-marker  the ID of the marker in etcd's directory (cmd/as_etcd/member_dir.h)
+ *       scratch.etcd-marker  ties this data to etcd's directory (see DATADIR_MARKER_ID)
  *       recover-TIME/   copy of what raftd recover changed; never removed by raftd
  *
- * Startup removes dump, dump.new, kv.next and scratch.XXXXXX. The owner holds a flock on DATADIR
- * itself, which cannot be removed while it has files, and another on the file "lock". Directories
+ * Startup removes dump, dump.new, kv.next and scratch.XXXXXX. The process that owns the directory
+ * holds one flock on the file "lock", and another on DATADIR itself. The second lock survives if
+ * the file "lock" is deleted, since a directory cannot be removed while it has files. Directories
  * are synced after each file that is created or renamed in them, and so is the parent of a new
  * DATADIR. Startup repeats these syncs, in case a killed process did not complete them. */
 #ifndef STORE_DATADIR_H
@@ -30,41 +31,51 @@
 #include "wire/members.h"
 
 #define DATADIR_FORMAT 1
-/* Release 0.5.0 removes a file of this name when it starts. That is intended: it does not maintain
- * the marker, and its manual advises deleting the directory that contains the marker. */
+/* With etcd's flags, raftd puts a "marker" file with a random ID in etcd's directory `member`, to
+ * notice when an installer resets that directory (cmd/as_etcd/member_dir.h). DATADIR_MARKER_ID is
+ * the file in DATADIR that holds a copy of that ID.
+ *
+ * The name is chosen so that release 0.5.0 removes the copy when it starts. That release does not
+ * maintain the marker, and its manual advises deleting the directory that contains the marker. */
 #define DATADIR_MARKER_ID "scratch.etcd-marker"
 
 struct identity {
-    uint64_t cluster; /* 0: not in a cluster yet */
-    /* Random, below 2^53, and never reused: a member with a wiped DATADIR is a new member. */
+    uint64_t cluster; /* the cluster's id; 0: not in a cluster yet */
+    /* The member's id. It is random, below 2^53, and never reused: a member with a wiped DATADIR is
+     * a new member. */
     raft_id id;
     char name[MEMBER_NAME_MAX];
     /* The index of the configuration entry that added this member, or 0 if it is not a member. */
     raft_index joined;
-    bool removed; /* the member was removed and must never start again as this member */
-    /* DATADIR lacks data that the member has acknowledged. `removed` is set as well, because
-     * earlier releases check only that field. */
+    bool removed; /* true if the member was removed; it must never start again with this id */
+    /* True if DATADIR is an outdated copy, which lacks data that the member has acknowledged.
+     * `removed` is set as well, because earlier releases check only that field. */
     bool is_old_copy;
-    bool is_restored; /* raftd restore founded the cluster with this member */
-    /* The authentication mode of the backup from which the cluster was restored. It is
-     * AUTH_MODE_NONE once that requirement has been dropped. */
+    bool is_restored; /* true if raftd restore founded the cluster with this member */
+    /* The authentication mode of the backup from which the cluster was restored. The member refuses
+     * to start with options that require weaker credentials. The field is AUTH_MODE_NONE once that
+     * requirement has been dropped. */
     enum auth_mode backup_auth;
-    bool is_fenced; /* the member was started empty instead of another cluster's member */
-    /* The size of the -cluster list from which this member bootstraps; 0 once that is complete. */
+    /* True if this member was started empty at the address of a member of another cluster, which
+     * still connects to it. It then serves no keys (server/state/split_brain.h). */
+    bool is_fenced;
+    /* The number of members in the -cluster list from which this member is forming a new cluster.
+     * It is 0 once the cluster is formed. */
     unsigned bootstrap_size;
 };
 
 struct datadir;
 
-/* Creates the directory if needed, locks it and reads the identity. A new directory has id 0,
- * cluster 0 and an empty name. On ERR_LOCKED, *why names the owner, if it is known. ERR_FORMAT
- * means that the directory contains unrelated files, or has a newer format, in which case *why
- * gives both format numbers. The other errors are ERR_PERMISSION, ERR_NO_SPACE and ERR_IO. */
+/* Creates the directory if needed, locks it and reads the identity. `owner` describes this server
+ * in the lock file. A new directory has id 0, cluster 0 and an empty name. On ERR_LOCKED, *why
+ * names the process that holds the lock, if it is known. ERR_FORMAT means that the directory
+ * contains unrelated files, or has a newer format, in which case *why gives both format numbers.
+ * The other errors are ERR_PERMISSION, ERR_NO_SPACE and ERR_IO. */
 int datadir_open(const char *path, const char *owner, struct datadir **out, struct why *why);
 /* Opens a directory like datadir_open, for the caller to fill. Returns ERR_EXISTS unless the
- * directory is missing or empty. It has no identity until datadir_save. raftd refuses to start from
- * a log or store without an identity, so a crash before that call cannot leave a half-filled
- * directory that starts. */
+ * directory is missing or empty. The directory has no identity until the caller calls datadir_save.
+ * raftd refuses to start from a log or store without an identity, so it never starts from a
+ * directory that a crash has left half-filled. */
 int datadir_create(const char *path, const char *owner, struct datadir **out, struct why *why);
 /* Opens the directory read-only: it creates and removes nothing, and completes no interrupted
  * operation. Returns ERR_CORRUPT or ERR_FORMAT if the identity is unusable, ERR_NOT_FOUND if there
@@ -87,7 +98,7 @@ enum datadir_path {
     DATADIR_DUMP,
     DATADIR_DUMP_FRESH,
     DATADIR_INCOMING,
-    DATADIR_SCRATCH, /* for dump_file_create_nameless */
+    DATADIR_SCRATCH, /* the prefix of the names of temporary files */
     DATADIR_IDENTITY,
     DATADIR_IDENTITY_FRESH,
     DATADIR_LOCK
@@ -105,7 +116,8 @@ struct datadir_disk datadir_disk(const struct datadir *d);
  * member could vote twice in a term, and would have forgotten entries that it acknowledged [paper
  * 5.1, figure 2: persistent state]. Call it before log_store_open, which creates a missing log. */
 int datadir_check_log(const struct datadir *d, struct why *why);
-/* Makes datadir_check_files also check the marker file at `path`, unless that is "". */
+/* Makes datadir_check_files also check that the file `path` stays in place. That file is the marker
+ * in etcd's directory (see DATADIR_MARKER_ID). An empty `path` adds no check. */
 void datadir_require_marker(struct datadir *d, const char *path);
 /* Checks that the files of a running member are still in place. Call it several times a second, on
  * the thread that opened the directory, with the result of kv_store_is_replaced as
@@ -117,19 +129,21 @@ int datadir_check_files(struct datadir *d, bool store_is_replaced, struct why *w
  * change that only sets `removed` creates no file, and succeeds if the identity was deleted. */
 int datadir_save(struct datadir *d, const struct identity *identity, struct why *why);
 /* Copies the identity and the log durably to a new directory DATADIR/recover-TIME, and writes that
- * path to `out`. Nothing may write to them meanwhile. Returns 0, ERR_NO_SPACE or ERR_IO. */
+ * path to `out`. Nothing may change the identity or the log meanwhile. Returns 0, ERR_NO_SPACE or
+ * ERR_IO. */
 int datadir_keep_log(struct datadir *d, char *out, size_t size, struct why *why);
-/* Adds the store to the directory `copy` from datadir_keep_log, if the store needs less than half
- * of the free space. */
+/* Copies the store into `copy`, the directory that datadir_keep_log has created, if the store needs
+ * less than half of the free space. *is_kept tells whether the store was copied. */
 int datadir_keep_store(struct datadir *d, const char *copy, bool *is_kept, struct why *why);
-/* Gives the files that root owns in the directory to the directory's user and group. Use it in
- * commands that root may run in a service's directory. It does nothing for any other user. On
- * failure, *why names a remedy. */
+/* Changes the owner of root's files in the directory to the user and group that own the directory.
+ * Use it in commands that root may run in a service's directory. It does nothing unless the process
+ * runs as root. On failure, *why names a remedy. */
 int datadir_give_to_owner(const struct datadir *d, struct why *why);
 bool datadir_belongs_to_root(const struct datadir *d);
 /* Removes the log and the store, which must be closed, before an unused member joins another
- * cluster or a removed member rejoins. The identity is saved first, with cluster 0, so the next
- * open completes an interrupted call. */
+ * cluster or a removed member rejoins. It first saves the identity `fresh`, whose cluster must be
+ * 0, with a flag for the removal. If a crash interrupts the call, the next open sees that flag and
+ * completes the removal. */
 int datadir_wipe(struct datadir *d, const struct identity *fresh, struct why *why);
 
 #endif

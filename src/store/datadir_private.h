@@ -12,28 +12,33 @@
 
 struct datadir {
     char path[PATH_MAX], paths[DATADIR_PATHS][PATH_MAX];
-    char owner[OWNER_SIZE]; /* the line in the lock file */
+    char owner[OWNER_SIZE]; /* the line in the lock file, which names this process */
     int directory, lock;    /* file descriptors, both locked; -1: not open */
-    /* The log's files as datadir_check_files first saw them. st_ino is 0 until then. */
+    /* The status of the log's two files when datadir_check_files first saw them, for detecting that
+     * one was replaced. st_ino is 0 until then. */
     struct stat log_data, log_journal;
-    char marker[PATH_MAX]; /* from datadir_require_marker; "": none */
+    /* The path of one more file that must stay in place while the member runs, or "" if there is
+     * none. It is the file that ties this data to etcd's directory (cmd/as_etcd/member_dir.h). */
+    char marker[PATH_MAX];
+    /* The status of the file `marker` when first seen, for detecting that it was replaced. */
     struct stat marker_status;
-    unsigned checks_without_lock; /* consecutive checks that found the lock file missing */
+    /* The number of consecutive calls of datadir_check_files that found the lock file missing. */
+    unsigned checks_without_lock;
     struct identity identity;
-    bool wipe;               /* log and store are to be removed */
+    bool wipe;               /* true if the log and the store are to be removed */
     bool has_directory_lock; /* false if the file system cannot lock directories */
-    bool made;               /* datadir_create created the directory itself */
+    bool made;               /* true if datadir_create created the directory itself */
 };
 
 /* Returns whether `name` is ".", ".." or "lost+found", which even a new file system has. */
 bool datadir_is_name_of_file_system(const char *name);
 
-/* Sets d->identity and d->wipe from the identity file. Returns ERR_NOT_FOUND, without setting *why,
- * if there is no such file. */
+/* Sets d->identity and d->wipe from the identity file, which names the member and its cluster.
+ * Returns ERR_NOT_FOUND, without setting *why, if there is no such file. */
 int datadir_read_identity(struct datadir *d, struct why *why);
 
-/* The identity file also records whether the log and the store are to be removed, so that a crash
- * cannot stop a wipe halfway. */
+/* Whether the log and the store are to be kept or removed (wiped). The identity file records this,
+ * so that the next start can complete a removal that a crash has interrupted. */
 enum data_fate { DATA_STAYS, DATA_IS_WIPED };
 /* Replaces the identity file atomically and durably. */
 int datadir_write_identity(struct datadir *d, const struct identity *identity, enum data_fate fate, struct why *why);

@@ -4,13 +4,17 @@
 
 /* ---- the data directory ---- */
 
-#define DATADIR_DEPTH_MAX    3           /* directory levels, as in recover-TIME/log/journal */
-#define DATADIR_COPY_BYTES   (64u << 10) /* bytes of a file copied at a time */
-#define DATADIR_SECTOR_BYTES 512u        /* bytes that can be overwritten atomically */
-#define DATADIR_IDENTITY_MAX 4096u       /* bytes of the identity file */
-/* Calls of datadir_check_files, about 3 s in total, before a deleted lock file is recreated. The
- * file may be the first that "rm -r" has deleted. In that case the member notices the loss of other
- * files and stops during this delay. */
+/* Maximum depth of the files in a data directory, as in recover-TIME/log/journal. */
+#define DATADIR_DEPTH_MAX 3
+/* Number of bytes that are read and written at a time when a file is copied. */
+#define DATADIR_COPY_BYTES (64u << 10)
+/* Maximum number of bytes that one write can overwrite atomically: a disk sector. */
+#define DATADIR_SECTOR_BYTES 512u
+/* Maximum size, in bytes, of the file that identifies the member and its cluster. */
+#define DATADIR_IDENTITY_MAX 4096u
+/* Number of periodic checks (datadir_check_files), about 3 s in total, before a deleted lock file
+ * is recreated. The lock file may just be the first file that "rm -r" has deleted. The delay lets
+ * the member notice the loss of the other files, and stop. */
 #define DATADIR_LOCK_DELAY_CHECKS 12u
 
 /* ---- scheduled backups on the disk of DATADIR ---- */
@@ -25,7 +29,9 @@
 
 /* ---- raftd verify ---- */
 
-#define VERIFY_READERS    2u   /* read transactions for each LMDB database that is opened */
-#define VERIFY_ERRORS_MAX 100u /* errors listed per file; more would not help an operator */
+/* Maximum number of read transactions in each LMDB database that raftd verify opens. */
+#define VERIFY_READERS 2u
+/* Maximum number of errors that are listed for one file. More would not help an operator. */
+#define VERIFY_ERRORS_MAX 100u
 
 #endif

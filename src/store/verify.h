@@ -18,10 +18,12 @@ struct verify {
 };
 void verify_error(struct verify *v, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
+/* The result of verify_store: a summary of the store. */
 struct verify_store {
     bool is_valid; /* true if the fields below are set */
     struct raft_pos applied;
     uint64_t keys, hash;
+    /* True if the store was loaded from a snapshot, and has applied nothing since. */
     bool installed;
     struct auth_metadata auth;
     struct auth_census census;

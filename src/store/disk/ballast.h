@@ -1,13 +1,14 @@
 /* ballast.h -- a file that reserves disk space for use when the disk is full.
  *
- * LMDB writes each changed page to a new location in its file. That location may be a hole
- * (env_space.c), so even a deletion needs new disk blocks. Free space is not dependable: another
- * program may take all of it at any time, even between the response to a write and its LMDB commit.
+ * LMDB writes each changed page to a new location in its file. That location may be a hole, whose
+ * disk blocks raftd has released (env_space.c), so even a deletion needs new disk blocks. Free
+ * space is not dependable: another program may take all of it at any time, even between the
+ * response to a write and its LMDB commit.
  *
- * When a write to the log or the store finds the disk full, it therefore shrinks the ballast and
- * uses the released blocks (whole_write.c). Conversely, when raftd punches a hole, the released
- * blocks refill the ballast first. In both cases, another program can take the blocks only in the
- * short time between two system calls.
+ * When a write to the log or the store finds the disk full, the write therefore shrinks this file,
+ * the "ballast", and uses the released blocks (whole_write.c). Conversely, when raftd punches a
+ * hole, the released blocks refill the ballast first. In both cases, another program can take the
+ * blocks only in the short time between two system calls.
  *
  * The file is kept at exit, so that the next start has the space. Any thread may call these
  * functions, and they take no other lock while they hold the ballast's lock. A ballast argument may
@@ -20,11 +21,11 @@
 
 struct ballast;
 
-/* Opens the ballast, and refills its file if that exists. Otherwise it behaves like a NULL ballast
- * until ballast_make. */
+/* Opens the ballast. If its file exists, the file is refilled. If not, the result behaves like a
+ * NULL ballast until ballast_make creates the file. */
 struct ballast *ballast_open(const char *path);
-/* Creates and fills the file, unless that has been done. An error only leaves the file too
- * small. */
+/* Creates and fills the file, unless that has been done. Errors are not reported: they only leave
+ * the file smaller than its full size. */
 void ballast_make(struct ballast *b);
 void ballast_close(struct ballast *b);
 
@@ -38,8 +39,9 @@ enum ballast_level {
     BALLAST_LOW,   /* less than half of the full size */
     BALLAST_AMPLE
 };
-/* These functions return the ballast's size in bytes, and classify that size. They count only the
- * bytes that this process could use again after releasing them. They may query the file system. */
+/* ballast_left returns the ballast's size in bytes, and ballast_level classifies that size. They
+ * count only the bytes that this process could write to other files after releasing them. They may
+ * query the file system. */
 uint64_t ballast_left(struct ballast *b);
 enum ballast_level ballast_level(struct ballast *b);
 

@@ -14,14 +14,15 @@
 
 struct dump_file;
 
-struct dump_file *dump_file_new(const char *path); /* opens nothing yet */
+struct dump_file *dump_file_new(const char *path); /* does not open the file yet */
 /* Returns a dump_file without a file, which only counts the bytes passed to dump_file_append. */
 struct dump_file *dump_file_new_counter(void);
 void dump_file_free(struct dump_file *f);  /* closes the file; `f` may be NULL */
 void dump_file_close(struct dump_file *f); /* does nothing if the file is not open */
 
-/* Opens the file for reading. Unless `id` is NULL, it is filled from the header and trailer. The
- * records are not checked. Returns 0, ERR_NOT_FOUND, ERR_CORRUPT, ERR_FORMAT or ERR_IO. */
+/* Opens the file for reading. Unless `id` is NULL, *id is filled from the file's header and
+ * trailer. The records are not checked. Returns 0, ERR_NOT_FOUND, ERR_CORRUPT, ERR_FORMAT or
+ * ERR_IO. */
 int dump_file_open(struct dump_file *f, struct dump_id *id);
 /* Reads all `size` bytes, or returns ERR_CORRUPT or ERR_IO. */
 int dump_file_read(struct dump_file *f, uint64_t offset, void *out, size_t size);
@@ -39,16 +40,17 @@ int dump_file_create(struct dump_file *f);
 /* Creates the file for writing, without following links, so it is safe in a directory that others
  * write to. Returns ERR_EXISTS if the name exists. */
 int dump_file_create_new(struct dump_file *f);
-/* Makes writes leave `bytes` bytes of the disk free, instead of DUMP_FILE_RESERVE. */
+/* Makes writes to this file leave `bytes` bytes of the disk free, instead of DUMP_FILE_RESERVE. */
 void dump_file_set_reserve(struct dump_file *f, uint64_t bytes);
 /* Creates an unnamed file in the directory of `path`: no other process sees it, and it disappears
  * when it is closed. A crash during the call can leave an empty PATH.XXXXXX, which datadir_open
  * removes. */
 int dump_file_create_nameless(struct dump_file *f);
 /* Opens the file if needed, and writes `bytes` at `offset`. On return the data has been sent to the
- * disk, so that a later sync is short and delays no other sync, but it is not durable. The last few
- * megabytes of the disk are reserved for the log and the store. If the write would need them, it
- * returns ERR_NO_SPACE, and can be retried. It may also return ERR_IO. */
+ * disk, but is not durable yet. Sending it early keeps the later sync short, so that the sync does
+ * not delay those of other files. The last few megabytes of the disk are reserved for the log and
+ * the store. If the write would need that space, it returns ERR_NO_SPACE, and can be retried. It
+ * may also return ERR_IO. */
 int dump_file_write(struct dump_file *f, uint64_t offset, struct view bytes);
 /* Writes *bytes at the end of the file like dump_file_write, and empties *bytes. Returns
  * ERR_STOPPED if *cancel is true. */
@@ -61,7 +63,8 @@ int dump_file_remove(const char *path); /* returns 0 if the file does not exist 
 
 /* ---- incomplete snapshots ---- */
 
-/* Reads the header only. Errors as for dump_file_open. */
+/* Reads the cluster id and the log position from the file's header, and ignores the rest of the
+ * file. The errors are as for dump_file_open. */
 int dump_file_peek(const char *path, uint64_t *cluster, struct raft_pos *pos);
 /* Reads the whole file, and sets *whole to the length of its valid beginning. That part consists of
  * the header and the records, as far as they are complete and in order. It includes the trailer if

@@ -12,8 +12,9 @@
 
 #include "base/err.h"
 
-/* A path as a value. A path that is too long is truncated to a length that every system call
- * rejects, so the error appears where the path is used. */
+/* A path in a struct, so that functions can return it by value. A path that is too long is
+ * truncated to a length that every system call rejects, so the error appears where the path is
+ * used. */
 struct path {
     char text[PATH_MAX + 1];
 };
@@ -37,7 +38,8 @@ int file_failed(struct why *why, const char *what, const char *path);
 uint64_t file_growth(uint64_t size);
 /* Returns the free bytes on the directory's disk, or UINT64_MAX if unknown. */
 uint64_t dir_free(const char *path);
-/* Returns the directory for large temporary files: TMPDIR if it is set, or else a writable one. */
+/* Returns the directory for large temporary files: TMPDIR if it is set, or else the first writable
+ * one of /var/tmp, /tmp and /dev/shm. */
 const char *dir_temporary(void);
 int dir_sync(const char *path);        /* makes the directory's entries durable */
 int dir_sync_parent(const char *path); /* `path` may be a file or a directory */
@@ -80,8 +82,10 @@ int file_write_out(int fd, uint64_t offset, uint64_t size);
 extern _Thread_local struct file_flush {
     uint64_t size; /* if 0, fdatasync only calls libc's fdatasync */
     uint64_t piece;
-    atomic_ullong *steps;         /* counts the pieces that are written; may be NULL */
-    const atomic_bool *is_urgent; /* once this flag is true, the pieces are large; may be NULL */
+    atomic_ullong *steps; /* is incremented for each piece; may be NULL */
+    /* Once *is_urgent is true, the remaining pieces have at least FILE_FLUSH_LONG_BYTES, so that
+     * the flush ends sooner. The pointer may be NULL. */
+    const atomic_bool *is_urgent;
 } file_flush;
 
 #endif

@@ -4,17 +4,18 @@
 
 /* ---- the ballast: a file that reserves disk space (ballast.h) ---- */
 
-/* The ballast's full size, in bytes: enough for one of the applier's transactions and its
- * history. */
+/* The ballast's full size, in bytes: enough for the keys and the history that the applier writes in
+ * one LMDB transaction. */
 #define BALLAST_BYTES_MAX (16u << 20)
 /* The ballast takes at most 1/N of the disk. */
 #define BALLAST_DISK_PART 16u
-/* Size in bytes below which the ballast is BALLAST_SPENT: enough for a few commits that delete
- * keys. */
+/* Minimum useful size of the ballast, in bytes: enough for a few LMDB commits that delete keys. A
+ * smaller ballast counts as used up (BALLAST_SPENT). */
 #define BALLAST_BYTES_MIN (256u << 10)
 
-/* Most and fewest bytes by which one system call extends the ballast. */
+/* Maximum number of bytes by which one system call extends the ballast. */
 #define BALLAST_STEP_MAX (1u << 20)
+/* Minimum number of bytes by which one system call extends the ballast. */
 #define BALLAST_STEP_MIN (4u << 10)
 
 _Static_assert(BALLAST_BYTES_MIN < BALLAST_BYTES_MAX, "a whole ballast is not spent");
@@ -22,11 +23,12 @@ _Static_assert(BALLAST_STEP_MIN <= BALLAST_STEP_MAX, "the ballast can grow");
 
 /* ---- yielding to log writes ---- */
 
-/* Bytes of scattered dirty pages that a flush writes out at a time (struct file_flush). Without
- * such pieces, a write to the log's journal would have to wait for megabytes of pages. */
+/* A large flush of the store is written out in pieces (struct file_flush). If the dirty pages are
+ * scattered, each piece has about this many bytes of them. Without such pieces, a write to the log
+ * would have to wait for megabytes of pages. */
 #define FILE_FLUSH_BYTES (128u << 10)
-/* Size of a piece in a long flush, in bytes. Each finished piece shows that the disk is not hung.
- * Even a slow disk writes a piece in a few seconds. */
+/* Size of a piece, in bytes, when a long flush is split only to report its progress. Each finished
+ * piece shows that the disk is not hung. Even a slow disk writes a piece in a few seconds. */
 #define FILE_FLUSH_LONG_BYTES (16u << 20)
 /* Maximum number of pieces in one flush, so a large file gets larger pieces. A piece without dirty
  * pages takes a microsecond. */
@@ -34,8 +36,10 @@ _Static_assert(BALLAST_STEP_MIN <= BALLAST_STEP_MAX, "the ballast can grow");
 
 /* ---- snapshot files and backups ---- */
 
-#define DUMP_FILE_PIECE (1u << 20) /* bytes written or loaded at a time */
-/* Bytes of the disk that these files leave free for the log and the store, which matter more. */
+/* Number of bytes of a snapshot or backup that are written or loaded at a time. */
+#define DUMP_FILE_PIECE (1u << 20)
+/* Minimum bytes of the disk that snapshots and backups leave free for the log and the store, which
+ * matter more. */
 #define DUMP_FILE_RESERVE (8u << 20)
 
 #endif

@@ -10,8 +10,8 @@
 
 #include "store/disk/ballast.h"
 
-/* The ballast that supplies space for this thread's writes when the disk is full. If it is NULL,
- * such writes fail. */
+/* The file of reserved space (ballast.h) that this thread's writes use when the disk is full. If
+ * the pointer is NULL, such writes fail. */
 extern _Thread_local struct ballast *whole_write_ballast;
 
 /* The underlying functions: libc's, or those of a preloaded library. A test may replace them. */

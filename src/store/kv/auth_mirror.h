@@ -4,7 +4,8 @@
  * fails, the mirror is not rolled back.
  *
  * The applier writes the mirror, without holding the member's mutex, and any thread may read it.
- * The mirror has its own lock, which it holds while it calls its subscriber (auth_follower). */
+ * The mirror has its own lock, which it holds while it calls the callback that was registered with
+ * auth_mirror_follow. */
 #ifndef STORE_KV_AUTH_MIRROR_H
 #define STORE_KV_AUTH_MIRROR_H
 
@@ -27,8 +28,9 @@ void auth_mirror_free(struct auth_mirror *m); /* `m` may be NULL */
 
 /* Replaces the mirror's content with the store's. */
 int auth_mirror_load(struct auth_mirror *m, struct kv_store *kv);
-/* Updates the mirror from changes->auth, and empties that buffer. Call it when the store has just
- * applied the entries of `changes` for the first time. */
+/* Updates the mirror from changes->auth, the user records that a batch of entries has written, and
+ * empties changes->auth. Call it when the store has just applied the entries of `changes` for the
+ * first time. */
 int auth_mirror_apply(struct auth_mirror *m, struct kv_store *kv, struct changes *changes);
 
 /* ---- reading; server/service/service_auth.h describes the corresponding functions ---- */

@@ -1,5 +1,5 @@
 /* key_table.h -- an LMDB table in memcmp order, whose keys may exceed LMDB's key size limit.
- * Private to store/. The records and the lease index are such tables.
+ * Private to store/. The table of keys is such a table, and so is the index of keys by lease.
  *
  * Each such table consists of two LMDB tables, called "heads" and "tails". A short key, of at most
  * 480 bytes, is a single row in the heads. A long key is split into segments, with one row for
@@ -32,7 +32,7 @@ struct key_table {
 int key_table_get(const struct key_table *t, struct view key, MDB_val *value);
 
 /* key_table_confirm_absent returns ERR_NOT_FOUND if the key is really absent. LMDB has no
- * checksums, so a flipped bit in a key on the search path makes it search in the wrong position.
+ * checksums, so a flipped bit in a key on the search path can lead a search to the wrong position.
  * One of the two neighbours of that position is then corrupt or out of order, and the result is
  * ERR_CORRUPT. `check` verifies a neighbour that is a short key, and returns 0 or ERR_CORRUPT. */
 typedef int key_table_check(void *context, struct view key, const MDB_val *value);
@@ -47,7 +47,8 @@ int key_table_clear(const struct key_table *t); /* deletes all keys */
 struct key_cursor {
     struct key_table table;
     /* The current key and value. A long key is assembled in the cursor, so the view is valid only
-     * until the next call on this cursor. It may be passed as the argument of that call. */
+     * until the next call on this cursor. `key` itself may still be passed as an argument to that
+     * call. */
     struct view key;
     MDB_val value;
 
@@ -60,9 +61,9 @@ struct key_cursor {
 /* The next three functions position the cursor at a key, unless they return ERR_NOT_FOUND. After
  * ERR_CORRUPT, c->key holds the known part of the corrupt key, and key_cursor_next continues after
  * it. */
-int key_cursor_find(struct key_cursor *c, struct view key);  /* like key_table_get */
+int key_cursor_find(struct key_cursor *c, struct view key);  /* to exactly `key` */
 int key_cursor_seek(struct key_cursor *c, struct view from); /* to the first key >= `from` */
-int key_cursor_next(struct key_cursor *c);                   /* the cursor must be at a key */
+int key_cursor_next(struct key_cursor *c);                   /* from the current key to the next */
 /* Returns the id of the current key's last link, or 0 if the key is short. The tails are sorted by
  * these ids. */
 uint64_t key_cursor_link(const struct key_cursor *c);
@@ -82,7 +83,7 @@ int key_cursor_append(struct key_cursor *c, struct view key, size_t size, uint8_
 /* Deletes the current key. Afterwards the cursor is not at a key. */
 int key_cursor_delete(struct key_cursor *c);
 
-void key_cursor_close(struct key_cursor *c); /* the cursor can be used again */
+void key_cursor_close(struct key_cursor *c); /* the struct can be used again afterwards */
 
 /* ---- single rows, for copying from a corrupt store (kv_salvage.h). The rows may be corrupt, and
  * their table must have a prefix_size of 0 ---- */

@@ -17,8 +17,8 @@ struct kv_applying {
     const struct kv_tables *tables;
     struct metadata *metadata; /* includes the changes so far */
     struct command_result *result;
-    /* Receives a transaction's output (wire/txn_output.h). NULL if no client waits for the
-     * output. */
+    /* Receives the records that a client's transaction reads (wire/txn_output.h). It is NULL if no
+     * client waits for the output. */
     struct bytes *output;
 
     /* A read-only transaction has no entry, and does not use the following fields. */
@@ -30,23 +30,24 @@ struct kv_applying {
     struct changes *changes;
     uint64_t changed_keys; /* keys that this entry has changed so far, excluding leases */
     struct origin origin;
-    uint64_t history_limit; /* as in struct envelope */
+    uint64_t history_limit; /* the history's size limit in bytes, as recorded in the entry */
 };
 
-/* Sets the outcome to COMMAND_ABSENT, with the reason `what`. This is not an error, so it returns
- * 0. */
+/* Records that the command needs a key, lease or revision that does not exist: sets its outcome to
+ * COMMAND_ABSENT, with the reason `what`. This is not an error, so it returns 0. */
 int kv_applying_lacks(struct kv_applying *a, enum command_absence what);
 
 /* Looks up a key like `find` of struct kv_tables, but an absent key is not an error. *out is all
  * zeros if the key is absent, and after an error. */
 int kv_applying_find(struct kv_applying *a, struct view key, unsigned flags, struct record *out);
-/* These functions set or delete the key of the last kv_applying_find, and add the change to the
- * change list. `old` is the record that kv_applying_find returned. In `next`, the new record, the
- * caller sets only key, value, lease and TTL. The functions pass on any error from a->tables. */
+/* These functions set or delete the key that kv_applying_find has looked up last, and add the
+ * change to the change list. `old` is the record that kv_applying_find returned. In `next`, the new
+ * record, the caller sets only key, value, lease and TTL. The functions pass on any error from
+ * a->tables. */
 int kv_applying_set(struct kv_applying *a, const struct record *old, struct record next);
 int kv_applying_erase(struct kv_applying *a, struct view key, const struct record *old);
-/* Restarts the key's TTL. This is not a change, so it appears in neither the change list nor the
- * history. */
+/* Restarts the key's TTL. A renewal does not count as a change of the key, so it appears in neither
+ * the change list nor the history. */
 int kv_applying_renew(struct kv_applying *a, struct view key, const struct record *old);
 
 #endif

@@ -6,9 +6,9 @@
 #include "base/bytes.h"
 #include "store/kv/kv_applying.h"
 
-/* Applies the change in `encoded` (wire/auth/auth_change.h). Sets a->result->auth, and adds the
- * records that it writes to a->changes->auth. Returns ERR_CORRUPT if the change cannot be decoded,
- * and passes on any error from a->tables. */
+/* Applies the change in `encoded` (wire/auth/auth_change.h). Stores the outcome in a->result->auth.
+ * Each record that it writes is also appended to a->changes->auth. Returns ERR_CORRUPT if the
+ * change cannot be decoded, and passes on any error from a->tables. */
 int kv_auth_apply(struct kv_applying *a, struct view encoded);
 
 #endif

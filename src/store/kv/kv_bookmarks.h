@@ -7,8 +7,9 @@
  *   depend on the user or on a filter.
  * - A history bookmark (kv_pages.h) holds a cursor over changes, or the result of a search by time.
  *
- * Bookmarks describe the past, so writes need not invalidate them. New bookmarks evict the oldest
- * ones. Any thread may call these functions, which take no other lock while they hold their own. */
+ * A bookmark describes a fixed revision, so later writes do not invalidate it. New bookmarks evict
+ * the oldest ones. Any thread may call these functions, which take no other lock while they hold
+ * their own. */
 #ifndef STORE_KV_KV_BOOKMARKS_H
 #define STORE_KV_KV_BOOKMARKS_H
 
@@ -21,7 +22,9 @@
 
 /* Identifies the state of the store that a read transaction sees. */
 struct kv_version {
-    unsigned file; /* changes when a snapshot replaces the store; 0: not known */
+    /* A number for the store's file, which changes when a snapshot replaces the store. 0 means that
+     * it is not known. */
+    unsigned file;
     raft_index store_revision;
 };
 struct kv_version kv_version_of(const struct kv_read_txn *t);
@@ -38,8 +41,8 @@ struct bookmark {
     struct kv_past *cursor;
     bool descends;
 
-    /* A history bookmark has only `made_in` and one of the following fields. */
-    struct kv_replay *replay; /* a suspended cursor */
+    /* A history bookmark uses only `made_in` and one of the following fields. */
+    struct kv_replay *replay; /* a suspended cursor over the history's changes */
     struct time_search search;
 };
 
@@ -57,8 +60,8 @@ void kv_bookmarks_add(struct kv_bookmarks *all, struct key_span keys, struct boo
 bool kv_bookmarks_take(struct kv_bookmarks *all, struct key_span keys, raft_index revision, unsigned file,
                        const struct metadata *metadata, struct bookmark *out);
 
-/* Adds a history bookmark, replacing any with the same name. `all` must not contain range
- * bookmarks. */
+/* Adds a history bookmark, replacing any with the same name. The cache `all` must be one that holds
+ * only history bookmarks. */
 void kv_bookmarks_add_named(struct kv_bookmarks *all, struct view name, struct bookmark b);
 /* Removes and returns the bookmark `name`. The caller owns its cursor. The result is all zeros if
  * there is no such bookmark that is valid in `version`. */

@@ -13,9 +13,10 @@
  * to `changes`, and updates *metadata. Returns ERR_CORRUPT for a command that cannot be decoded,
  * and passes on any error from `tables`. After an error, some keys may have been written.
  *
- * A transaction appends the records that it reads to *output. If no client waits for the result,
- * `output` is NULL. The effect is then the same, but the READ steps and the skipped comparisons are
- * not evaluated. */
+ * A client's transaction (wire/txn.h) appends the records that it reads to *output. If no client
+ * waits for the result, `output` is NULL. The effect on the keys is then the same, but the steps
+ * that serve only the response are not evaluated: READ steps, and comparisons that the transaction
+ * skips. */
 int kv_command_apply(const struct kv_tables *tables, const struct entry *e, const struct command *c,
                      struct metadata *metadata, struct changes *changes, struct bytes *output,
                      struct command_result *result);

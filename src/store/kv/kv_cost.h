@@ -1,4 +1,5 @@
-/* kv_cost.h -- estimates the existing pages that a command makes the store copy (wire/cost.h).
+/* kv_cost.h -- estimates how many existing LMDB pages the store must copy to apply a command
+ * (wire/cost.h).
  *
  * LMDB writes each changed page to a new location, and frees the original only after the commit. So
  * even a delete needs disk space: one page for each key if the keys are scattered, and almost none

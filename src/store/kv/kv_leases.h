@@ -9,7 +9,7 @@
 #include "wire/record.h"
 
 /* The leases of a store, as one LMDB transaction sees them. A store has two tables of keys, the
- * live one and one that a restore fills, and each has its own leases. */
+ * live one that clients use, and one that a restore fills. Each of the two has its own leases. */
 struct kv_leases {
     struct env *env;
     MDB_txn *txn;

@@ -16,27 +16,31 @@
  * - LEASES + T is its lease index, which lists the keys that expire (kv_record.c).
  * - LEASE_RECORDS + T holds its leases, from format 5 on (kv_leases.c).
  *
- * A table of keys or a lease index with the number N keeps the further segments of its long keys in
- * the table TAILS + N (key_table.h). */
+ * A table of keys or a lease index with the number N splits keys that are too long for LMDB into
+ * segments. All segments but the first are in the table TAILS + N (key_table.h). */
 enum { TABLE_1, TABLE_2, LEASES, TAILS = LEASES + 2, HISTORY_ROWS = TAILS + 4, HISTORY_RECORDS, LEASE_RECORDS };
-enum { AUTH_RECORDS = LEASE_RECORDS + 2 };      /* from format 6 on (kv_auth_table.c) */
-extern const struct env_options kv_env_options; /* all options except the sizes */
+/* The table of users, roles and rate limits, from format 6 on (kv_auth_table.c). */
+enum { AUTH_RECORDS = LEASE_RECORDS + 2 };
+/* The options for opening the store with env_open, except for the sizes. */
+extern const struct env_options kv_env_options;
 
-#define INDEX_SIZE  8u
-#define RECORD_HEAD 16u /* before a stored value: u64 revision, u64 hash (kv_record.c) */
+#define INDEX_SIZE 8u
+/* The size of the header that precedes each stored value: u64 revision, u64 hash (kv_record.c). */
+#define RECORD_HEAD 16u
 
 /* The state of a restore, which replaces the store through commands in the log (kv_restore.c). */
 struct kv_restoring {
-    /* The live table. The other table holds the records of a restore in progress. */
+    /* The table of keys that clients use: TABLE_1 or TABLE_2. The other table holds the records of
+     * a restore in progress. */
     unsigned live;
     raft_index begin;    /* the index of the COMMAND_RESTORE_BEGIN; 0: no restore in progress */
-    uint64_t count, sum; /* the number of records staged so far, and the sum of their hashes */
+    uint64_t count, sum; /* the number of records restored so far, and their hash sum */
 };
 
 /* The state of the store as of one entry, excluding its records and members. */
 struct kv_state {
     struct raft_pos applied;
-    /* The hashes of the records and of the configuration (see kv_state_hash). */
+    /* The sum of the hashes of all records, and the hash of the cluster configuration. */
     uint64_t records, config;
     struct metadata metadata;
     struct kv_restoring restoring;
@@ -50,18 +54,21 @@ static inline uint64_t kv_state_hash(const struct kv_state *state)
     return state->records + state->config + content_metadata_hash(&state->metadata);
 }
 
-/* Reads history rows in one transaction (kv_rows.c). It is initially all zeros. */
+/* The state for reading history rows in one transaction (kv_rows.c). Each row is one change of a
+ * key. The struct is initially all zeros. */
 struct kv_row_reader {
     MDB_cursor *cursor;
     bool is_at_row;
     struct history_position at; /* the position of the cursor's row */
 };
 
-/* Appends history rows in a write transaction. It is initially all zeros. */
+/* The state for appending history rows in a write transaction. The struct is initially all
+ * zeros. */
 struct kv_row_writer {
-    uint64_t rows, pieces; /* rows, and pieces of the stream of old records, added so far */
-    /* The rows that are buffered and not in the tables yet, and the buffered end of the stream,
-     * which contains their old records. */
+    /* The numbers of rows, and of page-sized pieces of replaced records, that were added so far. */
+    uint64_t rows, pieces;
+    /* The rows that are buffered in memory and not written to LMDB yet, and the records that those
+     * rows have replaced. */
     struct bytes held_rows, held_stream;
     raft_index first_held; /* the revision of the first buffered row */
 };
@@ -82,13 +89,14 @@ struct kv_read_txn {
     struct env_reader *reader;
     struct kv_cursors cursors;
     struct kv_state state;
-    uint64_t state_number; /* the reader's state_number when `state` was read */
-    unsigned file;         /* as in struct kv_version (kv_bookmarks.h) */
-    unsigned table;        /* the table of keys that this transaction reads */
-    bool waiting;          /* true if kv_read_txn_next returns the cursor's key without advancing */
+    /* Identifies the commit from which `state` was read (env_reader.state_number). */
+    uint64_t state_number;
+    unsigned file;  /* changes when a snapshot replaces the store's file */
+    unsigned table; /* the table of keys that this transaction reads */
+    bool waiting;   /* true if kv_read_txn_next returns the cursor's key without advancing */
     bool at_end;
 
-    /* These fields are for kv_read_txn_tables. */
+    /* The remaining fields implement struct kv_tables for this transaction (kv_read_txn_tables). */
     struct kv_tables tables;
     struct kv_row_reader rows;
     struct budget *budget;
@@ -97,7 +105,9 @@ struct kv_read_txn {
 
 struct kv_store {
     struct env *env;
-    struct path quarantine_path; /* the path of the quarantine marker file */
+    /* The path of the file that marks the store as quarantined. A quarantined store is corrupt or
+     * differs from other members' stores, and must not be read. */
+    struct path quarantine_path;
     /* True if the quarantine is recorded on the disk (kv_quarantine.c). */
     atomic_bool quarantined;
     uint64_t max_size, reserve;
@@ -113,22 +123,23 @@ struct kv_store {
         struct kv_row_reader row_reader;
         struct kv_row_writer row_writer;
     } open; /* the open transaction; for the applier only */
-    /* The entry that failed last, or the entries of a failed commit. Both are 0 if the error
-     * concerned no entry. */
+    /* The range of entries that the last error concerned: one entry that could not be applied, or
+     * all entries of a failed commit. Both are 0 if the error concerned no entry. */
     raft_index failed_first, failed_last;
     struct kv_recent *recent; /* the open transaction's changes, for kv_store_get */
-    atomic_ullong steps;      /* kv_store_steps */
-    atomic_bool is_urgent;    /* kv_store_set_urgent */
+    atomic_ullong steps;      /* counts the applier's progress, to detect a hung disk */
+    atomic_bool is_urgent;    /* true if commits flush at full speed, without pauses */
     atomic_ullong used;       /* bytes in use, including the open transaction */
     uint64_t committed;       /* bytes in use as of the last commit; for the applier only */
-    /* Bytes that the history uses: including the open transaction, and as of the last commit.
-     * `used` and `committed` do not include the history. */
+    /* Bytes that the history uses. `history_used` includes the open transaction, and
+     * `history_committed` is as of the last commit. `used` and `committed` do not include the
+     * history. */
     atomic_ullong history_used;
     uint64_t history_committed;
     /* True if history rows below the compact revision remain to be deleted. */
     bool needs_trim;
     unsigned returns_left; /* how many more commits try to release free pages to the file system */
-    /* The highest compact revision that an applied entry has set, for struct kv_as_of. */
+    /* The highest compact revision that an applied entry has set. Single-key reads report it. */
     atomic_ullong compact_revision;
     /* Free bytes on the disk, measured at disk_checked_at (clock_now_ms). */
     atomic_ullong disk_free;
@@ -137,15 +148,15 @@ struct kv_store {
      * - `file_size` is the part of the file that LMDB uses.
      * - `file_growth` is how much the file may still grow under ulimit -f, or UINT64_MAX for no
      *   limit.
-     * - `file_run` is the longest run of adjacent free pages if kv_file_is_near_limit, and
-     *   otherwise 0. */
+     * - `file_run` is the longest run of adjacent free pages if the file can hardly grow any more
+     *   (kv_file_is_near_limit), and otherwise 0. */
     atomic_ullong file_size, file_growth, file_run;
     atomic_ullong file_limit;      /* the file size limit (ulimit -f) */
     atomic_ullong pending;         /* bytes that the open transaction may add to the file */
     struct kv_read_txn *read_txns; /* one for each struct env_reader of `env` */
     struct kv_bookmarks *bookmarks;
-    /* The history bookmarks (kv_bookmarks.h). They are kept separately, so that they do not evict
-     * the range bookmarks in `bookmarks`. */
+    /* Cached cursors for the next pages of history listings (kv_bookmarks.h). They are kept
+     * separately, so that they do not evict the cursors of key listings in `bookmarks`. */
     struct kv_bookmarks *history_bookmarks;
 };
 
@@ -202,7 +213,8 @@ struct kv_head {
     size_t size;
 };
 void kv_record_encode_head(const struct record *r, uint64_t hash, struct kv_head *out);
-/* Decodes a record without verifying its hash. Returns ERR_CORRUPT if the data is too short. */
+/* Decodes a record, and sets *hash to its stored hash without verifying it. Returns ERR_CORRUPT if
+ * the data is too short. */
 int kv_record_head(struct view key, const MDB_val *data, struct record *out, uint64_t *hash);
 /* Verifies a record from kv_record_head against its hash. Returns 0 or ERR_CORRUPT. */
 int kv_record_verify(const struct record *r, uint64_t hash);
@@ -216,7 +228,7 @@ int kv_record_update_index(struct key_cursor *index, const struct record *old, c
 
 /* ---- kv_write_txn.c ---- */
 
-/* Returns the tables of the open transaction. */
+/* Returns the interface through which commands access the open transaction (kv_tables.h). */
 struct kv_tables kv_write_txn_tables(struct kv_store *s);
 
 /* ---- kv_rows.c ---- */
@@ -232,34 +244,38 @@ struct kv_row_sink {
     struct kv_row_writer *writer;
     uint64_t *stream_end;
 };
-/* Buffers a row, like `append` of struct kv_rows. `old_hash` is the hash that is stored with the
- * old record. */
+/* Adds a history row to the in-memory buffer of sink.writer. `old` is the record that the change
+ * has replaced, and `old_hash` is the hash that is stored with that record. */
 void kv_rows_hold(struct kv_row_sink sink, const struct history_row *row, const struct record *old, uint64_t old_hash);
 uint64_t kv_rows_held_bytes(const struct kv_row_writer *w);
-/* Writes the buffered rows. Call it before the transaction commits. */
+/* Writes the buffered history rows to LMDB. Call it before the transaction commits. */
 int kv_rows_flush(struct kv_row_sink sink);
-/* Flushes if many rows are buffered. Call it after a write, when no view of a record is in use. */
+/* Writes the buffered history rows to LMDB if there are many. Call it after writing a key, when no
+ * view of a record is in use. */
 int kv_rows_flush_if_many(struct kv_store *s);
 void kv_rows_clear(struct kv_row_writer *w);
-/* Flushes the rows of the open transaction, and deletes some of those below the compact revision.
- * Sets *has_more if more such rows remain. */
+/* Writes the buffered history rows of the open transaction to LMDB, and deletes some of the rows
+ * below the compact revision. Sets *has_more if more such rows remain. */
 int kv_rows_finish(struct kv_store *s, bool *has_more);
 /* kv_rows_visit_all passes each row from the compact revision on, with its old record, to `visit`,
- * until that returns an error. It returns ERR_CORRUPT if a row is corrupt, or if the rows' totals
- * differ from the metadata. */
+ * until that returns an error. It returns ERR_CORRUPT if a row is corrupt, or if the rows do not
+ * add up to the totals in the store's metadata. */
 typedef int kv_row_visitor(void *context, const struct history_row *row, const struct record *old);
 int kv_rows_visit_all(struct kv_read_txn *t, kv_row_visitor *visit, void *context);
-/* Returns the bytes that both history tables use. */
+/* Returns the bytes that the history uses, in its table of rows and its table of replaced
+ * records. */
 uint64_t kv_rows_used(struct env *e, MDB_txn *txn);
 
 /* ---- kv_auth_table.c ---- */
 
-/* Returns the auth table of the open transaction. */
+/* Returns the table of users, roles and rate limits in the open transaction. */
 struct kv_auth_table kv_auth_table_of_store(struct kv_store *s);
-/* Adds a record whose key is greater than all existing keys. */
+/* Adds a record to the table of users, roles and rate limits. Its key must be greater than all
+ * existing keys. */
 int kv_auth_append(struct env *env, MDB_txn *txn, const struct record *r);
-/* kv_auth_visit_all passes each intact record to `visit`, until that returns an error. At the end
- * it returns ERR_CORRUPT if the records' totals differ from the metadata. */
+/* kv_auth_visit_all passes each intact user, role and rate limit record to `visit`, until that
+ * returns an error. At the end it returns ERR_CORRUPT if the records do not add up to the totals in
+ * the store's metadata. */
 typedef int kv_auth_visitor(void *context, const struct record *r);
 int kv_auth_visit_all(struct kv_read_txn *t, kv_auth_visitor *visit, void *context);
 
@@ -271,14 +287,14 @@ int kv_change_tables(struct kv_store *s, unsigned format);
 
 /* ---- kv_restore.c ---- */
 
-/* Returns the table that is not live. */
+/* Returns the table of keys that a restore fills, which is the one that clients do not use. */
 unsigned kv_staging_table(const struct kv_restoring *r);
 /* Applies a restore command (command_is_restore) as the entry `index`, in the open transaction. */
 int kv_apply_restore(struct kv_store *s, const struct command *c, raft_index index, struct command_result *result);
 
 /* ---- kv_space.c ---- */
 
-/* Bytes of the pages in use. */
+/* The bytes of the LMDB pages in use, for the current data and for the history. */
 struct kv_usage {
     uint64_t data, history;
 };
@@ -294,26 +310,27 @@ void kv_update_pending(struct kv_store *s);
 /* Releases free pages after a commit, if the disk needs the space. `used_before` is the store's
  * size before the commit, including its history. */
 void kv_return_pages(struct kv_store *s, uint64_t used_before);
-/* Returns whether the file is close to the file size limit, so that its free pages matter. */
+/* Returns whether the file can hardly grow any more, so that new data must fit in its free
+ * pages. */
 bool kv_file_is_near_limit(const struct kv_store *s);
 
 /* ---- kv_quarantine.c ---- */
 
-/* The content of the quarantine marker file. `there` is true if the file exists, and `unreadable`
- * is true if LMDB must not open the store again. */
+/* The content of the file that marks the store as quarantined. `there` is true if the file exists,
+ * and `unreadable` is true if LMDB must not open the store again. */
 struct kv_quarantine {
     bool there, unreadable;
     char reason[KV_REASON_MAX];
 };
 #define KV_QUARANTINE_SUFFIX ".doubt" /* the suffix of the quarantine marker file */
 int kv_quarantine_read(const char *path, struct kv_quarantine *out);
-/* Returns the current path of the store that was at `path`. The two differ if kv_store_set_aside
- * has renamed the store. */
+/* Returns the current path of the store that was at `path`. The two differ if the store was corrupt
+ * and has been renamed (kv_store_set_aside). */
 struct path kv_quarantine_original(const char *path);
 
 /* ---- kv_state.c: the records other than keys and leases, as of a transaction ---- */
 
-/* Reads the store's state, except for out->config. */
+/* Reads the store's state, except for the hash of the configuration, out->config. */
 int kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out);
 int kv_read_position(struct kv_store *s, MDB_txn *txn, struct kv_position *out);
 int kv_put_state(struct kv_store *s, MDB_txn *txn, const struct kv_state *state);

@@ -6,9 +6,9 @@
  * page of a listing does, it need not count the keys or scan the same history rows again. A whole
  * listing therefore takes time in proportion to its length.
  *
- * The errors are ERR_CORRUPT, and ERR_TIMEOUT if the budget is exhausted. After ERR_TIMEOUT the
- * range can continue with another budget. Only one thread at a time may use a range, and nothing
- * else may use its transaction. */
+ * The errors are ERR_CORRUPT, and ERR_TIMEOUT if the budget (a limit on work and time,
+ * base/budget.h) is exhausted. After ERR_TIMEOUT the range can continue with another budget. Only
+ * one thread at a time may use a range, and nothing else may use its transaction. */
 #ifndef STORE_KV_KV_RANGE_H
 #define STORE_KV_KV_RANGE_H
 
@@ -21,7 +21,7 @@
 
 struct kv_range_query {
     struct key_span keys; /* may be a single key only if the three flags below are false */
-    raft_index revision;  /* must satisfy metadata_can_show in the transaction */
+    raft_index revision;  /* must be neither compacted nor above the store's revision */
     bool descends;
     /* True to count the keys when the range is opened. That scans all of them, unless a bookmark
      * has the count. */
@@ -40,14 +40,15 @@ int kv_range_open(struct kv_read_txn *t, struct budget *budget, const struct kv_
                   struct kv_range **out);
 /* Returns the total number of keys in a range that was opened with is_counted. */
 uint64_t kv_range_count(const struct kv_range *r);
-int kv_range_next(struct kv_range *r, struct record *out); /* like kv_past_next */
-/* Skips the keys that are less than `key`. The range must be ascending and not counted. The last
- * record remains valid. */
+/* Reads the next key, like kv_past_next. */
+int kv_range_next(struct kv_range *r, struct record *out);
+/* Skips the keys that are less than `key`. The range must be ascending and not counted. The record
+ * that was read last remains valid. */
 void kv_range_seek(struct kv_range *r, struct view key);
 
-/* These functions implement lookahead. kv_range_return goes back to the position of kv_range_mark.
- * In between, kv_range_skim works like kv_range_next, but does not verify the record, and so need
- * not read its value. */
+/* These functions implement lookahead. kv_range_mark remembers the current position, and
+ * kv_range_return goes back to it. In between, kv_range_skim works like kv_range_next, but does not
+ * verify the record, and so need not read its value. */
 void kv_range_mark(struct kv_range *r);
 int kv_range_skim(struct kv_range *r, struct record *out);
 void kv_range_return(struct kv_range *r);

@@ -1,10 +1,10 @@
 /* kv_recent.h -- the changes of the store's open transaction, indexed by key, so that single-key
  * reads see them before the LMDB commit.
  *
- * The table holds the last change of each key since the last LMDB commit. It is complete up to the
- * index that kv_recent_upto returns, which never decreases. Each entry is added only once. If an
- * error rolls back the transaction, its changes stay in the table until the entries are applied
- * again. A value that a client has read therefore stays visible.
+ * The table holds the last change of each key since the last LMDB commit. It has the changes of all
+ * entries up to the index that kv_recent_upto returns, and that index never decreases. Each log
+ * entry is added only once. If an error rolls back the transaction, its changes stay in the table
+ * until the entries are applied again. A value that a client has read therefore stays visible.
  *
  * The table cannot hold the changes of a bulk write or of a restore, and its memory is limited.
  * After an entry that does not fit, the table accepts no more changes until that entry has been
@@ -36,7 +36,7 @@ void kv_recent_free(struct kv_recent *r); /* `r` may be NULL */
 
 /* Copies as many changes as possible into the table, starting at the byte `offset` of the change
  * list. `entries` are the log entries that made the changes, from the index changes->first on.
- * Returns the new result of kv_recent_upto. */
+ * Returns the index up to which the table now has all changes. */
 raft_index kv_recent_add(struct kv_recent *r, struct entry *const *entries, const struct changes *changes,
                          size_t offset);
 /* Records that read transactions which begin after this call show everything up to `index`. */
@@ -44,8 +44,8 @@ void kv_recent_committed(struct kv_recent *r, raft_index index);
 /* Works like kv_recent_committed, but for a store that a snapshot has replaced. */
 void kv_recent_restart(struct kv_recent *r, raft_index index);
 raft_index kv_recent_upto(struct kv_recent *r);
-/* Returns the state that the table shows: `applied` is the result of kv_recent_upto, and
- * `store_revision` is the latest revision that the table knows of. */
+/* Returns the state that the table shows: `applied` is the index up to which it has all changes,
+ * and `store_revision` is the latest revision that the table knows of. */
 struct kv_as_of kv_recent_as_of(struct kv_recent *r);
 
 /* Looks up a key, and appends its value to *value. out->revision is 0 if the key was deleted.

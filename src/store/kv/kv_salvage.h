@@ -35,14 +35,14 @@ struct kv_salvage_counts {
 
 struct kv_salvage;
 
-/* Opens the store at `path`, or the one that kv_store_set_aside has moved from there. Returns
- * ERR_CORRUPT or ERR_FORMAT if its metadata is lost, because it is then unknown whether the store
- * required authentication. The other errors are as for kv_store_open. */
+/* Opens the corrupt store at `path`, even if kv_store_set_aside has renamed it. Returns ERR_CORRUPT
+ * or ERR_FORMAT if its metadata is lost, because it is then unknown whether the store required
+ * authentication. The other errors are as for kv_store_open. */
 int kv_salvage_open(const char *path, struct kv_salvage **out, struct kv_position *position, struct why *why);
 void kv_salvage_close(struct kv_salvage *s); /* `s` may be NULL */
 
-/* Fills the new store `to`, up to the corrupt store's log position. The errors are as for
- * kv_store_apply. */
+/* Copies the intact records into the new store `to`, which gets the corrupt store's log position.
+ * Calls `on_loss` for each loss. The errors are as for kv_store_apply. */
 int kv_salvage_copy(struct kv_salvage *s, struct kv_store *to, kv_loss_visitor *on_loss, void *context,
                     struct kv_salvage_counts *counts);
 /* Deletes the history of the new store, sets its other metadata to `metadata`, and flushes it.

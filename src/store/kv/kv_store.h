@@ -4,8 +4,8 @@
  * transaction before waiting for anything: an open one keeps old pages from being reused. The log
  * position and the configuration are written in the same LMDB transaction as the data, so each
  * entry is applied exactly once. The store uses MDB_NOMETASYNC, so a power cut may undo the last
- * transactions, each as a whole; the log is then applied again. So a prefix of the log may be
- * deleted only after kv_store_sync. */
+ * transactions, each as a whole; the log is then applied again. Applied entries may therefore be
+ * deleted from the log only after kv_store_sync. */
 #ifndef STORE_KV_KV_STORE_H
 #define STORE_KV_KV_STORE_H
 
@@ -47,13 +47,15 @@ struct kv_position {
     struct members members;
     struct metadata metadata;
     raft_index restoring; /* index at which a restore in progress began; 0: none */
-    /* True if the store was loaded from a snapshot, and has applied nothing since. The log may not
-     * include this position yet. */
+    /* True if the store was loaded from a snapshot, and has applied nothing since. The log might
+     * not reach the position `applied` yet. */
     bool installed;
-    /* True if the store must not be read (see kv_store_quarantine). */
+    /* True if the store must not be read, because it is corrupt or differs from other members'
+     * stores. */
     bool quarantined;
     char quarantine_reason[KV_REASON_MAX];
-    /* The hash of all content that must be equal on all members at this position. */
+    /* The hash of the store's replicated content. At the same position, it must be equal on all
+     * members. */
     uint64_t hash;
 };
 int kv_store_position(struct kv_store *s, struct kv_position *out);
@@ -61,8 +63,8 @@ int kv_store_position(struct kv_store *s, struct kv_position *out);
 /* Applies entries in the open transaction, and begins one if there is none. The entries must be
  * consecutive, and follow the last applied entry.
  *
- * - results[i] is set only for commands. It is final: after a crash, the log gives the same result
- *   again.
+ * - results[i] receives the result of entry i, if that is a command. The result is final: after a
+ *   crash, the log gives the same result again.
  * - awaited[i] is false if no client of this member waits for entry i. The reads that serve only to
  *   build its response are then skipped (kv_command.h).
  * - Unless `hashes` is NULL, hashes[i] receives the store's hash (kv_position) after entry i.
@@ -74,8 +76,8 @@ int kv_store_position(struct kv_store *s, struct kv_position *out);
  *
  * Any error rolls back everything uncommitted, including earlier calls, and those entries must be
  * applied again: immediately after ERR_AGAIN, and once the disk has space after ERR_NO_SPACE. After
- * any other error, such as ERR_IO or ERR_CORRUPT, the store cannot continue. A command whose
- * condition depends on a corrupt record also causes ERR_CORRUPT. */
+ * any other error, such as ERR_IO or ERR_CORRUPT, the store cannot continue. A conditional command
+ * whose outcome depends on a corrupt record also causes ERR_CORRUPT. */
 int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count, const bool *awaited,
                        struct command_result *results, uint64_t *hashes, struct changes **changes);
 /* Works like kv_store_apply_for, as if clients waited for all entries, but does not stop early. */
@@ -91,9 +93,9 @@ struct metadata kv_store_metadata(const struct kv_store *s);
  * kv_read_txn_open. */
 int kv_store_read_auth(struct kv_store *s, struct bytes *records);
 /* Commits the applied entries, with the position and configuration, so that read transactions show
- * them. Returns 0 if there is nothing to commit. It also trims some rows below the compact
- * revision, even if nothing was applied. The errors are as for kv_store_apply, plus ERR_CORRUPT if
- * the store has been quarantined meanwhile. Only the applier may call it. */
+ * them. Returns 0 if there is nothing to commit. It also deletes some of the history below the
+ * compact revision, even if nothing was applied. The errors are as for kv_store_apply, plus
+ * ERR_CORRUPT if the store has been quarantined meanwhile. Only the applier may call it. */
 int kv_store_commit(struct kv_store *s);
 /* Explains the error that kv_store_apply or kv_store_commit has just returned: fills *why with the
  * failed entry and with LMDB's or the system's own message. Returns `err`. Only the applier may
@@ -107,14 +109,16 @@ bool kv_store_needs_trim(const struct kv_store *s);
 uint64_t kv_store_history_pending(const struct kv_store *s);
 /* Computes in advance the results and changes that kv_store_apply will produce in a store of this
  * `format`, and makes the changes visible to kv_store_get. Clients then need not wait for the
- * applier. The decider task calls it while the applier is in kv_store_commit, or is applying
- * entries whose changes kv_store_get already shows.
+ * applier. The decider task, a second thread that exists for this purpose, calls it while the
+ * applier is in kv_store_commit, or is applying entries whose changes kv_store_get already shows.
  *
  * Returns the number of entries decided. It stops at the first entry that affects more than single
- * keys, at any error, and when changes_outputs_are_full. */
+ * keys, at any error, and once the entries have read too much data for their responses
+ * (changes_outputs_are_full). */
 unsigned kv_store_decide(struct kv_store *s, unsigned format, struct entry *const *entries, unsigned count,
                          struct command_result *results, struct changes **changes);
 
+/* The state of the store that a read has seen. */
 struct kv_as_of {
     raft_index applied;        /* the entry as of which a read is valid */
     raft_index store_revision; /* the store's revision after that entry */
@@ -132,9 +136,9 @@ int kv_store_get_lease(struct kv_store *s, struct view key, struct bytes *value,
 /* Sets *as_of as kv_store_get would, without reading a key. Returns 0, ERR_NO_RESOURCES or
  * ERR_CORRUPT. */
 int kv_store_as_of(struct kv_store *s, struct kv_as_of *as_of);
-/* Returns an index up to which kv_store_get shows all changes. This is the last applied entry,
- * unless an entry has changed many keys. That entry and later ones become visible after
- * kv_store_commit. */
+/* Returns an index up to which kv_store_get shows all changes. This is normally the last applied
+ * entry. However, an entry that changes many keys, and all entries after it, become visible only
+ * after kv_store_commit. */
 raft_index kv_store_readable(const struct kv_store *s);
 
 /* Sets or clears the urgent flag. Normally a commit flushes in small pieces, so that writes to the
@@ -143,8 +147,8 @@ raft_index kv_store_readable(const struct kv_store *s);
 void kv_store_set_urgent(struct kv_store *s, bool is_urgent);
 
 /* Returns a progress counter, which increases with each record that the applier looks up, and with
- * each piece of a long flush or of a snapshot. It distinguishes long work from a hung disk. Any
- * thread may call it. */
+ * each piece of a long flush or of a snapshot. A caller can use it to distinguish long work from a
+ * hung disk. Any thread may call it. */
 uint64_t kv_store_steps(const struct kv_store *s);
 
 /* Flushes the store, and sets *synced to the index up to which it is durable. */
@@ -162,9 +166,9 @@ bool kv_store_is_replaced(struct kv_store *s);
  * ERR_NO_SPACE, it sets out->size if the size is known. An error leaves no file. */
 int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const char *path, const atomic_bool *cancel,
                   struct dump_id *out);
-/* Writes a backup, which is a snapshot without a restore in progress, to `file`, which must be
- * empty and open for writing; the caller keeps ownership. The file is not synced. `auth` is the
- * authentication mode according to this member's options. */
+/* Writes a backup to `file`. A backup is like a snapshot, but omits the records of any restore in
+ * progress. `file` must be empty and open for writing. It is not synced, and the caller keeps
+ * ownership of it. `auth` is the authentication mode according to this member's options. */
 int kv_store_backup(struct kv_store *s, uint64_t cluster, enum backup_scope scope, enum auth_mode auth,
                     struct dump_file *file, const atomic_bool *cancel, struct dump_id *out);
 /* Replaces the whole store by a snapshot, atomically: open read transactions keep their state, a
@@ -172,7 +176,8 @@ int kv_store_backup(struct kv_store *s, uint64_t cluster, enum backup_scope scop
  * loaded into a second LMDB file, which replaces the old file only when all of the snapshot has
  * been verified. So after ERR_CORRUPT, ERR_FORMAT or ERR_INVALID (another cluster's snapshot) the
  * old store is unchanged. Loading needs little memory, but needs disk space for both stores, and
- * pauses like kv_store_dump. The old store is not read, and any quarantine ends.
+ * pauses like kv_store_dump. The old store is not read, so it may be corrupt. If it was
+ * quarantined, the new store is not.
  *
  * Only the applier may call it, with nothing uncommitted. Returns ERR_STOPPED if *cancel becomes
  * true. The other errors are as for kv_store_apply. */
@@ -186,9 +191,9 @@ int kv_store_restore(struct kv_store *s, struct reader *backup, const struct kv_
 /* Moves the store ahead to the position and members of *as, durably, as if it had been loaded from
  * a snapshot. Nothing may be uncommitted. Errors as for kv_store_apply. */
 int kv_store_move(struct kv_store *s, const struct kv_position *as);
-/* Applies the next entry, which must be a COMMAND_BUMP, durably like kv_store_move. The position
- * becomes the index of command_bump_of, and the keys and the history are unchanged. Sets *hash to
- * the store's new hash. After an error, call it again. */
+/* Applies the next entry, which must be a COMMAND_BUMP, durably like kv_store_move. The store's
+ * position jumps to the index that the entry names (command_bump_of), and the keys and the history
+ * are unchanged. Sets *hash to the store's new hash. After an error, retry with the same entry. */
 int kv_store_bump(struct kv_store *s, const struct entry *e, uint64_t *hash);
 
 /* Sleeps twice as long as the work since `began` (ms) has taken, up to a limit, so that the disk
@@ -198,16 +203,17 @@ void kv_dump_rest(uint64_t began, const atomic_bool *cancel);
 
 /* ---- quarantine (kv_quarantine.c): a store that differs from others, or is corrupt ---- */
 
-/* Records in a marker file that the store must not be read until a snapshot is loaded, even after a
- * restart. Any thread may call it. If the file cannot be written (ERR_NO_SPACE, ERR_IO), the
- * quarantine lasts only until the process ends. */
+/* Quarantines the store: creates a marker file, which records that the store must not be read until
+ * a snapshot is loaded, even after a restart. Any thread may call it. If the file cannot be written
+ * (ERR_NO_SPACE, ERR_IO), the quarantine lasts only until the process ends. */
 int kv_store_quarantine(struct kv_store *s, const char *reason);
 /* Works like kv_store_quarantine, for the closed store at `path`. */
 int kv_store_quarantine_closed(const char *path, const char *reason);
-/* Returns whether the closed store at `path` is quarantined, or its marker cannot be read. */
+/* Returns true if the closed store at `path` is quarantined, or if its quarantine file cannot be
+ * read. */
 bool kv_store_is_quarantined_closed(const char *path);
-/* Removes the quarantine marker of a store that is known to be valid. Do not call it during
- * kv_store_quarantine or kv_store_load. */
+/* Ends the quarantine of a store that is known to be valid, by removing the marker file. Do not
+ * call it during kv_store_quarantine or kv_store_load. */
 int kv_store_end_quarantine(struct kv_store *s);
 /* Renames a store for which kv_store_open has returned ERR_CORRUPT, so that the next open creates
  * an empty store that is quarantined with `reason`. A call interrupted by a crash can be
@@ -242,9 +248,9 @@ int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned max,
  * returns ERR_NOT_FOUND on success, and never 0. */
 int kv_store_scrub_auth(struct kv_store *s, unsigned *checked);
 /* kv_store_scrub_history verifies the history rows and their old records, like kv_store_scrub. A
- * pass begins with a zeroed struct, and ends at the revision that the store had at its start. After
- * ERR_CORRUPT, the corruption is in the revision pass->corrupt or in the next revision with
- * changes, and the next call continues after pass->corrupt. */
+ * pass over the whole history begins with a zeroed struct, and ends at the revision that the store
+ * had at its start. After ERR_CORRUPT, the corruption is in the revision pass->corrupt or in the
+ * next revision with changes, and the next call continues after pass->corrupt. */
 struct kv_history_pass {
     struct history_position next;
     raft_index last, corrupt;
@@ -254,19 +260,20 @@ int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, uns
 
 struct kv_stats {
     uint64_t keys, leases; /* before format 5 the leases count as keys */
-    bool has_users;        /* the result of auth_metadata_is_used */
+    /* True if authentication is enabled, or the store has any user, role or rate limit. */
+    bool has_users;
     uint64_t bytes_used, bytes_file, bytes_max;
     uint64_t bytes_for_sets; /* bytes_max without the reserve that only deletes may use */
     unsigned readers;        /* open read transactions */
 };
 int kv_store_stats(struct kv_store *s, struct kv_stats *out);
-/* Returns kv_stats.bytes_used, including applied but uncommitted changes. Any thread may call
- * it. */
+/* Returns the bytes that the store uses without its history (kv_stats.bytes_used), including
+ * applied but uncommitted changes. Any thread may call it. */
 uint64_t kv_store_used(const struct kv_store *s);
 /* Returns the bytes that the history uses, which kv_store_used excludes. They include uncommitted
- * changes, and untrimmed rows below the compact revision. */
+ * changes, and compacted changes that have not been deleted yet. */
 uint64_t kv_store_history_used(const struct kv_store *s);
-uint64_t kv_store_max_size(const struct kv_store *s); /* returns kv_stats.bytes_max */
+uint64_t kv_store_max_size(const struct kv_store *s); /* returns the size limit in bytes */
 /* Returns whether the store has any key, lease or user. */
 bool kv_store_has_client_data(struct kv_store *s);
 /* The space that is left for the store, in bytes. server/state/space.h uses it to admit entries. */
@@ -276,10 +283,11 @@ struct kv_space {
      * reserve for deletes and for entries that are proposed but not yet applied. */
     uint64_t for_set;
     uint64_t on_disk; /* the value that `for_set` would have without -max-db-size */
-    /* The space for deletes, in the log and the store together. It includes that reserve, and the
-     * ballast (a file that holds disk space for this purpose, see disk/ballast.h). */
+    /* The space for deletes, in the log and the store together. It includes the reserve that
+     * `for_set` excludes, and the ballast (a file that holds disk space for this purpose, see
+     * disk/ballast.h). */
     uint64_t for_delete;
-    uint64_t for_all_sets; /* -max-db-size minus the reserve */
+    uint64_t for_all_sets; /* -max-db-size minus the reserve for deletes */
     /* The number of keys that one entry can set within `for_set`, even if each key is in a
      * different page. Their values are not counted. */
     uint64_t sets;
@@ -291,18 +299,20 @@ struct kv_space {
      * a commit shows how much space the transaction really takes, and makes the pages that it has
      * freed reusable. */
     bool txn_is_large;
-    /* True if the disk is full and the ballast is used up, so that even a deletion might fail. */
+    /* True if the disk is full and the ballast's reserved space is used up, so that even a deletion
+     * might fail. */
     bool lacks_ballast;
     bool keeps_free_pages; /* true if the file system cannot punch holes to release free pages */
 };
 struct ballast;
-/* Sets the ballast, which must outlive `s`. Call it before other threads use `s`. */
+/* Sets the ballast, a file of reserved space that writes use when the disk is full. `b` must
+ * outlive `s`. Call this function before other threads use `s`. */
 void kv_store_use_ballast(struct kv_store *s, struct ballast *b);
 /* Returns the remaining space. Call it before proposing a command. Any thread may call it, and it
  * may query the file system. */
 struct kv_space kv_store_space(struct kv_store *s);
-/* Works like kv_store_space, but first refills the ballast, and measures the disk and the file as a
- * commit does. */
+/* Works like kv_store_space, but uses no cached values: it first refills the ballast, and measures
+ * the disk's free space and the size of the store's file. */
 struct kv_space kv_store_measure_space(struct kv_store *s);
 
 /* ---- read transactions: the store as of one commit ---- */
@@ -312,7 +322,8 @@ int kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out);
 void kv_read_txn_close(struct kv_read_txn *t); /* `t` may be NULL */
 raft_index kv_read_txn_applied(const struct kv_read_txn *t);
 raft_index kv_read_txn_store_revision(const struct kv_read_txn *t);
-const struct metadata *kv_read_txn_metadata(const struct kv_read_txn *t); /* see kv_history.h */
+/* Returns the store's metadata, such as its compact revision, as of the transaction. */
+const struct metadata *kv_read_txn_metadata(const struct kv_read_txn *t);
 /* Returns the sum of the hashes of all records. */
 uint64_t kv_read_txn_records_hash(const struct kv_read_txn *t);
 /* Reads one key, whose value is valid until kv_read_txn_close. Returns ERR_NOT_FOUND if the key is
@@ -343,12 +354,13 @@ struct leased_key {
 int kv_read_txn_seek_leased(struct kv_read_txn *t, struct leased_key from, struct leased_key *out);
 int kv_read_txn_next_leased(struct kv_read_txn *t, struct leased_key *out);
 
-/* Runs a client's read-only transaction (kv_txn_read). Each record costs the budget slightly more
- * than its size. Returns ERR_TIMEOUT if the budget is exhausted. */
+/* Runs a client's read-only transaction (kv_txn_read). `budget` limits the work, and each record
+ * that is read counts as slightly more than its size. Returns ERR_TIMEOUT if the budget is
+ * exhausted. */
 int kv_read_txn_run(struct kv_read_txn *t, struct view steps, struct budget *budget, struct bytes *output,
                     struct command_result *result);
-/* Works like kv_read_txn_run, for a single READ, without values, of all keys that are attached to
- * `lease`, which must not be 0. */
+/* Lists all keys that are attached to `lease`, without their values. It works like kv_read_txn_run
+ * with a single READ step. `lease` must not be 0. */
 int kv_read_txn_leased(struct kv_read_txn *t, uint64_t lease, struct budget *budget, struct bytes *output,
                        struct command_result *result);
 

@@ -15,9 +15,10 @@
 #include "wire/limits.h"
 #include "wire/record.h"
 
-/* Flags of `find`. */
+/* Flags for kv_tables.find, the callback that looks up a record (see below). */
 #define KV_FIND_FROM 1u /* find the first record whose key is >= `key` */
-/* Verify the record, because a decision depends on it; may return ERR_CORRUPT. */
+/* Verify the record's hash, because the command's outcome depends on the record. `find` may then
+ * return ERR_CORRUPT. */
 #define KV_FIND_VERIFIED 2u
 /* A hint with KV_FIND_FROM: the wanted record directly follows the last one found. */
 #define KV_FIND_NEXT  4u
@@ -38,19 +39,22 @@ enum row_side {
     ROW_BEFORE /* the last row before the given position */
 };
 
-/* The rows of the history (wire/history.h), which may include some below the compact revision. A
- * row's views are valid until the next `find` or `append`. Moving to an adjacent row is fast. */
+/* The interface to the rows of the history (wire/history.h). Each row is one change of a key. Some
+ * rows below the compact revision may still exist. A row's views are valid until the next `find` or
+ * `append`. Moving to an adjacent row is fast. */
 struct kv_rows {
     void *context;
     int (*find)(void *context, struct history_position position, enum row_side side, struct history_row *out);
-    /* Reads the old record of a row with this key into *buffer, replacing its content. */
+    /* Reads the record that a row's change has replaced. `key` and `old` come from the row. The
+     * record's bytes replace the content of *buffer. */
     int (*read_old)(void *context, struct view key, struct history_old old, struct bytes *buffer, struct record *out);
     /* Adds the history row for the change that the next kv_tables.write will make. `old` is the
      * record that the last kv_tables.find returned, or all zeros if it found none. In row->old,
      * only the revision has to be set. This callback is NULL in read-only tables. */
     int (*append)(void *context, const struct history_row *row, const struct record *old);
     /* Makes appended rows visible to `find`, which may miss them until then. It invalidates all
-     * views, including those of records. This callback is NULL if `find` never misses rows. */
+     * views, including those of records. This callback is NULL if appended rows are visible at
+     * once. */
     int (*flush)(void *context);
 };
 
@@ -70,7 +74,7 @@ static inline int kv_rows_take(const struct kv_rows *rows, struct history_positi
     return err;
 }
 
-/* Works like `read_old`, but sets *out to all zeros for a row without an old record. */
+/* Works like `read_old`, but sets *out to all zeros if the row's change has created the key. */
 static inline int kv_rows_old(const struct kv_rows *rows, struct view key, struct history_old old, struct bytes *buffer,
                               struct record *out)
 {
@@ -79,7 +83,8 @@ static inline int kv_rows_old(const struct kv_rows *rows, struct view key, struc
 }
 
 /* struct kv_auth_table accesses the records of users, roles and rate limits (wire/auth/auth.h). */
-#define KV_AUTH_AFTER 1u /* a flag of `find`: the first record whose key is greater */
+/* A flag for kv_auth_table.find: find the first record whose key is greater than `key`. */
+#define KV_AUTH_AFTER 1u
 struct kv_auth_table {
     void *context;
     /* Looks up a record, whose views are valid until the next call. Returns ERR_NOT_FOUND if it is
@@ -89,18 +94,19 @@ struct kv_auth_table {
     int (*write)(void *context, const struct record *r);
 };
 
-/* Views that these callbacks return are valid until the next call of one of them. Calls to `rows`
- * do not invalidate those views, and vice versa. Every lookup may return ERR_NOT_FOUND. */
+/* The interface to keys and leases. A view that one of the four callbacks below returns is valid
+ * until the next call of any of the four. The callbacks in `rows` manage their views separately.
+ * Every lookup may return ERR_NOT_FOUND. */
 struct kv_tables {
     void *context;
     int (*find)(void *context, struct view key, unsigned flags, struct record *out);
     /* Finds the first key that is attached to `lease`. NULL in tables that never revoke a lease. */
     int (*find_leased)(void *context, uint64_t lease, struct view *key);
-    /* Changes the key that the last `find` has searched for or found. If this callback is NULL,
-     * changes go only to the change list, and `find` does not see them. */
+    /* Changes the key that the last `find` has searched for or found. If this callback is NULL, a
+     * command's changes go only to the change list, and `find` does not see them. */
     int (*write)(void *context, const struct key_change *change);
-    /* Replaces the record of the last `find` with one that differs only in started_ms. This
-     * callback is NULL if `write` is. */
+    /* Replaces the record of the last `find` with one that differs only in the start time of its
+     * TTL (started_ms). This callback is NULL if `write` is. */
     int (*renew)(void *context, const struct record *r);
     struct kv_rows rows;       /* all zeros if these tables have no history */
     struct kv_auth_table auth; /* all zeros if these tables never apply a COMMAND_AUTH */
@@ -121,8 +127,8 @@ static inline int kv_tables_find_after(const struct kv_tables *tables, struct vi
     return tables->find(tables->context, view_of(after, key.size + 1), flags | KV_FIND_NEXT, out);
 }
 
-/* Returns the tables of a read transaction. Until the next call of this function, they charge their
- * work to `budget`, unless it is NULL. */
+/* Returns the tables of a read transaction. Until the next call of this function, the work of their
+ * lookups counts against `budget` (base/budget.h). A NULL `budget` sets no limit. */
 struct budget;
 struct kv_read_txn;
 const struct kv_tables *kv_read_txn_tables(struct kv_read_txn *t, struct budget *budget);

@@ -9,12 +9,12 @@
 
 struct kv_applying;
 
-/* Runs the steps of an entry, and appends their output to a->output, completely or not at all. The
- * caller must have set a->result->outcome to COMMAND_DONE. The outcome changes only if an executed
- * comparison fails, or if a step needs a key, lease or revision that does not exist. Passes on any
- * error from a->tables. Returns ERR_CORRUPT if the steps cannot be decoded. Returns ERR_INVALID if
- * a READ needs data that these tables cannot provide: the effect of an earlier step, or a past
- * revision. */
+/* Runs the steps of the transaction in a log entry, all or none of them, and appends their output
+ * to a->output. The caller must have set a->result->outcome to COMMAND_DONE. The outcome changes
+ * only if an executed comparison fails, or if a step needs a key, lease or revision that does not
+ * exist. Passes on any error from a->tables. Returns ERR_CORRUPT if the steps cannot be decoded.
+ * Returns ERR_INVALID if a READ needs data that these tables cannot provide: the effect of an
+ * earlier step, or a past revision. */
 int kv_txn_apply(struct kv_applying *a, struct view steps);
 
 /* Works like kv_txn_apply, for steps without PUT and DELETE, which need no entry. `metadata` is

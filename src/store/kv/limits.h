@@ -11,45 +11,52 @@
 
 /* ---- size and readers ---- */
 
-/* Minimum size limit of the store, in bytes. A lower limit is raised to it. */
+/* Lowest allowed value of the store's size limit (-max-db-size), in bytes. A lower value is raised
+ * to this one. */
 #define KV_SIZE_MIN (1u << 20)
-/* A sixteenth of the size limit is a reserve, which writes of keys cannot use. These are the
- * reserve's minimum and maximum, in bytes. */
+/* A sixteenth of the size limit is a reserve for deletes, which commands that set keys cannot use.
+ * This is the minimum size of that reserve, in bytes. */
 #define KV_RESERVE_MIN (512u << 10)
+/* Maximum size of the reserve for deletes, in bytes. */
 #define KV_RESERVE_MAX (64u << 20)
-/* The store's memory map has KV_ADDRESS_FACTOR times its size limit, plus KV_ADDRESS_MORE bytes. A
- * long value needs adjacent pages, and LMDB never moves pages. With a smaller map, even a
- * half-empty store might have no run of free pages for the value of a committed entry. */
+/* Size of the store's memory map, as a multiple of the store's size limit. A long value needs
+ * adjacent pages, and LMDB never moves pages. With a smaller map, even a half-empty store might
+ * have no run of free pages for the value of a committed entry. */
 #define KV_ADDRESS_FACTOR 16u
-#define KV_ADDRESS_MORE   ((uint64_t)256 << 30)
-/* Read transactions reserved for raftd's own use: its tasks, statistics and kv_store_position. */
+/* Bytes of address space that the memory map gets in addition. */
+#define KV_ADDRESS_MORE ((uint64_t)256 << 30)
+/* Number of read transactions that are reserved for raftd's own use: its tasks, statistics and
+ * kv_store_position. */
 #define KV_OWN_READERS 7u
 /* Largest store, in bytes of used pages, whose pages are checked at startup. A larger store is
  * checked only by the scrubber (a background task), so that the startup time does not grow with the
  * store. */
 #define KV_STARTUP_CHECK_BYTES (64u << 20)
-/* The scrubber checks the file's pages in steps of KV_PAGE_STEP_BYTES. Steps are short, because
- * LMDB cannot reuse pages that are freed during a step. Each step rereads all branch pages, so a
- * large file gets larger steps instead of more than KV_PAGE_STEPS_MAX steps. */
+/* Bytes of the file whose pages the scrubber checks in one read transaction (a step). Steps are
+ * short, because LMDB cannot reuse pages that are freed while a read transaction is open. */
 #define KV_PAGE_STEP_BYTES (16u << 20)
-#define KV_PAGE_STEPS_MAX  256u
-/* Bytes of the reason for a quarantine. */
+/* Maximum number of steps in which the scrubber checks the whole file. Each step rereads all branch
+ * pages, so a large file gets larger steps instead of more steps. */
+#define KV_PAGE_STEPS_MAX 256u
+/* Maximum size, in bytes, of the text that explains why a store is quarantined (must not be
+ * read). */
 #define KV_REASON_MAX 200
 
 _Static_assert(KV_RESERVE_MIN < KV_SIZE_MIN, "the smallest store has space beside its reserve");
 
 /* ---- disk space ---- */
 
-/* Pages that a write needs in addition to the pages of its value: the pages on the path from the
- * root of the B-tree to the key, and new pages if those have to be split. */
+/* Number of pages that a write is assumed to need in addition to the pages of its value: the pages
+ * on the path from the root of the B-tree to the key, and new pages if those have to be split. */
 #define KV_SET_PAGES 8u
 /* Bytes of the disk that new writes cannot use. They are kept for entries that are proposed but not
  * yet applied, for deletes, and for extending files in advance. */
 #define KV_DISK_RESERVE (4u << 20)
-/* With less than KV_DISK_NEAR_BYTES of free disk space, every write measures the free space. With
- * more, it is measured at most every KV_DISK_POLL_MS. */
+/* Free disk space, in bytes, below which every write measures the free space again. */
 #define KV_DISK_NEAR_BYTES (256u << 20)
-#define KV_DISK_POLL_MS    100u
+/* Minimum interval between two measurements of the free disk space, in milliseconds, while more
+ * than KV_DISK_NEAR_BYTES are free. */
+#define KV_DISK_POLL_MS 100u
 /* The open transaction is committed early if it takes more than 1/N of the remaining space. */
 #define KV_EARLY_PART 16u
 
@@ -60,115 +67,129 @@ _Static_assert(KV_DISK_RESERVE < KV_DISK_NEAR_BYTES, "every set checks the disk 
  * file. */
 #define KV_FREE_PART 2u
 /* Pages can be released to the file system only some commits after they were freed. So when a
- * commit frees at least KV_RETURN_MIN_BYTES, the store keeps committing, even without entries. It
- * gives up after KV_RETURN_TRIES commits that have released nothing. */
+ * commit frees at least this many bytes, the store makes extra commits, even without entries. */
 #define KV_RETURN_MIN_BYTES (64u << 10)
-#define KV_RETURN_TRIES     10u
+/* Maximum number of such extra commits that release no pages, before the store gives up. */
+#define KV_RETURN_TRIES 10u
 
 /* ---- commits ---- */
 
 /* A commit that frees more than this many bytes is followed by an empty commit, which makes the
  * freed pages reusable without waiting for the next entry. */
 #define KV_EMPTY_COMMIT_MIN (16u << 20)
-/* Sleep after each step of a dump, as a multiple of the step's duration, and the longest sleep. */
+/* After writing each piece of a snapshot or backup, the thread sleeps this many times as long as
+ * the piece has taken, to leave the disk to the log. */
 #define KV_DUMP_REST_FACTOR 2u
-#define KV_DUMP_REST_MS     200u
+/* Maximum duration of one sleep between two pieces of a snapshot or backup, in milliseconds. */
+#define KV_DUMP_REST_MS 200u
 
 _Static_assert(KV_DUMP_REST_MS < 1000, "it is given as tv_nsec");
 
 /* ---- changes that are not published yet ---- */
 
-/* Memory for the table of unpublished changes (kv_recent.h). It holds the changes of the open
- * transaction, and those that kv_store_decide has computed in advance. */
+/* Maximum memory, in bytes, for the table of unpublished changes (kv_recent.h). The table holds the
+ * changes of the open transaction, and those that kv_store_decide has computed in advance. */
 #define KV_RECENT_BYTES_MAX (6u << 20)
-/* Most keys that one entry may add to that table. Adding more would keep readers waiting for the
- * table's lock. */
+/* Maximum number of keys that one entry may add to the table of unpublished changes. Adding more
+ * would keep readers waiting for the table's lock. */
 #define KV_RECENT_ENTRY_KEYS_MAX 1024u
-/* Hash buckets of that table: one for each change, if its memory is filled with small changes. */
+/* Number of hash buckets in the table of unpublished changes. A table that is full of small changes
+ * has about one bucket for each change. */
 #define KV_RECENT_BUCKETS 16384u
-/* Initial capacity of a change list for each entry, so that the list of small writes is not copied
- * as it grows. changes_finish frees the unused part. */
+/* Bytes that a new change list reserves for each entry of its batch, so that the list of small
+ * writes never has to be reallocated. The unused part is freed when the list is complete. */
 #define KV_CHANGE_RESERVED_BYTES 512u
-/* A change list includes the record that a change has replaced only while the list stays within
- * this many bytes. The rest of the list is left for the changes themselves. */
+/* Size of a change list, in bytes, up to which each change also includes the record that it has
+ * replaced. The rest of the list's capacity is left for the changes themselves. */
 #ifndef KV_PREVIOUS_BYTES_MAX /* the simulator's values are small */
 #define KV_PREVIOUS_BYTES_MAX (CHANGES_BYTES_MAX / 4)
 #endif
 /* ---- salvage: copying the intact records of a corrupt store (kv_salvage.h) ---- */
 
-/* Bytes of records that are held in memory, and then written to the new store in one
+/* Maximum bytes of records that are held in memory, and then written to the new store in one
  * transaction. */
 #define KV_SALVAGE_BATCH_BYTES (8u << 20)
 
 /* ---- writing the history ---- */
 
-/* Memory for new rows, which are written to the tables together (see kv_rows.c). */
+/* Maximum bytes of new history rows that are buffered in memory, and then written to LMDB together.
+ * Each row is one change of a key (kv_rows.c). */
 #define KV_ROWS_HELD_BYTES_MAX (1u << 20)
-/* Limits on the compacted history that one commit deletes: rows, and page-sized pieces of the old
- * records (kv_rows.c). A commit deletes this many, plus twice as many as its transaction added.
- * This takes about 10 ms. */
-#define KV_TRIM_ROWS   16384u
+/* Maximum number of compacted history rows that one commit deletes, in addition to two for each row
+ * that its transaction has added. The deletion takes about 10 ms. */
+#define KV_TRIM_ROWS 16384u
+/* The history stores replaced records in pieces of one page (kv_rows.c). This is the maximum number
+ * of compacted pieces that one commit deletes, in addition to two for each piece that it has
+ * added. */
 #define KV_TRIM_PIECES 2048u
-/* Keys for which an undo searches the history in one scan (struct kv_lookup). The table for these
- * keys takes 8 MB, and an undo has at most three such tables. */
+/* Maximum number of keys for which an undo searches the history in one scan (struct kv_lookup). The
+ * table for these keys takes 8 MB, and an undo has at most three such tables. */
 #define KV_LOOKUP_KEYS_MAX (384u << 10)
 
 /* ---- reading past revisions ---- */
 
 /* A read of a past revision scans the history for the keys that have changed since (kv_past.h).
- * These are the limits on the memory for those keys, in the first scan and in later scans. The
- * first scan uses little, since most readers want only one page of a listing. */
+ * This is the maximum memory for those keys in the first scan, in bytes. It is small, since most
+ * readers want only one page of a listing. */
 #define KV_PAST_FIRST_WALK_BYTES (512u << 10)
+/* Maximum memory for the changed keys in each later scan of the same read, in bytes. */
 #define KV_PAST_LATER_WALK_BYTES (16u << 20)
-/* Memory that such a read keeps while it is paused between two parts of a range: for the changed
- * keys, and for its record buffer. */
-#define KV_PAST_SMALL_BYTES       (2u << 20)
+/* Maximum memory, in bytes, that a read of a past revision keeps for changed keys while it is
+ * paused, for example between two pages of a listing. */
+#define KV_PAST_SMALL_BYTES (2u << 20)
+/* Maximum size, in bytes, of the record buffer that a paused read of a past revision keeps. */
 #define KV_PAST_BUFFER_KEPT_BYTES (64u << 10)
 
-/* Bookmarks (kv_bookmarks.h) in total. Each paginated listing in progress needs two. */
+/* Maximum number of bookmarks. A bookmark is a key count or a cursor that a paginated read caches
+ * for its next page (kv_bookmarks.h). Each paginated listing in progress needs two. */
 #define KV_BOOKMARKS_MAX 256u
-/* Memory for the cursors of all range bookmarks. History bookmarks may use as much again. */
+/* Maximum memory, in bytes, for the cached cursors of all key listings. The cached cursors of
+ * history listings may use as much again. */
 #define KV_BOOKMARKS_BYTES_MAX (3 * KV_PAST_SMALL_BYTES)
-/* Fewest keys whose count gets a bookmark. Smaller ranges are counted too quickly to need it. */
+/* Minimum number of keys in a range for its count to be cached as a bookmark. A smaller range is
+ * quickly counted again. */
 #define KV_BOOKMARK_KEYS_MIN 256u
 
-/* A struct kv_replay reads history rows in batches. The first batch has KV_REPLAY_FIRST_ROWS rows,
- * which is few, since many readers want only a few changes. Each further batch is KV_REPLAY_GROWTH
- * times as large, up to the limits on its rows and on the bytes of its keys. */
+/* A cursor over past changes (struct kv_replay) reads history rows in batches. This is the number
+ * of rows in its first batch. It is small, since many readers want only a few changes. */
 #define KV_REPLAY_FIRST_ROWS 128u
-#define KV_REPLAY_GROWTH     16u
-#define KV_REPLAY_ROWS_MAX   32768u
-#define KV_REPLAY_KEY_BYTES  (2u << 20)
+/* Factor by which each further batch of history rows is larger than the previous one. */
+#define KV_REPLAY_GROWTH 16u
+/* Maximum number of history rows in one batch. */
+#define KV_REPLAY_ROWS_MAX 32768u
+/* Maximum total size of the keys in one batch of history rows, in bytes. */
+#define KV_REPLAY_KEY_BYTES (2u << 20)
 
 _Static_assert(KV_REPLAY_FIRST_ROWS <= KV_REPLAY_ROWS_MAX, "the windows of a replay grow");
 
-/* ---- the work that a read charges to its budget (base/budget.h). One unit is the time that it
- * takes to verify one byte ---- */
+/* ---- the cost of each operation, for limiting the work of a read (base/budget.h). One unit of
+ * work is the time that it takes to verify one byte ---- */
 
 #define KV_FIND_WORK 512u /* finding a record */
 #define KV_KEY_WORK  64u  /* stepping to the next key, without its value */
 #define KV_ROW_WORK  128u /* reading a history row */
 
-/* Work limit for looking up a command's keys to estimate its disk space (kv_cost.h), which the
- * event loop may do. It suffices for a million adjacent keys, or an eighth as many scattered keys.
- * The worst case is assumed for further keys. */
+/* Maximum units of work for looking up a command's keys to estimate the disk space that the command
+ * needs (kv_cost.h). The event loop may do these lookups. The limit suffices for a million adjacent
+ * keys, or an eighth as many scattered keys. The worst case is assumed for further keys. */
 #define KV_COST_WORK_MAX (64u << 20)
-/* A transaction that changes at most this many keys needs no such estimate, because KV_DISK_RESERVE
- * covers the pages that it copies. */
+/* Maximum number of changed keys for which a transaction's disk space is not estimated by lookups.
+ * KV_DISK_RESERVE covers the pages that so small a transaction copies. */
 #define KV_COST_FEW_KEYS 4u
 
-/* A scan for lagging watches (kv_catch_up.h) finds the watches of a key by their prefixes. It then
- * compares the key with the ranges of those watches. The scan ends early once it has made this many
- * comparisons times its rows_max. */
+/* When the history is scanned for lagging watches (kv_catch_up.h), each changed key is compared
+ * with the ranges of the watches whose prefixes match. This is the maximum average number of
+ * comparisons for each row that the scan may read. A scan that has used them all ends early. */
 #define KV_COMPARISONS_A_ROW 8u
 
 /* ---- history searches ---- */
 
-/* Longest clock error that counts as transient. To detect such an error, a search by time scans the
- * changes of at most this period. */
+/* Maximum duration, in milliseconds, for which a clock may have been wrong without misleading a
+ * search of the history by time. To detect such an error, the search scans the changes of at most
+ * this period. */
 #define KV_CLOCK_TRANSIENT_MS 600000u
-/* Changes that are sampled to find the user or client that filled the history. The number is prime,
- * so that the samples do not fall in step with a client that writes periodically. */
+/* Number of changes that are sampled to find the user or client that filled the history. The number
+ * is prime, so that the samples do not fall in step with a client that writes periodically. */
 #define KV_TOP_WRITER_SAMPLES 101u
 
 #endif

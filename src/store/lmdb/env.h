@@ -19,14 +19,14 @@
  *   reader that began in between could never open those tables, so env_read_begin restarts it.
  *
  * The errors that LMDB can return for valid data, and why a write never fails with them:
- *   MDB_PAGE_FULL    env_split.c handles it. It occurs only with 32 rows in a page, which the
- *                    unnamed database never has, and for a row that is not the last, which the log
- *                    never writes.
+ *   MDB_PAGE_FULL    env_split.c handles it. It needs a page of 32 rows or more, which the
+ *                    unnamed database never has. It also needs an insertion before the last row,
+ *                    and the log only appends.
  *   MDB_TXN_FULL     env_spill.c limits the number of dirty pages in memory.
  *   MDB_MAP_FULL     The map is many times the store's size limit (kv_store.c).
  *   MDB_BAD_VALSIZE  key_table.c splits long keys, no key is empty, and values are far below 4 GB.
  *   MDB_CURSOR_FULL  It needs a tree of 32 levels, which has at least two thousand million leaves.
- *   MDB_READERS_FULL, MDB_DBS_FULL  Readers and tables are counted when the environment opens.
+ *   MDB_READERS_FULL, MDB_DBS_FULL  Both limits are set to what raftd needs at open.
  *
  * raftd's own records are in the unnamed database, next to LMDB's records of the named databases,
  * because every commit rewrites that page anyway. All integers in raftd's records are
@@ -50,7 +50,8 @@
 
 #define ENV_FREE_PAGES ENV_TABLES_MAX /* the table number of LMDB's free list */
 #define ENV_DATA       "/data.mdb"
-/* The suffix of the directory of env_open_shadow. A crash may leave that directory behind. */
+/* The suffix of the directory in which env_open_shadow builds a replacement for an environment. A
+ * crash may leave that directory behind. */
 #define ENV_SHADOW ".next"
 
 struct env_table {
@@ -64,40 +65,43 @@ struct env_options {
     uint64_t format;         /* the format of a new environment */
     uint64_t oldest, newest; /* the formats that this version reads */
     uint64_t map_size;       /* bytes of address space, rounded up to pages */
-    /* The smallest acceptable map, if map_size cannot be reserved; 0: only map_size. */
+    /* The smallest map size, in bytes, to fall back to if map_size cannot be reserved. 0 allows no
+     * fallback. */
     uint64_t map_size_min;
     /* The map extends at least this many bytes beyond the file's current size. */
     uint64_t headroom;
     /* Flags for mdb_env_open, in addition to MDB_NOTLS; with MDB_RDONLY no file is created. */
     unsigned flags;
-    unsigned readers;          /* the maximum number of open read transactions */
-    struct guarded_file guard; /* the caller sets `marker_path`, `text` and `advice` */
-    /* A NULL-terminated list of all names for env_meta_put. env_open treats any other name as
-     * corruption, so a new record needs a new format. If the list is NULL, names are not
-     * checked. */
+    unsigned readers; /* the maximum number of open read transactions */
+    /* How to report a crash on a corrupt page (guard.h). The caller sets `marker_path`, `text` and
+     * `advice`. */
+    struct guarded_file guard;
+    /* A NULL-terminated list of the names of raftd's own records (env_meta_put). env_open treats
+     * any other name as corruption, so a new record needs a new format. If the list is NULL, names
+     * are not checked. */
     const char *const *records;
     unsigned table_count;
     struct env_table tables[ENV_TABLES_MAX];
 };
 
-/* A read transaction. Its LMDB transaction is kept and renewed, so that a read allocates only a
- * cursor. */
+/* A read transaction. The LMDB transaction is kept after use and renewed for the next read, so that
+ * a read allocates only a cursor. */
 struct env_reader {
     MDB_txn *txn;
-    MDB_cursor *cursor;    /* see env_reader_cursor */
+    MDB_cursor *cursor;    /* the cursor that env_reader_cursor provides */
     unsigned id;           /* its index in env.readers */
     struct env_file *file; /* NULL: the reader is not open */
     /* The id of an LMDB transaction. The reader sees the state of that transaction or of a later
      * one. Guarded by env.lock. */
     uint64_t since;
-    /* Changes whenever the reader may see a different state than the last time that it was open. It
-     * is never 0. */
+    /* A number that identifies the committed state that this reader sees. If the reader is opened
+     * again and the number is unchanged, it sees the same data. The number is never 0. */
     uint64_t state_number;
     struct env_reader *next;
 };
 
-/* One open file of an environment. After env_swap has replaced it, the readers that began in it
- * keep it open. */
+/* One open file of an environment. After env_swap has replaced the file, it stays open until its
+ * last reader ends. */
 struct env_file {
     MDB_env *mdb;
     int fd; /* LMDB's own descriptor */
@@ -105,7 +109,8 @@ struct env_file {
      * descriptor. */
     int sync_fd;
     struct guarded_file guard; /* lets guard.c identify the file by a faulting address */
-    /* The page header size that the layout of the file's values assumes. */
+    /* The size of LMDB's page header, in bytes, that raftd assumes when it fits values to this
+     * file's pages. */
     uint64_t page_header;
     atomic_ullong end; /* a lower bound for the file's size */
     /* A reference count. The environment, each reader and each env_sync in progress hold one
@@ -115,42 +120,46 @@ struct env_file {
 
 /* The state that the writer keeps after LMDB has failed to split a page (env_split.c). */
 struct env_splits {
-    /* A range of change numbers (see env.committed_changes). Each change in this range is first
-     * tried in a nested transaction, where a failed split does no harm. */
+    /* The writer numbers its puts and deletes consecutively. Those with numbers in this range are
+     * first tried in a nested transaction, where a failed split does no harm. */
     uint64_t trials_begin, trials_end;
-    unsigned failed_commits; /* consecutive failures */
+    unsigned failed_commits; /* consecutive commits in which a page split has failed */
 };
 
 /* An open environment. Only the files env*.c modify it. */
 struct env {
-    /* The writer changes this field under the lock, and may therefore read it without the lock. */
+    /* The current file. Only the writer changes this field, under `lock`, so the writer alone may
+     * read it without the lock. */
     struct env_file *file;
     char *path;
-    /* While a thread reads this environment, its guard_at_work points to options.guard
-     * (env_work_begin). */
+    /* The options given to env_open. options.guard describes the file in the message about a crash
+     * on a corrupt page (env_work_begin). */
     struct env_options options;
     uint64_t format; /* the file's format when it was opened */
-    /* env_swap changes the page size if the previous file came from a host with a different one. */
+    /* The file's page size in bytes. It can change when env_swap replaces a file that came from a
+     * host with a different page size. */
     _Atomic uint64_t page_size;
     /* Bytes of the file that are allocated and written, possibly with zeros. Writer only. */
     uint64_t ready;
-    /* Where the next env_trim continues in LMDB's list of free pages: a record of that list, and
-     * the position within the record. 0 means the start. Writer only. */
+    /* The position in LMDB's list of free pages at which env_trim next continues to release disk
+     * space: a record of that list, and a position within the record. 0 means the start. Writer
+     * only. */
     size_t trim_next, trim_at;
     atomic_bool no_holes;    /* true if the file system cannot punch holes */
-    struct ballast *ballast; /* supplies disk space to writes on a full disk; may be NULL */
+    struct ballast *ballast; /* reserved space for a full disk (ballast.h); may be NULL */
     /* True if the last attempt to extend the file failed, because of a quota or a full disk. */
     atomic_bool cannot_grow;
-    atomic_uint moves; /* odd during env_swap */
-    /* `format_changes` is odd from env_put_format to the end of its transaction, whose id is
-     * `format_txn`. */
+    atomic_uint moves; /* a counter that is odd while env_swap replaces the file */
+    /* `format_changes` is a counter that is odd while a write transaction that changes the format
+     * (env_put_format) is open. `format_txn` is the id of that transaction. */
     atomic_uint format_changes;
     atomic_size_t format_txn;
     /* The permanent error of a failed write, ERR_IO or ERR_CORRUPT, or 0 if there is none. */
     atomic_int failed;
 
-    /* Writer only. A change is a call of env_put or env_delete. Changes are numbered consecutively
-     * across committed transactions, so a repeated change gets the same number again. */
+    /* The number of changes (calls of env_put or env_delete) in all committed transactions. The
+     * changes of the open transaction are numbered from here on, so they get the same numbers again
+     * if the transaction is repeated. Writer only. */
     uint64_t committed_changes;
     struct {
         uint64_t changes;
@@ -166,12 +175,13 @@ struct env {
 };
 
 /* Opens the environment. A missing one is created, except that with MDB_RDONLY the result is
- * ERR_NOT_FOUND. Returns ERR_FORMAT for another kind of content, a newer format, or a file from the
- * other LMDB release series, and ERR_NO_RESOURCES for a lack of address space. The other errors are
- * ERR_CORRUPT, ERR_NO_SPACE, ERR_PERMISSION and ERR_IO. Every error sets *why. */
+ * ERR_NOT_FOUND. Returns ERR_FORMAT for another kind of content, a newer format, or a file from
+ * LMDB 0.9 if the library is 1.0 (or vice versa), and ERR_NO_RESOURCES for a lack of address space.
+ * The other errors are ERR_CORRUPT, ERR_NO_SPACE, ERR_PERMISSION and ERR_IO. Every error sets
+ * *why. */
 int env_open(const char *path, const struct env_options *options, struct env **out, struct why *why);
-/* Checks that LMDB can safely modify every page. It reads most of the file, which must not change
- * meanwhile. Returns 0, ERR_CORRUPT or a read error. With LMDB 1.0 it always returns 0. */
+/* Checks that LMDB can safely modify every page. It reads most of the file, and the file must not
+ * change meanwhile. Returns 0, ERR_CORRUPT or a read error. With LMDB 1.0 it always returns 0. */
 int env_check_pages(struct env *e, struct why *why);
 /* env_check_page_range checks pages like env_check_pages, but in a short read transaction, on any
  * thread, and while the file changes. It checks all branch pages and the free list, but only the
@@ -201,11 +211,12 @@ int env_put_format(struct env *e, MDB_txn *txn, uint64_t format);
 int env_get_format(struct env *e, MDB_txn *txn, unsigned *out);
 
 MDB_dbi env_table(const struct env *e, unsigned which);
-/* Converts a view. LMDB does not write through the result, although its type is not const. */
+/* Converts a view to an MDB_val. LMDB does not write through the result, although its type is not
+ * const. */
 MDB_val env_val(struct view v);
 
-/* Converts an LMDB or errno code to an enum err. For a write, ERR_IO and ERR_CORRUPT are permanent
- * (see env_write_begin). */
+/* Converts an LMDB or errno code to an enum err. For a write, ERR_IO and ERR_CORRUPT are permanent:
+ * all later writes fail with the same error. */
 int env_error(struct env *e, int rc);
 /* Returns LMDB's or the system's own message for `err`, if `err` is the last result of env_error in
  * this thread. Otherwise it returns err_text(err). */
@@ -214,7 +225,8 @@ const char *env_error_text(int err);
 /* Begins a write transaction. After a write that ended in ERR_IO or ERR_CORRUPT every call returns
  * that error, because the state on the disk is unknown. */
 int env_write_begin(struct env *e, MDB_txn **out);
-/* Commits if err is 0, else aborts. After ERR_AGAIN the writer repeats the transaction. */
+/* Commits `txn` if `err` is 0, and otherwise aborts it. The result ERR_AGAIN means that LMDB has
+ * failed to split a page, and that the caller must repeat the whole transaction. */
 int env_write_end(struct env *e, MDB_txn *txn, int err);
 /* env_write calls `write` between env_write_begin and env_write_end. It repeats the transaction
  * instead of returning ERR_AGAIN, so `write` may be called more than once. */
@@ -258,13 +270,14 @@ uint64_t env_table_used(struct env *e, MDB_txn *txn, unsigned table);
 uint64_t env_disk_size(struct env *e);
 /* Returns the free bytes on the disk, 0 if a quota is exhausted, or UINT64_MAX if unknown. */
 uint64_t env_disk_free(struct env *e);
-/* Returns the bytes of the file that LMDB uses. */
+/* Returns the length of the part of the file that LMDB uses, in bytes, including its free pages. */
 uint64_t env_file_size(struct env *e);
 /* Returns the size in bytes of the longest run of free pages that the next transaction can use,
  * within the first `size` bytes of the file. It reads the whole free list. Any thread may call
  * it. */
 uint64_t env_free_run(struct env *e, uint64_t size);
-/* Sets the ballast, which must outlive `e`. Call it before other threads use `e`. */
+/* Sets the ballast, a file of reserved space that writes use when the disk is full. `b` must
+ * outlive `e`. Call this function before other threads use `e`. */
 void env_use_ballast(struct env *e, struct ballast *b);
 /* Flushes the data that MDB_NOMETASYNC has left unsynced. Returns 0 or ERR_IO. Any thread may call
  * it. */
@@ -275,18 +288,20 @@ enum env_trimmed {
     ENV_TRIM_GAINED,
     ENV_TRIM_IN_VAIN /* the space is needed, but almost none could be released */
 };
-/* Releases the disk space of free pages (env_space.c) by punching holes. It does so if the free
- * pages are large compared with the disk's free space, or if the file occupies much more than `max`
- * bytes. `used` is the size of the pages in use. With MDB_NOMETASYNC, the pages that the last
- * transaction freed are kept. Only the writer may call it, between transactions. */
+/* Releases the disk space of free pages (env_space.c) by punching holes. It does so if the total
+ * size of the free pages is large compared with the disk's free space, or if the file occupies much
+ * more than `max` bytes. `used` is the size of the pages in use. With MDB_NOMETASYNC, it keeps the
+ * pages that the last transaction freed, because a power failure may undo that transaction. Only
+ * the writer may call it, between transactions. */
 enum env_trimmed env_trim(struct env *e, uint64_t used, uint64_t max);
 /* Calls env_trim repeatedly, because a single call may find only pages that are already holes. It
  * stops when no more space is needed, when all free pages have been tried, or after ENV_TRIM_MS.
  * The next call continues where this one stopped. */
 void env_trim_all(struct env *e, uint64_t used, uint64_t max);
-#define ENV_ANY_SIZE (UINT64_MAX - ENV_TRIM_SLACK_BYTES) /* as `max`: no limit */
-/* Releases the space that a failed transaction has written beyond the last page. No write
- * transaction may be open. */
+/* A value for the `max` of env_trim that means no limit. */
+#define ENV_ANY_SIZE (UINT64_MAX - ENV_TRIM_SLACK_BYTES)
+/* Releases the space that a failed transaction has written beyond the last committed page of the
+ * file. No write transaction may be open. */
 void env_trim_end(struct env *e);
 
 /* Returns whether the file's path now refers to a different file, for a reason other than env_swap.
@@ -299,11 +314,11 @@ bool env_is_replaced(struct env *e);
  * env_swap, and its writes never return ERR_AGAIN. Only the writer of `e` may call the functions in
  * this section. The errors are as for env_open. */
 int env_open_shadow(struct env *e, struct env **out);
-/* Syncs the shadow and replaces the file of `e` with it, by a single rename. Open readers keep
- * their state, new readers see the new file, and a crash leaves one file or the other. Afterwards
- * `shadow` is empty, and is passed to env_discard_shadow. An error normally leaves `e` unchanged.
- * But if it is unknown whether the rename has reached the disk, all later writes fail with ERR_IO
- * (see env_write_begin). */
+/* Syncs the shadow and replaces the file of `e` with it, by a single rename. Open readers continue
+ * to see the old file, new readers see the new file, and a crash leaves one file or the other.
+ * Afterwards `shadow` is empty, and the caller must pass it to env_discard_shadow. An error
+ * normally leaves `e` unchanged. But if it is unknown whether the rename has reached the disk, all
+ * later writes fail with ERR_IO (see env_write_begin). */
 int env_swap(struct env *e, struct env *shadow);
 /* Closes the shadow, which may be NULL, and removes its remaining files. */
 void env_discard_shadow(struct env *e, struct env *shadow);

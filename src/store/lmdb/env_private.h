@@ -4,29 +4,31 @@
 
 #include "store/lmdb/env.h"
 
-#define FREE_DBI   0u /* LMDB's list of free pages, readable through mdb_stat */
-#define META_DBI   1u /* the unnamed database: what mdb_dbi_open gives for no name */
-#define FIRST_DBI  2u /* LMDB numbers the tables in the order in which they are opened */
-#define ENV_LOCK   "/lock.mdb"
-#define ENV_REPEAT (MDB_KEYEXIST - 1) /* an addition to LMDB's codes; it means ERR_AGAIN */
+#define FREE_DBI  0u /* LMDB's list of free pages, readable through mdb_stat */
+#define META_DBI  1u /* the unnamed database: what mdb_dbi_open gives for no name */
+#define FIRST_DBI 2u /* LMDB numbers the tables in the order in which they are opened */
+#define ENV_LOCK  "/lock.mdb"
+/* A code that raftd adds to LMDB's. It means that the transaction must be repeated (ERR_AGAIN). */
+#define ENV_REPEAT (MDB_KEYEXIST - 1)
 
 /* The name of the record that holds the size of LMDB's page header. If the record is missing,
  * LMDB_0_9_PAGE_HEADER is assumed. */
 #define ENV_PAGE_HEADER "page.header"
 
 /* env.c */
-int env_error_of(int rc); /* env_error without an environment */
-/* Returns `err`, the result of a write. ERR_IO and ERR_CORRUPT are permanent, so it also stores
- * those in e->failed. */
+int env_error_of(int rc); /* converts an LMDB or errno code to an enum err */
+/* Returns `err`, the result of a write. If that is ERR_IO or ERR_CORRUPT, it is also stored in
+ * e->failed, so that all later writes fail. */
 int env_write_failed(struct env *e, int err);
 /* Returns whether the writer's open transaction changes the format. */
 bool env_format_is_changing(struct env *e);
-struct env_file *env_file_use(struct env *e); /* keeps the file open until env_file_release */
+/* Returns the environment's current file, which stays open until env_file_release. */
+struct env_file *env_file_use(struct env *e);
 void env_file_release(struct env_file *f);
 /* Ends the reader's LMDB transaction permanently, instead of keeping it for renewal. */
 void env_reader_clear(struct env_reader *r);
-/* Moves an open reader without a cursor to the last visible commit of its file. After an error,
- * only env_read_end may follow. */
+/* Moves an open reader without a cursor to the last visible commit of its file. After an error, the
+ * caller may only end the reader with env_read_end. */
 int env_reader_renew(struct env *e, struct env_reader *r);
 /* Writes a record like env_meta_put, but needs no open environment, and returns LMDB's code. */
 int env_put_meta(MDB_txn *txn, const char *name, struct view value);
@@ -37,7 +39,7 @@ int env_put_meta(MDB_txn *txn, const char *name, struct view value);
 int env_check(const struct env *e, const struct env_file *f, MDB_txn *txn, struct why *why);
 
 /* env_open.c */
-/* Returns a file with one reference, and nothing open. */
+/* Allocates a struct env_file with one reference. It does not open a file. */
 struct env_file *env_file_new(void);
 /* Opens the existing file of `e` and its tables in `f`. Release `f` even after an error. */
 int env_file_open(struct env *e, struct env_file *f, struct why *why);
@@ -57,10 +59,13 @@ int env_stay_ahead(struct env *e);
  * frees their memory. Returns LMDB's code. Call it before each change. It invalidates views into
  * the transaction's pages. */
 int env_spill(struct env *e, MDB_txn *txn, size_t next_value_size);
-/* If more than `allowed` pages are dirty, spills all of them except those that a cursor is at.
- * `table` is the name of any existing table. Returns LMDB's code. */
+/* If more than `allowed` pages are dirty, writes them to the file and frees their memory, except
+ * for those that a cursor is at. `table` must name an existing table, but it does not matter which.
+ * Returns LMDB's code. */
 int env_spill_beyond(MDB_txn *txn, const char *table, uint64_t allowed);
-void env_spill_end(MDB_txn *txn); /* call it before the commit or abort */
+/* Frees LMDB's list of spilled pages, which old versions of LMDB leak. Call it before the
+ * transaction commits or aborts. */
+void env_spill_end(MDB_txn *txn);
 
 /* env_split.c: these functions work like mdb_cursor_put, mdb_cursor_del and mdb_txn_commit. If LMDB
  * fails to split a page (MDB_PAGE_FULL), and repeating the transaction can avoid that, they return
@@ -68,8 +73,8 @@ void env_spill_end(MDB_txn *txn); /* call it before the commit or abort */
 int env_split_put(struct env *e, MDB_cursor *c, MDB_val *key, MDB_val *value, unsigned flags);
 int env_split_delete(struct env *e, MDB_cursor *c);
 int env_split_commit(struct env *e, MDB_txn *txn);
-/* Makes the writer try every change in a nested transaction first, so that a failed page split
- * never forces it to repeat a transaction. */
+/* Makes the writer try every put and delete in a nested transaction first, so that a failed page
+ * split never forces it to repeat a transaction. */
 void env_split_never_repeat(struct env *e);
 
 #endif

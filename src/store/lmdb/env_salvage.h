@@ -19,7 +19,8 @@ void env_salvage_close(struct env_salvage *s); /* `s` may be NULL */
 
 /* Selects the pages to read. In an intact file, each page is either in a table's B-tree or in
  * LMDB's list of free pages. In a corrupt file, either structure may be wrong. Checksums cannot
- * decide the question, because free pages contain obsolete rows whose checksums are still valid. */
+ * tell which one is right, because free pages contain obsolete rows whose checksums are still
+ * valid. */
 enum env_pages {
     ENV_PAGES_LINKED,   /* pages that the table's tree refers to */
     ENV_PAGES_NOT_FREE, /* pages that are not listed as free, even if no tree refers to them */
@@ -31,7 +32,7 @@ bool env_salvage_trusts_free_list(const struct env_salvage *s);
 struct env_row {
     struct view key, value; /* the value is empty if it cannot be read */
     /* True if the owner of the row's page is uncertain, so the row may belong to another table.
-     * Except with ENV_PAGES_LINKED, that table is never one of env_salvage_visit.lookalikes. */
+     * That table can be one with similar rows (`lookalikes`, below) only with ENV_PAGES_LINKED. */
     bool may_be_foreign;
 };
 

@@ -14,7 +14,7 @@ struct guarded_file {
     const char *path;
     const char *marker_path; /* the path of the marker file, which receives `text`; NULL: none */
     const char *text;
-    const char *advice; /* what to do, for the line on stderr */
+    const char *advice; /* what the user should do, for the line on stderr */
     const void *base;   /* the start of the mapping */
     size_t size;
 };
@@ -23,9 +23,9 @@ struct guarded_file {
  * thread that is reading a guarded file (guard_at_work). */
 void guard_install(void);
 /* Stops guarding `old` and starts guarding `fresh`. Either may be NULL. Any thread may call it.
- * Files beyond the first GUARDS_MAX are ignored. */
+ * At most GUARDS_MAX files are guarded at a time, and further files are ignored. */
 void guard_replace(struct guarded_file *old, struct guarded_file *fresh);
-/* The file that this thread is working on, or NULL. */
+/* The guarded file whose pages this thread is reading, or NULL. */
 extern _Thread_local struct guarded_file *guard_at_work;
 /* Writes the marker file and the line on stderr, and exits with status 1. */
 _Noreturn void guard_end(const struct guarded_file *g, const char *what);

@@ -9,7 +9,7 @@
 
 #include "base/err.h"
 
-/* Bytes at the start of a page that a value cannot use. */
+/* The size of the header at the start of each page, in bytes, in LMDB 0.9 and in LMDB 1.0. */
 #define LMDB_0_9_PAGE_HEADER 16u
 #define LMDB_1_0_PAGE_HEADER 24u
 uint64_t library_page_header(void);

@@ -4,32 +4,38 @@
 
 /* ---- an environment ---- */
 
-/* Bytes of a key: the maximum of LMDB 0.9. */
+/* Maximum size of an LMDB key, in bytes. This is the limit of LMDB 0.9. */
 #define ENV_KEY_MAX 511u
-/* Tables per environment. */
+/* Maximum number of tables in an environment. */
 #define ENV_TABLES_MAX 16
-/* Numbers per record of env_numbers_put. */
+/* Maximum number of integers that env_numbers_put can store in one record. */
 #define ENV_NUMBERS_MAX 4
-/* Reader slots in addition to env.readers, for tools such as mdb_stat. */
+/* Number of read transactions that LMDB allows beyond those that raftd needs, so that tools such as
+ * mdb_stat can read the file. */
 #define ENV_RESERVED_READERS 8u
-/* Free disk space that a new environment requires. */
+/* Minimum free disk space for creating an environment, in bytes. */
 #define ENV_DISK_START_BYTES (256u << 10)
-/* Mapped files that guard.c watches. */
+/* Maximum number of memory-mapped files for which guard.c turns a crash on a corrupt page into an
+ * error message. */
 #define GUARDS_MAX 8
 
 /* ---- growing the file, and trimming it (releasing its free pages to the file system) ---- */
 
-/* The file is extended with zeros before LMDB needs the space. If LMDB itself extended the file,
- * each flush would have to wait for the file system's journal. Each extension is 1/ENV_AHEAD_PART
- * of the file's size, as a multiple of ENV_AHEAD_MIN bytes, and at most ENV_AHEAD_MAX bytes. */
-#define ENV_AHEAD_MIN  (64u << 10)
-#define ENV_AHEAD_MAX  (1u << 20)
+/* raftd extends the file with zeros before LMDB needs the space. If LMDB itself extended the file,
+ * each flush would have to wait for the file system's journal. This is the minimum size of one
+ * extension, in bytes. Every extension is a multiple of it. */
+#define ENV_AHEAD_MIN (64u << 10)
+/* Maximum size of one extension of the file, in bytes. */
+#define ENV_AHEAD_MAX (1u << 20)
+/* Each extension is 1/N of the file's size, within ENV_AHEAD_MIN and ENV_AHEAD_MAX. */
 #define ENV_AHEAD_PART 8
 
 _Static_assert(ENV_AHEAD_MAX >= ENV_AHEAD_MIN && ENV_AHEAD_MAX % ENV_AHEAD_MIN == 0, "the file grows in whole steps");
 
-#define ENV_TRIM_MIN_BYTES (1u << 20) /* smallest amount worth trimming */
-/* Time limit for one call that trims the file, because the writer has other work. */
+/* Minimum amount of disk space that is worth releasing, in bytes. */
+#define ENV_TRIM_MIN_BYTES (1u << 20)
+/* Maximum duration of one call that trims the file, in milliseconds. The thread that trims also has
+ * to write to the environment. */
 #define ENV_TRIM_MS 20u
 /* Bytes by which a file may exceed its size limit before it is trimmed. Some excess is normal: LMDB
  * copies each page that it changes, and can reuse the original only later. */
@@ -37,30 +43,34 @@ _Static_assert(ENV_AHEAD_MAX >= ENV_AHEAD_MIN && ENV_AHEAD_MAX % ENV_AHEAD_MIN =
 
 /* ---- dirty pages in memory (env_spill.c) ---- */
 
-/* Memory for the dirty pages of a transaction, excluding multi-page values. Beyond this limit they
- * are written out before the commit, whereas LMDB itself would hold 512 MB. With typical writes,
- * the applier commits before the limit is reached. */
+/* Maximum bytes of dirty pages that a transaction keeps in memory, excluding multi-page values.
+ * Beyond this limit the pages are written out before the commit, whereas LMDB itself would hold 512
+ * MB. With typical writes, the applier commits before the limit is reached. */
 #define ENV_DIRTY_BYTES_MAX (16u << 20)
-/* Memory for multi-page values. They need their own limit, because LMDB counts each as one page. */
+/* Maximum bytes of multi-page values that a transaction keeps in memory. Such values need their own
+ * limit, because LMDB counts each as one page. */
 #define ENV_LONG_BYTES_MAX (8u << 20)
-/* Changes between checks of these two limits. Each change may dirty one page on each level of the
- * B-tree. */
+/* Number of puts and deletes between two checks of ENV_DIRTY_BYTES_MAX and ENV_LONG_BYTES_MAX. Each
+ * put or delete may dirty one page on each level of the B-tree. */
 #define ENV_SPILL_CHECK_CHANGES 64u
 
-/* ---- splitting a page that LMDB cannot split (env_split.c). raftd inserts temporary rows, the
- * "filler", so that the page splits elsewhere. Each "trial" tests one position and size of the
- * filler ---- */
+/* ---- pages that LMDB fails to split (env_split.c) ---- */
 
-#define SPLIT_FILLER_BYTES_MAX (16u << 20) /* bytes of the filler's pages */
-#define SPLIT_TRIALS_MAX       65536u      /* trials per change */
-/* After this many trials, the filler may lie twice as far from the changed key. Its size limit
- * doubles half as often. */
+/* If LMDB fails to split a page, raftd inserts temporary rows so that the page splits elsewhere.
+ * These rows are called the filler. This is the maximum size of their pages, in bytes. */
+#define SPLIT_FILLER_BYTES_MAX (16u << 20)
+/* Maximum number of trials for one put or delete whose page split fails. Each trial tests one
+ * position and one size of the temporary rows. */
+#define SPLIT_TRIALS_MAX 65536u
+/* Number of trials after which the search widens: the temporary rows may then lie twice as far from
+ * the changed key. At every second widening, their size limit doubles too. */
 #define SPLIT_TRIALS_A_SCALE 4u
-/* Times that a transaction is repeated because a page split has failed during its commit. */
+/* Maximum number of times that a transaction is repeated because a page split has failed during its
+ * commit. */
 #define SPLIT_COMMIT_TRIES_MAX 3u
 
-/* Largest value that is read from a corrupt file (env_salvage.h). No log entry is that large, so a
- * larger size must be corrupt, and no memory is allocated for it. */
+/* Maximum size, in bytes, of a value that is read from a corrupt file (env_salvage.h). No log entry
+ * is that large, so a larger size must be corrupt, and no memory is allocated for it. */
 #define ENV_SALVAGE_VALUE_MAX_BYTES (128u << 20)
 
 #endif

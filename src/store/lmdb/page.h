@@ -14,7 +14,7 @@
 
 #define META_PAGES 2u
 #define NO_ROOT    UINT64_MAX
-#define DEPTH_MAX  32u /* the size of a cursor's stack */
+#define DEPTH_MAX  32u /* the maximum depth of a B-tree that LMDB's cursors support */
 
 enum { PAGE_BRANCH = 1, PAGE_LEAF = 2, PAGE_OVERFLOW = 4 };
 enum { NODE_PLAIN = 0, NODE_OVERFLOW = 1, NODE_TABLE = 2 };
@@ -22,7 +22,7 @@ enum { NODE_PLAIN = 0, NODE_OVERFLOW = 1, NODE_TABLE = 2 };
 struct page {
     uint64_t number;
     uint16_t unused, type;
-    uint16_t free_begin, free_end; /* the gap between the offsets and the nodes */
+    uint16_t free_begin, free_end; /* the bounds of the free space after `offsets` */
     uint16_t offsets[];
 };
 
@@ -109,7 +109,8 @@ static inline uint64_t number_at(const uint8_t *at)
     return number;
 }
 
-/* Returns whether the nodes fill the end of the page, and each has exactly one offset. */
+/* Returns whether the nodes fill the end of the page, and exactly one element of p->offsets points
+ * to each node. */
 static inline bool has_valid_layout(const struct page *p, uint64_t page_size)
 {
     uint8_t starts[(UINT16_MAX + 1) / CHAR_BIT] = {0};

@@ -1,4 +1,7 @@
-/* limits.h -- limits and tuning of the log: its journal, its table and its compaction. */
+/* limits.h -- limits and tuning of the Raft log on disk.
+ *
+ * Most writes go to the "journal", a small file with two halves (log_journal.h). A "checkpoint"
+ * later moves them from the journal to the log's table in LMDB. */
 #ifndef STORE_LOG_LIMITS_H
 #define STORE_LOG_LIMITS_H
 
@@ -6,42 +9,43 @@
 
 /* ---- the journal ---- */
 
-/* These two sizes are part of the file format. A fuzzer, which reads the file thousands of times,
- * uses smaller sizes. */
+/* The next two sizes are part of the file format. A fuzzer, which reads the file thousands of
+ * times, uses smaller sizes. */
 #ifndef JOURNAL_HALF_SIZE
-/* Bytes in each half of the file. One half at a time is moved to LMDB. */
+/* Size of each half of the journal file, in bytes. One half at a time is moved to LMDB. */
 #define JOURNAL_HALF_SIZE (1u << 20)
-/* Bytes of entries in one record; a larger write takes several, or bypasses the journal. */
+/* Maximum bytes of entries in one journal record. A larger write takes several records, or goes
+ * directly to LMDB. */
 #define JOURNAL_RECORD_MAX (256u << 10)
 #endif
 /* Largest write, in bytes, that goes to the journal. A larger write bypasses the journal and goes
  * directly to LMDB, because writing its data twice would cost more than LMDB's extra flush. */
 #define JOURNAL_WRITE_MAX (JOURNAL_HALF_SIZE / 2)
-/* While disk space is ample, a write already bypasses the journal above JOURNAL_BYPASS_BYTES.
- * Directly after a bypass, the threshold is only JOURNAL_BYPASS_AGAIN_BYTES. That avoids
- * alternating between the two, because the journal must be moved to LMDB (a checkpoint) before each
- * bypass. With 64 concurrent updates of 4 KB, these thresholds save a seventh of the bytes written
- * and a quarter of the p99 latency. */
-#define JOURNAL_BYPASS_BYTES       (192u << 10)
+/* While disk space is ample, a write of more than this many bytes already bypasses the journal. */
+#define JOURNAL_BYPASS_BYTES (192u << 10)
+/* Replaces JOURNAL_BYPASS_BYTES directly after a write that has bypassed the journal. Each switch
+ * from the journal to LMDB costs a checkpoint, and this lower threshold makes such switches rarer.
+ * With 64 concurrent updates of 4 KB, the two thresholds save a seventh of the bytes written and a
+ * quarter of the p99 latency. */
 #define JOURNAL_BYPASS_AGAIN_BYTES (64u << 10)
 
 _Static_assert(JOURNAL_RECORD_MAX <= JOURNAL_WRITE_MAX, "the largest record can go to the journal");
 
 /* ---- deleting compacted entries ---- */
 
-/* One write deletes at most this many entries, plus twice as many as it appends. That is few enough
- * to be fast, and enough to keep up. */
+/* Maximum number of compacted entries that one write deletes, in addition to two for each entry
+ * that it appends. That is few enough to be fast, and enough to keep up with the appends. */
 #define LOG_DELETED_MAX 1000u
-/* Fewest entries that are deleted at once. Each separate deletion rewrites one page on each level
- * of LMDB's B-tree. */
+/* Minimum number of entries that are deleted at once. Smaller deletions are postponed, because each
+ * deletion rewrites one page on each level of LMDB's B-tree. */
 #define LOG_DELETED_MIN 32u
-/* Average entry size above which even a single entry is worth deleting, because those rewritten
- * pages are small in comparison. */
+/* Average entry size, in bytes, above which even a single entry is deleted at once. The B-tree
+ * pages that a deletion rewrites are small compared with such an entry. */
 #define LOG_LARGE_ENTRY_BYTES (64u << 10)
-/* Limits on the entries, and their bytes, whose deletion is recorded in the journal but has not
- * reached LMDB yet. Beyond these limits a checkpoint is made immediately, while it is still
- * fast. */
-#define LOG_DEFERRED_MAX       16000u
+/* Maximum number of entries whose deletion is recorded in the journal but has not reached LMDB yet.
+ * Beyond this limit a checkpoint is made immediately, before it would become slow. */
+#define LOG_DEFERRED_MAX 16000u
+/* Maximum total size, in bytes, of the entries that count towards LOG_DEFERRED_MAX. */
 #define LOG_DEFERRED_BYTES_MAX (8u << 20)
 
 _Static_assert(LOG_DELETED_MIN <= LOG_DELETED_MAX, "a write may delete as many entries as are worth it");
@@ -49,11 +53,12 @@ _Static_assert(LOG_DELETED_MAX <= LOG_DEFERRED_MAX, "the deletions of a small wr
 
 /* ---- the table ---- */
 
-/* Concurrent reader threads. A further reader gets ERR_NO_RESOURCES. */
+/* Maximum number of threads that read the log at the same time. A further reader gets
+ * ERR_NO_RESOURCES. */
 #define LOG_READERS 32u
-/* Bytes of free pages that an idle log does not release to the file system, unless they adjoin
- * other free pages. A full disk would gain little from them, and the next deletion of entries needs
- * pages whose disk blocks are allocated. */
+/* Bytes of free LMDB pages that an idle log keeps when it releases disk space. Releasing so few
+ * would hardly help a full disk, and the next deletion of entries needs pages whose disk blocks are
+ * allocated. They are released only if they adjoin other free pages. */
 #define LOG_IDLE_KEPT_BYTES (3u << 20)
 
 _Static_assert(RAFT_MEMBERS_MAX + 2 <= LOG_READERS, "the senders, the applier and a snapshot transfer can all read");

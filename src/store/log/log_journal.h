@@ -2,11 +2,12 @@
  * file, to which each write is appended with one flush. Private to log_store.c and verify.c.
  *
  * An LMDB commit needs two flushes and several writes; an append to allocated blocks needs one of
- * each. So a write becomes durable here, and a checkpoint later moves many writes to LMDB at once.
+ * each. So a write becomes durable here, and a "checkpoint" later moves many writes to LMDB at
+ * once.
  *
  * The file has two halves. Records are written in generations 1, 2, 3, ...; generation g is in half
- * g % 2 and overwrites generation g - 2, which must be checkpointed before. Each write is one
- * record and begins at a new block:
+ * g % 2 and overwrites generation g - 2, which must have been checkpointed by then. Each write is
+ * one record, and begins at a new disk block:
  *
  *      0  u64  checksum of everything after it, up to the end of the entries
  *      8  u64  magic "raftdjnl"
@@ -15,25 +16,26 @@
  *              value can pass for a record
  *     32  u64  sequence number: one more than in the record before, across generations
  *     40  u64  term, u64 vote: the hard state
- *     56  u64  index, u64 term: the base
- *     72  u64  index of the first entry
- *     80  u32  number of entries; they replace everything from the first one's index on
+ *     56  u64  index, u64 term: the log's "base", the position before its first entry
+ *     72  u64  index of the record's first entry
+ *     80  u32  number of entries; they replace all log entries from that index on
  *     84  u32  bytes of all entries
  *     88  the entries, as in entry.h
  *
- * In the file, every 504 bytes of this are followed by their checksum, seeded with the salt. A disk
- * writes a sector of 512 bytes completely or not at all, so every sector has a valid checksum, old
- * or new, or was never written and is all zeros.
+ * In the file, every 504 bytes of a record are followed by their checksum, seeded with the salt. A
+ * disk writes a sector of 512 bytes completely or not at all, so every sector has a valid checksum,
+ * old or new, or was never written and is all zeros.
  *
  * One write is in flight at a time, so a crash can leave only the last record incomplete: some of
- * its sectors are older, but all are valid, and it was never acknowledged. An invalid sector is
- * corruption, and so is an invalid record before a valid one. Corruption is an error, because a
- * member that has lost entries or votes that it acknowledged must not vote.
+ * its sectors still hold older data, but all have valid checksums. Such a record was never
+ * acknowledged. An invalid sector is corruption, and so is an invalid record before a valid one.
+ * Corruption is an error, because a member that has lost entries or votes that it acknowledged must
+ * not vote.
  *
  * A write that failed for lack of space may still be in the file, in part or completely. If the
- * process then crashes, the replay may find that write and apply it. The next append, or a
- * checkpoint of the generation, removes that possibility (see `unsure`). The module is not
- * thread-safe. */
+ * process then crashes, the next start, which reads the journal back (a "replay"), may find that
+ * write and apply it. The next append, or a checkpoint of the generation, removes that possibility.
+ * The module is not thread-safe. */
 #ifndef STORE_LOG_LOG_JOURNAL_H
 #define STORE_LOG_LOG_JOURNAL_H
 
@@ -42,14 +44,14 @@
 /* The state of the journal. Only log_journal.c modifies it. */
 struct log_journal {
     uint64_t salt;
-    uint64_t generation, sequence; /* the values for the next record */
-    /* The end of the current generation's records, within its half. */
+    uint64_t generation, sequence; /* the numbers that the next record will carry */
+    /* The offset, within its half of the file, at which the current generation's records end. */
     uint32_t end;
-    /* True after ERR_IO. No later write may become durable then. */
+    /* True if an append has failed with ERR_IO. All later appends then fail too. */
     bool failed;
-    /* True if the last append ended in ERR_NO_SPACE, so that a replay after a crash may still find
-     * that write. The generation must then be checkpointed, unless the next write is appended to
-     * it. */
+    /* True if the last append ended in ERR_NO_SPACE. A replay after a crash might still find that
+     * failed write. To prevent that, the caller must either append the next write to the same
+     * generation, which overwrites the failed one, or checkpoint the generation. */
     bool unsure;
     int fd;
     uint8_t *block; /* an aligned buffer that holds a whole record for writing; NULL: not open */
@@ -58,22 +60,26 @@ struct log_journal {
 /* Creates the journal file in `directory`, next to the log's LMDB files, preallocated and durable,
  * and replaces any existing file. Returns 0, ERR_NO_SPACE, ERR_IO or ERR_PERMISSION. */
 int log_journal_make(const char *directory, struct why *why);
-/* Flushes the journal file. Call it before a replay, so that the replay finds only durable records.
- * A member acknowledges the entries that it has replayed, but its previous process may have been
- * killed between a write and its flush. A missing file is not an error here, because the replay
- * reports it. */
+/* Flushes the journal file. Call it before a replay, because the previous process may have been
+ * killed between a write and its flush. Without this call, the member could replay and acknowledge
+ * entries that are not durable. A missing file is not an error here, because the replay reports
+ * it. */
 int log_journal_flush(const char *directory, struct why *why);
-/* The state of the journal as recorded in the LMDB tables. */
+/* The information about the journal that is stored in the log's LMDB tables. */
 struct log_journal_id {
     uint64_t checkpointed; /* the tables contain all writes up to this generation */
-    uint64_t salt;         /* not 0 */
+    uint64_t salt;         /* the salt that the journal's records must carry; never 0 */
 };
 
-/* log_journal_replay initializes *j, and calls `take` for each record that is not checkpointed, in
- * order. `take` receives the record's generation, its content as a struct log_write with keep_from
- * 0, and the log's base (the position before the first entry) after that write. The entries are
- * valid only during the call, unless `take` adds references. log_journal_replay returns the first
- * error of `take`, or ERR_CORRUPT if the file is missing or corrupt. */
+/* log_journal_replay reads the journal back at startup, and initializes *j. It calls the callback
+ * `take` for each record that is not checkpointed, in order. The callback receives:
+ * - `generation`, the record's generation;
+ * - `w`, the record's hard state and entries (w->keep_from is unused, and is 0);
+ * - `base`, the position before the log's first entry after that write.
+ *
+ * The entries are valid only during the call, unless `take` adds references to them.
+ * log_journal_replay returns the first error of `take`, or ERR_CORRUPT if the file is missing or
+ * corrupt. */
 typedef int log_journal_take(void *context, uint64_t generation, const struct log_write *w, struct raft_pos base);
 int log_journal_replay(struct log_journal *j, const char *directory, struct log_journal_id id, log_journal_take *take,
                        void *context, struct why *why);
@@ -90,9 +96,10 @@ bool log_journal_is_linked(const struct log_journal *j);
  * have been checkpointed. */
 void log_journal_next(struct log_journal *j);
 
-/* Appends the write and its new base, which are durable on return. The generation must have space,
- * and w->reset must be false. After ERR_NO_SPACE, the caller may retry this write or try another
- * (see `unsure`). ERR_IO is permanent, because the state on the disk is unknown. */
+/* Appends a record for the write *w, which is durable on return. `base` is the position before the
+ * log's first entry after that write. The current generation must have space for the record, and
+ * w->reset must be false. After ERR_NO_SPACE, the caller may retry this write or try another (see
+ * log_journal.unsure). ERR_IO is permanent, because the state on the disk is unknown. */
 int log_journal_append(struct log_journal *j, const struct log_write *w, struct raft_pos base);
 
 #endif

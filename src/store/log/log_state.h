@@ -6,13 +6,15 @@
 #include "store/log/log_store.h"
 
 void log_state_clear(struct log_state *s); /* frees the arrays */
-/* Adds an entry to s->runs if it begins a term, and to s->configs if it is a configuration. */
+/* Records the entry at `pos`: in s->runs if it is the first entry of a term, and in s->configs if
+ * it is a configuration. */
 void log_state_add(struct log_state *s, struct raft_pos pos, enum raft_entry_type type);
 /* Forgets all entries except those after `base`, up to and including `last`. */
 void log_state_keep(struct log_state *s, struct raft_pos base, raft_index last);
-/* Applies a write that also deletes everything up to `base`. */
+/* Updates *s for the write *w, and for the deletion of all entries up to `base`. */
 void log_state_write(struct log_state *s, const struct log_write *w, struct raft_pos base);
-/* Checks whether log_state_write can apply a write from the journal. Returns 0 or ERR_CORRUPT. */
+/* Checks that a write read from the journal fits the log *s, so that log_state_write can apply it.
+ * Returns 0 or ERR_CORRUPT. */
 int log_state_check(const struct log_state *s, const struct log_write *w, struct raft_pos base, struct why *why);
 
 #endif

@@ -3,7 +3,7 @@
  * A write for which log_store_write returned 0 survives a power cut. It is in the journal
  * (log_journal.h: one flush for each write) or, if it bypasses the journal, in LMDB (log_table.h).
  * A checkpoint moves many writes from the journal to LMDB at once; until then their entries are
- * also kept in memory. The store also keeps the first index of each term and the indexes of
+ * also kept in memory. The module also stores the first index of each term and the indexes of
  * configuration entries, so that startup reads only a few records and the journal, however long the
  * log is.
  *
@@ -21,25 +21,25 @@
 #include "wire/entry.h"
 #include "wire/members.h"
 
-/* The oldest and newest format of a log. A log's format rises when a command that needs a higher
- * format (command_format) is written to it. */
+/* The oldest and the newest format that a log can have. A log's format rises when a command that
+ * needs a higher format (command_format) is written to it. */
 #define LOG_STORE_FIRST  3
 #define LOG_STORE_FORMAT 6
 
 struct ballast;
 struct log_store;
 
-/* Opens or creates the log in `path`. `max_size` is in bytes of address space, not of disk space.
- * Returns ERR_FORMAT for a newer format, with both format numbers in *why, and ERR_NO_RESOURCES for
- * a lack of address space (see ulimit -v). The other errors are ERR_CORRUPT, ERR_IO, ERR_NO_SPACE
- * and ERR_PERMISSION. */
+/* Opens or creates the log in `path`. `max_size` is the size of LMDB's memory map in bytes, which
+ * costs address space but no disk space. Returns ERR_FORMAT for a newer format, with both format
+ * numbers in *why, and ERR_NO_RESOURCES for a lack of address space (see ulimit -v). The other
+ * errors are ERR_CORRUPT, ERR_IO, ERR_NO_SPACE and ERR_PERMISSION. */
 int log_store_open(const char *path, uint64_t max_size, struct log_store **out, struct why *why);
 /* Opens the log even if it has an invalid page, so that its entries can be rescued. Do not write to
- * it. */
+ * a log that was opened this way. */
 int log_store_open_read_only(const char *path, uint64_t max_size, struct log_store **out, struct why *why);
 void log_store_close(struct log_store *s); /* `s` may be NULL */
-/* Sets the ballast (disk/ballast.h), which supplies space to writes on a full disk, and must
- * outlive `s`. Call it before other threads use `s`. */
+/* Sets the ballast, a file of reserved disk space that writes use when the disk is full
+ * (disk/ballast.h). `b` must outlive `s`. Call this function before other threads use `s`. */
 void log_store_use_ballast(struct log_store *s, struct ballast *b);
 /* Makes the log release its free pages to the file system whenever its file occupies much more than
  * `bytes`. Call it before other threads use `s`. */
@@ -48,8 +48,9 @@ void log_store_limit_disk(struct log_store *s, uint64_t bytes);
 /* The state of a log, without its entries. */
 struct log_state {
     struct raft_hard_state hard;
-    struct raft_pos base; /* position before the first entry; 0, 0 if none was ever deleted */
-    raft_index last;      /* base.index if there are no entries */
+    /* The position before the log's first entry. Both fields are 0 if no entry was ever deleted. */
+    struct raft_pos base;
+    raft_index last; /* the index of the last entry; base.index if there are none */
     unsigned run_count;
     struct raft_pos *runs; /* the first entry of each term after base, ascending */
     unsigned config_count;
@@ -75,9 +76,9 @@ static inline bool log_holds(const struct log_state *log, struct raft_pos pos)
 }
 
 /* Returns whether the log must be reset to continue after a snapshot that ends at the entry
- * `snapshot`. That is the case if the log does not contain that entry. However, the result is false
- * if the snapshot ends before the log begins, because a reset would then discard acknowledged
- * entries. */
+ * `snapshot`. A reset deletes all entries, and is needed if the log lacks that entry. However, the
+ * result is false if the snapshot ends before the log begins, because a reset would then discard
+ * acknowledged entries. */
 static inline bool log_is_superseded(const struct log_state *log, struct raft_pos snapshot)
 {
     return snapshot.index >= log->base.index && !log_holds(log, snapshot);
@@ -87,15 +88,15 @@ static inline bool log_is_superseded(const struct log_state *log, struct raft_po
  * - sets the hard state;
  * - if `reset` is set, deletes all entries, so that the log begins after `base`;
  * - replaces everything from `first` on with the entries first..last (none if first > last);
- * - deletes a limited number of entries before `keep_from`, which permits their deletion but does
- *   not demand it.
+ * - may delete entries before the index `keep_from`. It deletes only a limited number, and leaves
+ *   the rest to later writes.
  *
  * After ERR_NO_SPACE nothing has changed, and the caller may retry. After ERR_IO or ERR_CORRUPT the
  * log cannot continue. */
 struct log_write {
     struct raft_hard_state hard;
     bool reset;
-    struct raft_pos base; /* used with reset */
+    struct raft_pos base; /* with `reset`: the position after which the log begins */
     raft_index first, last, keep_from;
     /* True if the deletions must bypass the journal, so that LMDB frees their pages at once. */
     bool frees_space;
@@ -110,24 +111,24 @@ static inline bool log_write_has_entries(const struct log_write *w)
 }
 int log_store_write(struct log_store *s, const struct log_write *w);
 
-/* Reports the progress of deletion after a write with this `keep_from`. Returns `keep_from` if
- * another such write would delete nothing, and otherwise the index of the log's first entry. Only
- * the writer may call it. */
+/* Reports how far the writes so far have got in deleting the entries before `keep_from`. Returns
+ * the index of the log's first entry if a further write would delete more, and otherwise
+ * `keep_from`. Only the writer task may call it. */
 raft_index log_store_kept_from(const struct log_store *s, raft_index keep_from);
 
 /* Returns whether one half of the journal is waiting for a checkpoint. If log_store_checkpoint is
  * not called before the other half is full, a write has to perform the checkpoint. Any thread may
  * call it. */
 bool log_store_wants_checkpoint(struct log_store *s);
-/* Moves the waiting half of the journal, if there is one, to LMDB in one transaction. In either
- * case it releases free pages if the disk needs the space. Retry after ERR_NO_SPACE. The other
- * errors are as for log_store_write. */
+/* Moves the half of the journal that awaits a checkpoint, if there is one, to LMDB in one
+ * transaction. With or without a checkpoint, it releases LMDB's free pages if the disk needs the
+ * space. Retry after ERR_NO_SPACE. The other errors are as for log_store_write. */
 int log_store_checkpoint(struct log_store *s);
 
 /* Reads the entries first..last, limited by `max_count` and `max_bytes`, but always at least one.
- * The caller receives a reference to each. It may stop early at the boundary between the entries in
- * LMDB and those in memory. Returns ERR_CORRUPT for a wrong checksum, and ERR_NOT_FOUND if `first`
- * was deleted or is beyond the end. */
+ * The caller receives a reference to each entry. The function may stop early at the boundary
+ * between the entries in LMDB and those in memory. Returns ERR_CORRUPT for a wrong checksum, and
+ * ERR_NOT_FOUND if `first` was deleted or is beyond the end. */
 int log_store_read(struct log_store *s, raft_index first, raft_index last, uint64_t max_bytes, unsigned max_count,
                    struct entry **out, unsigned *count);
 
@@ -147,8 +148,9 @@ static inline int log_read_members(struct log_store *log, raft_index index, stru
     return 0;
 }
 
-/* Reads the revision bump among the entries after `applied`; *out is NULL if there is none. Only
- * no-ops can follow a revision bump (server/state/revision_bump.h). */
+/* Reads the revision bump among the entries after `applied`; *out is NULL if there is none. The
+ * search goes backwards from `last`, and ends at the first entry that is not a no-op, since only
+ * no-ops can follow a revision bump. */
 static inline int log_read_bump(struct log_store *log, raft_index applied, raft_index last, struct entry **out,
                                 struct why *why)
 {
@@ -176,7 +178,7 @@ static inline int log_read_bump(struct log_store *log, raft_index applied, raft_
 /* Returns the bytes that LMDB's file occupies on the disk. */
 uint64_t log_store_disk_size(struct log_store *s);
 /* Reports the bytes that the entries use as of the last write, and the number of entries. The file
- * may be larger, because it reuses pages and does not shrink. Only the writer may call it. */
+ * may be larger, because it reuses pages and does not shrink. Only the writer task may call it. */
 void log_store_used(const struct log_store *s, uint64_t *bytes, uint64_t *entries);
 
 #endif

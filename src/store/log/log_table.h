@@ -1,8 +1,9 @@
 /* log_table.h -- the log's tables in LMDB. For log_store.c and verify.c.
  *
- * Most writes go to the journal first (log_journal.h) and reach the tables by a checkpoint. The
- * tables know which generation of the journal was checkpointed last. One thread at a time writes;
- * any may read. */
+ * Most writes go to the journal first (log_journal.h) and reach the tables later, many at a time,
+ * in a "checkpoint". The journal is written in numbered generations, and the tables record which
+ * generation was checkpointed last. One thread at a time writes the tables, and any thread may read
+ * them. */
 #ifndef STORE_LOG_LOG_TABLE_H
 #define STORE_LOG_LOG_TABLE_H
 
@@ -13,8 +14,11 @@
     "remove the member from its cluster, and join again with another DATADIR; "                                        \
     "for the only voter, see raftd-operations(7), DATA CORRUPTION"
 
+/* The tables hold the entries, the first index of each term (RUNS), and the indexes of the
+ * configuration entries. */
 enum { ENTRIES, RUNS, CONFIGS, LOG_TABLES };
-extern const struct env_options log_env_options; /* all options except the sizes */
+/* The options for opening the log with env_open, except for the sizes. */
+extern const struct env_options log_env_options;
 /* Decodes a key as a log index. Returns 0 if the key is invalid. */
 raft_index log_index_of(const MDB_val *key);
 /* Decodes the term in a record of RUNS. Returns 0 if the record is invalid. */
@@ -24,13 +28,16 @@ raft_term log_term_of(const MDB_val *data);
  * it. */
 struct log_table {
     struct env *env;
-    /* As read when the log was opened; its salt is 0 if there was no journal. */
+    /* The journal's salt and last checkpointed generation, as read when the log was opened. The
+     * salt is 0 if there was no journal. */
     struct log_journal_id journal;
+    /* The index before the first entry in the tables, the number of entries, and the bytes in
+     * use. */
     struct log_use {
         uint64_t base, entries, bytes;
     } use;
     unsigned format;
-    uint64_t disk_max; /* set by log_store_limit_disk */
+    uint64_t disk_max; /* free pages are released if the file far exceeds this many bytes */
 };
 
 /* Reads the hard state and the base (the position before the first entry) into *s, and reads
@@ -39,13 +46,14 @@ int log_table_read_records(struct log_table *t, MDB_txn *txn, struct log_state *
 /* Opens the tables, and fills *t and *s, which must be zeroed. The caller closes t->env and clears
  * *s, even after an error. The errors are as for log_store_open. */
 int log_table_open(struct log_table *t, const char *path, uint64_t max_size, struct log_state *s, struct why *why);
-/* Checks the pages, and creates the journal of a new log. Call it before the first write. */
+/* Checks LMDB's pages for corruption, and creates the journal of a new log. Call it before the
+ * first write. */
 int log_table_prepare_writes(struct log_table *t, const char *path, struct why *why);
 int log_table_raise_format(struct log_table *t, unsigned format);
 
-/* Performs one transaction that applies the write *w (ignoring keep_from), deletes everything up to
- * `base`, and records that the journal is checkpointed up to the generation `checkpointed`. If
- * w->reset is set, `base` is w->base. The errors are as for log_store_write. */
+/* Performs one transaction that applies the write *w, deletes all entries up to `base`, and records
+ * that the journal is checkpointed up to the generation `checkpointed`. w->keep_from is ignored. If
+ * w->reset is set, `base` must be w->base. The errors are as for log_store_write. */
 int log_table_write(struct log_table *t, const struct log_write *w, struct raft_pos base, uint64_t checkpointed);
 /* Releases all but a few of LMDB's free pages to the file system, if the disk needs the space. Each
  * log_table_write also does this. */

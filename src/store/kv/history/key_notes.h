@@ -10,12 +10,12 @@
 
 /* The caller defines the meaning of `revision` and `is_marked`. Both are initially 0. */
 struct key_note {
-    uint64_t hash; /* 0: the slot is free */
+    uint64_t hash; /* the key's hash; 0: this element of the table is unused */
     uint64_t revision : 63;
     uint64_t is_marked : 1;
 };
 
-/* Initialize all fields except `seed` to zero. */
+/* The hash table. Initialize all fields except `seed` to zero. */
 struct key_notes {
     uint64_t seed; /* the hash seed; a secret seed keeps clients from choosing keys that collide */
     struct key_note *slots;
@@ -27,6 +27,6 @@ void key_notes_add(struct key_notes *notes, struct view key);
 /* Returns the key's note, or NULL if the key was not added. The note is valid until the next key is
  * added. */
 struct key_note *key_notes_find(const struct key_notes *notes, struct view key);
-void key_notes_clear(struct key_notes *notes); /* the table can be used again */
+void key_notes_clear(struct key_notes *notes); /* empties the table, which can be used again */
 
 #endif

@@ -6,9 +6,10 @@
 #include "store/kv/kv_store.h"
 #include "wire/catch_up.h"
 
-/* Fills in the result fields of the catch-up batch `e` (wire/catch_up.h). The caller owns e->list
- * afterwards. The read transaction must show the store as of the entry e->needed or later. The
- * errors are those of kv_history.h. After an error, e->list is NULL. */
+/* Reads the next changes for the lagging watches that `e` lists, and fills in the result fields of
+ * `e` (wire/catch_up.h). The caller then owns e->list, the list of those changes. The read
+ * transaction must show the store as of the entry e->needed or later. The errors are those of
+ * kv_history.h. After an error, e->list is NULL. */
 int kv_catch_up_read(struct kv_read_txn *t, struct budget *budget, struct catch_up_batch *e);
 
 #endif

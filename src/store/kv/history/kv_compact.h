@@ -7,9 +7,9 @@
 #include "raft/raft.h"
 #include "store/kv/kv_applying.h"
 
-/* Applies a COMMAND_AUTO_COMPACT. */
+/* Applies a COMMAND_AUTO_COMPACT, which the leader proposes to limit the history's age or size. */
 int kv_compact_by_retention(struct kv_applying *a, raft_index compact_revision);
-/* Applies a COMMAND_COMPACT. */
+/* Applies a COMMAND_COMPACT, which a client has requested. */
 int kv_compact_by_request(struct kv_applying *a, raft_index compact_revision);
 
 /* Finds the first history row whose revision is at least `revision`. */

@@ -3,9 +3,10 @@
  *
  * The history has one row for each change of a key. Rows are indexed by revision, not by key. Most
  * of these functions therefore scan all rows after some revision, at about 50 ns per row, so call
- * them outside the event loop. They return ERR_TIMEOUT when their budget is exhausted, and may
- * return ERR_CORRUPT. They need a store of FORMAT_HISTORY or later. A read transaction can have one
- * open cursor at a time, which must be closed before the transaction. */
+ * them outside the event loop. They return ERR_TIMEOUT when their budget (a limit on work and time,
+ * base/budget.h) is exhausted, and may return ERR_CORRUPT. They need a store of FORMAT_HISTORY or
+ * later. A read transaction can have one open cursor at a time, which must be closed before the
+ * transaction. */
 #ifndef STORE_KV_HISTORY_KV_HISTORY_H
 #define STORE_KV_HISTORY_KV_HISTORY_H
 
@@ -43,23 +44,25 @@ struct history_age {
     uint64_t now_ms, max_ms;
 };
 /* Finds the compact revision that drops the changes older than age.max_ms. The oldest change that
- * is younger than that is kept, and the state before that change remains readable. A change whose
- * time is in the future is dropped as soon as a later change is too old.
+ * is younger than that is kept, and the state before that change remains readable. A change with a
+ * time in the future, from a wrong clock, is dropped as soon as a change at a higher revision is
+ * too old.
  *
  * This function and kv_history_compact_revision_for_size may yield the store's revision plus 1,
- * which COMMAND_AUTO_COMPACT accepts. If there is nothing to drop, they yield
- * metadata.compact_revision. */
+ * which makes COMMAND_AUTO_COMPACT drop the whole history. If there is nothing to drop, they yield
+ * the current compact revision. */
 int kv_history_compact_revision_for_age(struct kv_read_txn *t, struct history_age age, raft_index *out);
 
 /* ---- sizes (kv_compact.c, kv_top_writer.c): binary searches, which need no budget ---- */
 
-/* Finds the lowest compact revision at which metadata.kept.bytes is at most `bytes`. */
+/* Finds the lowest compact revision at which the history's size (metadata.kept.bytes) is at most
+ * `bytes`. */
 int kv_history_compact_revision_for_size(struct kv_read_txn *t, uint64_t bytes, raft_index *out);
 
 struct history_revision {
     raft_index revision;
     uint64_t time_ms;
-    uint64_t changes, bytes; /* the number of its rows, and their share of metadata.kept.bytes */
+    uint64_t changes, bytes; /* the number of the revision's history rows, and their total size */
 };
 /* Describes the last revision with changes that is not above `revision`. Returns ERR_NOT_FOUND if
  * the history has none. */
@@ -68,16 +71,17 @@ int kv_history_describe(struct kv_read_txn *t, raft_index revision, struct histo
  * ERR_NOT_FOUND if all revisions fit. */
 int kv_history_overhang(struct kv_read_txn *t, uint64_t bytes, struct history_revision *out);
 
-/* Finds the user whose changes occupy the most bytes, or the client address if the cluster has no
- * users. Returns ERR_NOT_FOUND if the history is empty. */
+/* Finds the user whose changes occupy the most bytes of the history, or the client address if the
+ * cluster has no users. Returns ERR_NOT_FOUND if the history is empty. */
 int kv_history_find_top_writer(struct kv_read_txn *t, struct history_top_writer *out);
 
 /* ---- the changes (kv_replay.c) ---- */
 
 struct history_query {
     struct key_span keys; /* its bytes must outlive the cursor */
-    /* Selects the changes at the positions begin..end. Changes that have been compacted are omitted
-     * without an error, so the caller must check for that with metadata_can_follow. */
+    /* Selects the changes at the positions begin..end. A position is a revision and a change's
+     * number within that revision. Changes that have been compacted are omitted without an error,
+     * so the caller must check for that with metadata_can_follow. */
     struct history_position begin, end;
     /* An optional predicate that selects among the changes of `keys`. It is called once for each
      * change, in order. The cursor reads ahead, so the predicate may see changes that
@@ -113,16 +117,18 @@ void kv_replay_close(struct kv_replay *r); /* `r` may be NULL */
 void kv_replay_suspend(struct kv_replay *r);
 /* Returns the memory that a suspended cursor uses. */
 size_t kv_replay_bytes(const struct kv_replay *r);
-/* Resumes a suspended cursor in the transaction `t`, which must have the same history rows
- * (kv_version_has_same_rows). `query` must have the same keys and filter as before. Returns false
- * if the cursor has buffered changes that are outside `query` or have been compacted. */
+/* Resumes a suspended cursor in the transaction `t`, which must still have the history rows that
+ * the cursor has read (kv_version_has_same_rows). `query` must have the same keys and filter as
+ * before. Returns false if the cursor has buffered changes that are outside `query` or have been
+ * compacted. */
 bool kv_replay_resume(struct kv_replay *r, struct kv_read_txn *t, struct budget *budget,
                       const struct history_query *query);
 
 /* ---- undo (kv_undo.c) ---- */
 
-/* Computes what a COMMAND_UNDO would do, and passes each key to `visit`, which may be NULL. `undo`
- * must not have a plan yet (see struct undo), and its bytes_max is ignored.
+/* Computes what a COMMAND_UNDO would do, and passes each key to `visit`, which may be NULL. An undo
+ * may carry a "plan", a list of the history rows to undo (see struct undo). `undo` must not have
+ * one yet, and its bytes_max is ignored.
  *
  * *runs receives the list of history rows to undo. To give the command a plan, set undo.runs to
  * that list, and undo.planned to the store's revision. Pass NULL for `runs` if the command will

@@ -2,8 +2,8 @@
  *
  * Each page leaves its cursor for the next page in a cache entry, called a bookmark
  * (kv_bookmarks.h). So all pages together cost as much as one long read. A page that finds no
- * bookmark returns the same changes, but first has to scan the changes that precede its start. The
- * rules of kv_history.h apply. */
+ * bookmark returns the same changes, but first has to scan the newer changes, which earlier pages
+ * have returned. The rules of kv_history.h apply. */
 #ifndef STORE_KV_HISTORY_KV_PAGES_H
 #define STORE_KV_HISTORY_KV_PAGES_H
 
@@ -21,7 +21,8 @@ struct page_start {
 
 /* All data that the query points to must outlive the page. */
 struct page_query {
-    struct history_query rows; /* must have newest_first, and no `wants` */
+    /* The changes to list. rows.newest_first must be true, and rows.wants must be NULL. */
+    struct history_query rows;
     /* An optional predicate that selects among the keys. */
     bool (*selects)(void *context, struct view key);
     void *context;
@@ -33,7 +34,8 @@ struct page_query {
 
 struct kv_page;
 int kv_page_open(struct kv_read_txn *t, struct budget *budget, const struct page_query *query, struct kv_page **out);
-/* These functions work like kv_replay_next and kv_replay_rest. */
+/* kv_page_next reads the page's next change, like kv_replay_next. kv_page_rest returns whether more
+ * changes may remain, like kv_replay_rest. */
 int kv_page_next(struct kv_page *p, struct history_change *out);
 bool kv_page_rest(const struct kv_page *p, struct history_position *rest);
 /* Returns the start of the following page, which begins with the change that kv_page_next has just

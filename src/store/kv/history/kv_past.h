@@ -1,18 +1,18 @@
-/* kv_past.h -- a cursor over the keys as of a past or the current revision, on any tables
- * (kv_tables.h).
+/* kv_past.h -- a cursor over the keys as of a past or the current revision, for any implementation
+ * of struct kv_tables.
  *
  * An error leaves the cursor's position unchanged, so a read can continue after it has exhausted
- * its budget. */
+ * its limit on work or time (base/budget.h). */
 #ifndef STORE_KV_HISTORY_KV_PAST_H
 #define STORE_KV_HISTORY_KV_PAST_H
 
 #include "store/kv/kv_tables.h"
 #include "wire/history.h"
 
-/* The cursor combines the current records with the history rows after its revision, so the tables
- * must have those rows. Nothing else may call the tables' `find` until the cursor is closed or
- * moved. The cursor remembers which keys those rows have changed, and uses at most 16 MB for
- * that. */
+/* The cursor starts from the current records, and reverses the changes after its revision. It reads
+ * those changes from the history, which has one row for each, so the tables must have those rows.
+ * Nothing else may call the tables' `find` until the cursor is closed or moved. The cursor
+ * remembers which keys those rows have changed, and uses at most 16 MB for that. */
 struct kv_past;
 struct kv_past *kv_past_new(const struct kv_tables *tables, raft_index revision, struct key_span keys);
 /* Returns a cursor that reads a range in descending order. The tables must support
@@ -41,8 +41,8 @@ void kv_past_seek(struct kv_past *p, struct view edge);
 
 /* Makes the cursor continue in other tables, usually those of a newer read transaction.
  * `store_revision` is the store's revision in those tables, and the cursor's revision must not be
- * compacted there. If they are a later state of the same file, the cursor scans only the new
- * history rows. */
+ * compacted there. If the new tables are a later state of the same file, the cursor scans only the
+ * new history rows. */
 void kv_past_move(struct kv_past *p, const struct kv_tables *tables, raft_index store_revision);
 /* Discards what the cursor has learned from history rows. Call it before kv_past_move if the new
  * tables are not a later state of the same file. */

@@ -1,5 +1,5 @@
-/* kv_walk.h -- scans selected history rows forwards, and looks up information about their keys in
- * other rows. Undo uses it. */
+/* kv_walk.h -- scans selected rows of the history forwards, for an undo. Each row is one change of
+ * a key. The module also looks up what other rows have done to the same keys. */
 #ifndef STORE_KV_HISTORY_KV_WALK_H
 #define STORE_KV_HISTORY_KV_WALK_H
 
@@ -14,7 +14,7 @@
 enum kv_walk_kind {
     WALK_OF_KEYS, /* the rows of the filter's keys */
     WALK_OF_USER, /* the rows of the filter's keys that the filter's user has written */
-    WALK_OF_RUNS  /* the rows that `runs` lists */
+    WALK_OF_RUNS  /* the rows in kv_walk.runs, a list of runs of consecutive rows */
 };
 
 /* A forward scan. A copy of this struct continues from the same position. */
