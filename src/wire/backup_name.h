@@ -18,7 +18,7 @@ struct backup_name {
     /* Unix time in milliseconds, rounded to whole seconds. The backup contains no later change. */
     uint64_t time_ms;
     uint64_t cluster;
-    uint64_t serial;   /* from 1 */
+    uint64_t serial;   /* the backup's number among this member's backups, from 1 */
     uint64_t revision; /* the store's revision */
     uint64_t keys;
     char member[MEMBER_NAME_MAX];

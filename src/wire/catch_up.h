@@ -1,9 +1,9 @@
 /* catch_up.h -- a catch-up batch: the part of the store's history that some lagging watches need
  * next.
  *
- * Each of these watches is a "reader" of the batch. One scan of the history rows serves all
- * readers, regardless of their number. The event loop requests the batch (api_common/feed.h), and
- * another thread fills it (store/kv/history/kv_catch_up.h). */
+ * Each of these watches is a "reader" of the batch. The history has one row for each change of a
+ * key. One scan of the rows serves all readers, regardless of their number. The event loop requests
+ * the batch (api_common/feed.h), and another thread fills it (store/kv/history/kv_catch_up.h). */
 #ifndef WIRE_CATCH_UP_H
 #define WIRE_CATCH_UP_H
 
@@ -30,12 +30,13 @@ struct catch_up_reader {
     struct watched_keys keys;
     /* The reader has received all changes before this position. */
     struct history_position from;
-    /* Set by the scan: the position of the first change that the reader needs, or HISTORY_END. */
+    /* Set by the scan: the position of the first change that the reader needs, or HISTORY_END if
+     * the scan has found none. */
     struct history_position first_change;
 };
 
 struct catch_up_batch {
-    /* The request. */
+    /* The following fields are the request, which the event loop sets. */
     struct catch_up_reader *readers;
     size_t reader_count;
     /* The position at which the scan starts. A reader whose `from` is earlier gets nothing. */
@@ -45,7 +46,7 @@ struct catch_up_batch {
     bool with_previous;
     uint64_t rows_max, bytes_max; /* the scan ends when it reaches either limit */
 
-    /* The result. */
+    /* The remaining fields are the result, which the scan sets. */
     /* The oldest revision whose changes are still in the history (metadata.first). If `begin`
      * precedes that revision, `list` is NULL. */
     raft_index first;

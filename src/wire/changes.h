@@ -4,8 +4,8 @@
  *
  * The list stores the key of each change, the previous value, and about 20 further bytes. It does
  * not copy the new value, but refers to it in the log entry. One thread fills a list. After that,
- * only two fields change: the atomic reference count, and `search`, which only one thread may
- * use. */
+ * only two fields change: the atomic reference count, and the index in `search`, which only one
+ * thread may use. */
 #ifndef WIRE_CHANGES_H
 #define WIRE_CHANGES_H
 
@@ -44,7 +44,7 @@ struct key_change {
  * changes (changes_skip). */
 struct changes_search {
     /* The bytes of the list that readers have scanned without finding their keys, in total. The
-     * index is built only once this shows that it is worthwhile. */
+     * index is built only once these wasted scans have cost about as much as building it. */
     uint64_t skipped_bytes;
     /* The offsets of the changes in the list, as uint32_t. The list is indexed in groups of
      * CHANGES_INDEX_RUN consecutive changes, and the offsets of each group are sorted by key. */
@@ -79,13 +79,14 @@ struct changes *changes_new(raft_index first);
 /* Appends a change that the entry `e` has made. The new value is copied only if it does not point
  * into `e`. `e` may be NULL. */
 void changes_add(struct changes *c, const struct key_change *change, const struct entry *e);
-/* changes_begin_output returns c->outputs, with a limit that lets the next entry append
- * TXN_WRITE_OUTPUT_MAX bytes. That much space is guaranteed only while changes_outputs_are_full
- * returns false. If clients wait for the outputs, the caller must therefore end the batch as soon
- * as it returns true. */
+/* changes_begin_output returns the buffer c->outputs, to which the next entry's transaction may
+ * append up to TXN_WRITE_OUTPUT_MAX bytes of records that it reads. changes_outputs_are_full
+ * returns true once that much space is no longer guaranteed. If clients wait for the outputs, the
+ * caller must then end the batch. */
 struct bytes *changes_begin_output(struct changes *c);
 bool changes_outputs_are_full(const struct changes *c);
-struct changes *changes_finish(struct changes *c); /* frees unused memory; returns c */
+/* Ends the list and frees unused memory; returns c. */
+struct changes *changes_finish(struct changes *c);
 struct changes *changes_ref(struct changes *c);
 void changes_unref(struct changes *c); /* `c` may be NULL */
 

@@ -27,38 +27,40 @@ enum command_op {
     /* A restore replaces the whole store through a sequence of commands: begin, parts, end. Its
      * records are staged: they are invisible until the end, and have no effect without it. */
     COMMAND_RESTORE_BEGIN = 3,   /* abandons any unfinished restore */
-    COMMAND_RESTORE_PART = 4,    /* `value` holds records (command_part_append) */
-    COMMAND_RESTORE_END = 5,     /* abandons the restore unless all `records` are staged */
-    COMMAND_RESTORE_ABANDON = 6, /* the leader that handled the restore has failed */
+    COMMAND_RESTORE_PART = 4,    /* stages the records in `value` (command_part_append) */
+    COMMAND_RESTORE_END = 5,     /* completes the restore; abandons it if records are missing */
+    COMMAND_RESTORE_ABANDON = 6, /* abandons a restore whose leader has failed */
     /* Sets the records in `value` (command_part_append) atomically. If a key occurs more than once,
      * its last record wins. */
     COMMAND_SET_MANY = 7,
-    /* Upgrades the store to the format `format`. Before the first upgrade, the ops with higher
-     * numbers have no effect, and records have no attributes. */
+    /* Upgrades the store to the format `format`. In a store that has never been upgraded, the
+     * commands below have no effect, and records have no attributes such as a version or a TTL. */
     COMMAND_FORMAT = 8,
     COMMAND_SET_TTL = 9, /* a SET with the TTL `ttl_ms` */
     COMMAND_TXN = 10,    /* `value` holds the steps (txn.h) */
     COMMAND_EXPIRE = 11, /* a TXN with which the leader deletes expired keys */
 
-    /* The following commands need FORMAT_HISTORY, and always have a struct envelope. */
+    /* The following commands need FORMAT_HISTORY, and always carry the time and other fields that
+     * the leader adds (struct envelope, below). */
     /* The leader raises the compact revision to `compact_revision`, at most to the store's revision
-     * plus 1. If that drops even the changes of the store's current revision, this entry's index
-     * becomes the store's revision, although no key changes. A watch can then still begin at the
-     * revision that a read returns. */
+     * plus 1. That maximum drops even the changes of the store's current revision. This entry's
+     * index then becomes the store's revision, although no key changes. Otherwise a read would
+     * return a compacted revision, at which no watch could begin. */
     COMMAND_AUTO_COMPACT = 12,
     /* A client raises the compact revision. The outcome is ABSENT if `compact_revision` is above
      * the store's revision, or is not above the revision of an earlier COMPACT. */
     COMMAND_COMPACT = 13,
-    /* Performs `undo`. The outcome is FAILED_CONDITION if one of the keys was changed again after
-     * the revision that is undone, or after undo.seen. For the outcome ABSENT, see enum
-     * command_absence. */
+    /* Restores earlier records of keys, as struct undo describes. The outcome is FAILED_CONDITION
+     * if one of the keys was changed again after the revision that is undone, or after the revision
+     * undo.seen. The outcome is ABSENT if the revision is not available, or if the undo needs too
+     * much space (enum command_absence). */
     COMMAND_UNDO = 14,
-    /* Restarts the key's TTL (record.started_ms) if the condition holds. This does not count as a
-     * change of the key. The outcome is ABSENT if the key does not exist or has no TTL of its
-     * own. */
+    /* Restarts the key's TTL (record.started_ms) if the command's condition holds. This does not
+     * count as a change of the key. The outcome is ABSENT if the key does not exist or has no TTL
+     * of its own. */
     COMMAND_RENEW = 15,
     COMMAND_RENEW_LEASE = 16, /* restarts the TTL of the lease that `key` identifies */
-    COMMAND_ELAPSED = 17,     /* has no effect except to record the times in its envelope */
+    COMMAND_ELAPSED = 17,     /* only records the leader's current times in the store */
 
     /* A revision bump: the store and the log continue after the index `bump`
      * (server/state/revision_bump.h). Needs FORMAT_USERS. */
@@ -78,7 +80,9 @@ struct envelope {
      * (metadata.kept.bytes) larger, the store keeps no history for the entry, and the entry's index
      * becomes the compact revision. This lets a deletion succeed on a full disk. */
     uint64_t history_limit;
-    uint64_t elapsed_ms; /* the time that counts against TTLs (metadata.elapsed_ms); 0 if unknown */
+    /* The cluster's elapsed-time counter, by which TTLs are measured (metadata.elapsed_ms), or 0 if
+     * it is unknown. */
+    uint64_t elapsed_ms;
 };
 
 enum undo_scope {
@@ -92,11 +96,11 @@ struct undo {
     /* For UNDO_PREFIX: the undo fails if a key that it would set or delete has changed after this
      * revision. 0 disables the check. */
     raft_index seen;
-    uint64_t bytes_max; /* the undo fails if it needs more store space (struct undo_plan) */
+    uint64_t bytes_max; /* the undo fails if it needs more bytes of store space than this */
 
-    /* The fields below are the "plan": the history rows to undo, which were found before the
-     * command was proposed. A plan needs FORMAT_USERS. Without a plan, these fields are empty, and
-     * the applier reads all history rows from `revision` on. */
+    /* The fields below are the "plan": the changes (history rows) to undo, which were found before
+     * the command was proposed. A plan needs FORMAT_USERS. Without a plan, these fields are empty,
+     * and the applier reads all history rows from `revision` on. */
     raft_index planned;        /* the store's revision when the plan was made; 0: no plan */
     struct view runs;          /* the history rows whose old records are restored (row_runs.h) */
     struct view more_prefixes; /* UNDO_PREFIX: further prefixes (history_prefixes_append) */
@@ -122,7 +126,8 @@ struct command {
     uint64_t format;          /* FORMAT */
     struct hash_key hash_key; /* FORMAT, from FORMAT_USERS on */
     raft_index restore_begin; /* RESTORE_PART, _END, _ABANDON: the index of the _BEGIN */
-    /* The number of records in earlier parts for RESTORE_PART, or in all parts for RESTORE_END. */
+    /* For RESTORE_PART, the number of records in all earlier RESTORE_PART commands of this restore.
+     * For RESTORE_END, the total number of records. */
     uint64_t records;
     raft_index compact_revision; /* AUTO_COMPACT, COMPACT */
     raft_index bump;             /* BUMP */
@@ -136,8 +141,8 @@ enum command_outcome {
     COMMAND_REPLACED,
     COMMAND_DELETED,
     COMMAND_ABSENT, /* a required key or lease does not exist; nothing changed */
-    /* A condition failed. Nothing changed, except through the steps of a transaction that were not
-     * skipped. */
+    /* A condition failed, and nothing changed. A transaction is the exception: the steps that its
+     * failed comparison did not skip have still taken effect. */
     COMMAND_FAILED_CONDITION,
     COMMAND_STAGED,    /* RESTORE_BEGIN, RESTORE_PART */
     COMMAND_RESTORED,  /* RESTORE_END: the staged records have replaced the store */
@@ -182,10 +187,11 @@ struct command_result {
     /* The outcome of a COMMAND_AUTH. Unless it is AUTH_DONE, `outcome` is FAILED_CONDITION. */
     enum auth_outcome auth;
 
-    /* The result of a transaction. */
+    /* The remaining fields are the result of a transaction. */
     struct command_failures failed;
     enum command_absence absent;
-    /* The location of the transaction's output (txn_output.h) in changes.outputs. */
+    /* The location of the transaction's output (txn_output.h) in the change list's buffer `outputs`
+     * (changes.h). */
     size_t output_at, output_size;
     bool output_too_long; /* true if the steps have run, but their output was dropped */
 };
@@ -198,8 +204,8 @@ int command_decode(struct view in, struct command *out);
 /* Checks that the payload and all records in it can be decoded, so that the store can apply it.
  * Returns 0 or ERR_MALFORMED. */
 int command_verify(struct view payload);
-/* Checks an entry from the leader like command_verify. It also adds the entry's records to e->cost,
- * as command_entry does. */
+/* Checks an entry that was received from the leader, like command_verify. It also estimates the
+ * disk space that the entry's records need, and stores the estimate in e->cost. */
 int command_accept(struct entry *e);
 
 /* Bytes that precede each record's key in the value of a RESTORE_PART or SET_MANY. */
@@ -211,8 +217,8 @@ int command_accept(struct entry *e);
  * ERR_MALFORMED. */
 void command_part_append(struct bytes *out, const struct record *r);
 int command_part_take(struct view *rest, struct record *out);
-/* Appends a record like command_part_append, but includes `created` and `version`. For a record
- * without them, command_part_take sets both to 0. */
+/* Appends a record like command_part_append, but includes its creation revision and version. If a
+ * record was appended without these two, command_part_take sets both to 0. */
 void command_part_append_whole(struct bytes *out, const struct record *r);
 
 /* The envelope fields that must be up to date at the time of the proposal. */
@@ -220,8 +226,8 @@ struct amendment {
     uint64_t history_limit, elapsed_ms;
     uint64_t time_ms; /* 0: the envelope keeps its time */
 };
-/* Writes the amendment into the envelope of an entry that has no log position yet. It has no effect
- * on an entry without an envelope. */
+/* Writes the values in `a` into the envelope of an entry that has no log position yet. It has no
+ * effect on an entry without an envelope. */
 void command_amend(struct entry *e, struct amendment a);
 /* Returns the time in the entry's envelope, or 0 if it has none. */
 uint64_t command_time_of(const struct entry *e);

@@ -16,12 +16,13 @@
 uint64_t content_record_hash(const struct record *r);
 /* Returns the XXH3 of the configuration, seeded with its index, or 0 if there is none (index 0). */
 uint64_t content_config_hash(raft_index index, const struct members *members);
-/* Returns the hash of a history row and its old record, which is all zeros if there is none.
- * metadata.kept holds the sum of these hashes. */
+/* Returns the hash of a history row (one change of a key) and of `old`, the record that the change
+ * has replaced. `old` is all zeros if the key was new. metadata.kept holds the sum of these
+ * hashes. */
 uint64_t content_row_hash(const struct history_row *row, const struct record *old);
 /* Returns a hash of the compact revision, the history from there on, the users, roles and rate
- * limits, and the authentication setting. It does not depend on how far a member has trimmed older
- * rows. It is 0 before FORMAT_HISTORY. */
+ * limits, and the authentication setting. The hash ignores compacted history rows, which members
+ * delete at different times. It is 0 before FORMAT_HISTORY. */
 uint64_t content_metadata_hash(const struct metadata *m);
 
 /* Clients must not see the store's hashes directly. They are sums, so subtracting the hash before a

@@ -41,7 +41,7 @@
 #define DUMP_MAGIC         "RFDDUMP1"
 #define DUMP_FORMAT        5                      /* the dump format for store format 6 */
 #define DUMP_FORMAT_OLDEST 2                      /* the dump format for store format 3 */
-#define DUMP_BYTES_MIN     (16 + 40 + 4 + 1 + 30) /* the shortest dump */
+#define DUMP_BYTES_MIN     (16 + 40 + 4 + 1 + 30) /* the size of the shortest dump */
 #define DUMP_BYTES_MAX     (UINT64_C(1) << 62)
 #define DUMP_SEAL_BLOCK    512u
 #define DUMP_SEAL_SIZE     32u
@@ -63,11 +63,11 @@ struct dump_header {
     struct members members;
 };
 
-/* These functions store and read the cluster's authentication mode in a backup's header. The mode
- * is kept in metadata.changed_ms, which a backup does not need because it has no history. Releases
- * that predate modes can therefore still read the file. In backups from those releases, and in all
- * snapshots, the field holds a time or 0. The mode is then AUTH_MODE_UNKNOWN, unless the metadata
- * shows that authentication is enabled. */
+/* These functions store and read the cluster's authentication mode (which credentials clients need)
+ * in a backup's header. The mode is kept in metadata.changed_ms, which a backup does not need
+ * because it has no history. Reusing that field lets releases that predate modes still read the
+ * file. In backups from those releases, and in all snapshots, the field holds a time or 0. The mode
+ * is then AUTH_MODE_UNKNOWN, unless the metadata shows that authentication is enabled. */
 void dump_set_auth_mode(struct dump_header *h, enum auth_mode mode);
 enum auth_mode dump_auth_mode(const struct dump_header *h);
 
@@ -77,7 +77,8 @@ enum auth_mode dump_auth_mode(const struct dump_header *h);
 
 /* ---- encoding: header, rows, users, records, (dump_encode_staged, records,) end ---- */
 struct dump_encoder {
-    /* The output. The caller may empty it between calls. Its limit must never be reached. */
+    /* The output buffer. The caller may empty it between calls, and must ensure that it never
+     * reaches its size limit. */
     struct bytes *out;
     struct checksum_stream *sum;
     uint64_t count;

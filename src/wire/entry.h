@@ -41,7 +41,7 @@ void entry_position_walk(struct codec *c, uint64_t *index_or_term);
 struct entry {
     atomic_uint refs;
     uint32_t size;             /* the size of `bytes`: header and payload */
-    uint64_t payload_checksum; /* valid only until entry_stamp */
+    uint64_t payload_checksum; /* the payload's checksum; valid only until entry_stamp */
     /* The disk space that the entry needs (cost.h). It does not change once the entry is proposed.
      * In an entry that was read from the log, only cost.logged is set. */
     struct cost cost;
@@ -76,8 +76,8 @@ static inline struct view entry_payload(const struct entry *e)
 }
 
 /* Decodes the entry at the front of *in, verifies its checksum, type and size, and advances *in.
- * *out is a copy with one reference. Returns ERR_MALFORMED if the input is not a complete entry,
- * and ERR_CORRUPT for a wrong checksum. */
+ * *out is a copy with one reference. Returns ERR_MALFORMED if the input is truncated or has an
+ * invalid header, and ERR_CORRUPT for a wrong checksum. */
 int entry_decode(struct view *in, struct entry **out);
 
 #endif

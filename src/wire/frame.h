@@ -36,18 +36,18 @@
 #define PROTOCOL_VERSION_MIN      4
 #define PROTOCOL_VERSION_MAX      5
 #define PROTOCOL_VERSION_FORMAT_6 5 /* the first version that supports store format 6 */
-#define PROTOCOL_VERSION_OLD_COPY 5 /* the first with REFUSAL_OLD_COPY */
+#define PROTOCOL_VERSION_OLD_COPY 5 /* the first version that has REFUSAL_OLD_COPY */
 
 enum frame_type {
     FRAME_HELLO = 1,
     FRAME_WELCOME = 2,
     FRAME_REFUSED = 3,
     FRAME_MESSAGE = 4,
-    FRAME_CHUNK = 5,         /* a chunk of a dump (snapshot_transfer.h) */
+    FRAME_CHUNK = 5,         /* a chunk of a snapshot (snapshot_transfer.h) */
     FRAME_CHUNK_TAKEN = 6,   /* the response to a chunk */
     FRAME_HASH = 7,          /* the hash of the sender's store (integrity.h) */
     FRAME_HASH_MISMATCH = 8, /* the receiver's store differs from the majority's */
-    FRAME_CHALLENGE = 9,     /* a nonce; before the HELLO */
+    FRAME_CHALLENGE = 9,     /* a nonce for proving the secret; precedes the HELLO */
     /* Refuses a connection instead of WELCOME, always with the reason REFUSAL_SECRET. It has no
      * MAC, so a server can send it even if it does not know the secret. */
     FRAME_UNAUTHENTICATED = 10,
@@ -56,12 +56,15 @@ enum frame_type {
      * with the last piece. */
     FRAME_FORWARD_PART = 12,
     FRAME_FORWARD = 13,
-    FRAME_SPACE = 14,  /* space_report.h */
-    FRAME_SURVEY = 15, /* a request for the receiver's activity report (survey.h) */
+    FRAME_SPACE = 14,  /* the sender's free space and clock (space_report.h) */
+    FRAME_SURVEY = 15, /* asks for a report on the receiver's client activity (survey.h) */
     FRAME_SURVEY_RESPONSE = 16,
-    FRAME_ENTRY_PIECE = 17, /* entry_pieces.h; only after the upgrade to store format 6 */
+    /* A piece of a large entry (entry_pieces.h). Sent only from store format 6 on. */
+    FRAME_ENTRY_PIECE = 17,
     FRAME_APPEND_OF_PIECES = 18,
-    FRAME_EXPECTATION = 19 /* struct expectation; may be sent in response to REFUSAL_CLUSTER */
+    /* Describes the member that the sender expected at this address (struct expectation). It may be
+     * sent in response to REFUSAL_CLUSTER. */
+    FRAME_EXPECTATION = 19
 };
 
 struct frame_header {
@@ -88,7 +91,7 @@ bool frame_queue(struct bytes *queue, struct bytes *more);
 
 struct hello {
     uint16_t version_min, version_max;
-    uint64_t cluster;        /* 0: none yet */
+    uint64_t cluster;        /* the sender's cluster; 0: it has none yet */
     raft_id from, to;        /* to: the expected id of the other side */
     raft_index config_index; /* the index of the sender's committed configuration */
     char name[MEMBER_NAME_MAX];
@@ -97,10 +100,10 @@ struct hello {
     enum profile profile; /* the sender's client API */
 };
 void hello_encode(const struct hello *in, struct bytes *out);
-int hello_decode(struct view in, struct hello *out); /* ERR_MALFORMED */
+int hello_decode(struct view in, struct hello *out); /* returns 0 or ERR_MALFORMED */
 
 struct welcome {
-    uint16_t version; /* the highest that both sides support */
+    uint16_t version; /* the highest protocol version that both sides support */
     raft_id id;
     /* The leader's id, so that the connecting side can find the leader. If no leader is known, it
      * is the id of some voter instead, or 0. */
@@ -110,7 +113,8 @@ struct welcome {
 void welcome_encode(const struct welcome *in, struct bytes *out);
 int welcome_decode(struct view in, struct welcome *out);
 
-/* The retention and quota options, which should be equal on all members. */
+/* The options -history-time, -history-size and -max-db-size, which should be equal on all
+ * members. */
 enum about_option { ABOUT_HISTORY_MS, ABOUT_HISTORY_SIZE, ABOUT_MAX_DB_SIZE, ABOUT_OPTIONS };
 
 /* The information that a member sends to others about itself. Later versions may append fields, so
@@ -129,13 +133,14 @@ void about_encode(const struct about *in, struct bytes *out);
 int about_decode(struct view in, struct about *out);
 
 enum refusal_reason {
-    REFUSAL_VERSION = 1, /* no common version */
+    REFUSAL_VERSION = 1, /* the two sides have no protocol version in common */
     REFUSAL_CLUSTER,     /* the sender belongs to another cluster */
-    /* The sender is not in the configuration at config_index. If the sender's own configuration is
-     * older, the sender has been removed. */
+    /* The sender is not in the refusing member's configuration, whose index is
+     * refusal.config_index. If the sender's own configuration is older than that, the sender has
+     * been removed. */
     REFUSAL_NOT_A_MEMBER,
     REFUSAL_WRONG_ID,  /* the member at this address has another id */
-    REFUSAL_NOT_READY, /* joining or stopping: try again later */
+    REFUSAL_NOT_READY, /* the receiver is joining or stopping: try again later */
     REFUSAL_DUPLICATE, /* a second process uses the same member id at another address */
     REFUSAL_SECRET,    /* the secrets differ, only one side has one, or peer TLS failed */
     REFUSAL_OLD_COPY   /* the sender has lost entries that it had acknowledged; since version 5 */
@@ -143,7 +148,7 @@ enum refusal_reason {
 struct refusal {
     enum refusal_reason reason;
     raft_index config_index;
-    char text[200]; /* for the refused server's log */
+    char text[200]; /* an explanation, which the refused server logs */
 };
 void refusal_encode(const struct refusal *in, struct bytes *out);
 int refusal_decode(struct view in, struct refusal *out);
@@ -155,7 +160,7 @@ int refusal_decode(struct view in, struct refusal *out);
 struct expectation {
     char name[MEMBER_NAME_MAX]; /* "" if the sender expected no member */
     char client[ADDRESS_MAX];   /* "": the member was added, but has not started */
-    uint64_t created_ns;        /* as in struct member */
+    uint64_t created_ns;        /* when the member was added: ns since 1970 */
     bool is_from_leader;
 };
 void expectation_encode(const struct expectation *in, struct bytes *out);

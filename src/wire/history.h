@@ -1,7 +1,7 @@
 /* history.h -- one row of the store's history: a change of a key, and the record that it replaced.
  *
- * A row does not contain the new record, which is either the live record or the old record of the
- * key's next row. */
+ * A row does not contain the new record, which is found elsewhere: it is either the key's current
+ * record, or the record that the key's next change has replaced. */
 #ifndef WIRE_HISTORY_H
 #define WIRE_HISTORY_H
 
@@ -41,7 +41,8 @@ static inline void origin_walk(struct codec *c, struct origin *o)
 
 size_t origin_size(const struct origin *o); /* returns the encoded size */
 
-/* A position in the history. Rows are ordered by position. A position need not have a row. */
+/* A position in the history. Rows are ordered by position. A position may also lie where no row
+ * exists. */
 struct history_position {
     raft_index revision;
     uint64_t number; /* the ordinal among the changes of that revision, from 0 */
@@ -63,12 +64,15 @@ struct history_row {
 
     /* These fields are set only in the first row of a revision. */
     struct origin origin;
-    struct history_totals before; /* the totals of all earlier rows, including compacted ones */
+    /* The total size and hash of all earlier rows, including compacted ones. */
+    struct history_totals before;
 };
 
-/* Returns the totals of all history rows, compacted or not: the sum of m->dropped and m->kept. */
+/* Returns the total size and hash of all history rows, compacted or not: the sum of m->dropped and
+ * m->kept. */
 struct history_totals history_totals_of_all(const struct metadata *m);
-/* Adds a row to m->kept, and sets row->before. `old` is the row's old record, or all zeros. */
+/* Adds a new row's size and hash to the history's totals, m->kept, and sets row->before. `old` is
+ * the record that the change has replaced, or all zeros if the key is new. */
 void history_count_row(struct metadata *m, struct history_row *row, const struct record *old);
 /* Returns the size with which a row counts towards the history's size limit. It approximates the
  * row's real size in the store, but is equal on all members. */
@@ -126,7 +130,7 @@ struct undo_plan {
     uint64_t bytes, min_bytes, written_bytes;
 };
 
-/* The first bytes of a name or key. */
+/* A user name, client address or key, truncated to a fixed size. */
 struct history_name {
     size_t size;
     uint8_t bytes[64];
@@ -139,7 +143,7 @@ static inline struct view history_name_view(const struct history_name *name)
 
 /* The user or client whose changes occupy the largest part of the history. */
 struct history_top_writer {
-    struct history_name user, client; /* as in struct origin */
+    struct history_name user, client; /* the user's name and the client's address */
     /* The key prefix of most of that writer's changes; may be empty. */
     struct history_name prefix;
     /* The approximate share of these changes in the history's bytes. */

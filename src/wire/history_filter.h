@@ -28,8 +28,8 @@ bool history_prefixes_take(struct view *rest, struct view *out);
 /* Returns whether all prefixes can be decoded, and there are fewer than HISTORY_PREFIXES_MAX. */
 bool history_prefixes_are_valid(struct view list);
 
-/* A history_choice that is prepared for testing millions of rows. It points to the same bytes as
- * the choice. */
+/* A history_choice that is prepared for testing millions of rows. It does not copy the prefixes and
+ * the user name, so their bytes must stay valid. */
 struct history_filter {
     struct history_choice choice;
     struct view *prefixes; /* sorted; no prefix begins with another */
@@ -38,8 +38,9 @@ struct history_filter {
 void history_filter_init(struct history_filter *f, const struct history_choice *choice);
 void history_filter_clear(struct history_filter *f);
 
-/* A row is selected if all three functions return true. Only the first row of a revision has the
- * origin. */
+/* These functions test a row's key, its kind of change, and its origin (the user who made the
+ * change). A row is selected if all three return true. The origin is stored only in the first row
+ * of each revision. */
 bool history_filter_has_key(const struct history_filter *f, struct view key);
 bool history_filter_has_kind(const struct history_filter *f, const struct history_row *row);
 bool history_filter_has_origin(const struct history_filter *f, const struct origin *origin);

@@ -23,13 +23,14 @@ struct hash_report {
     raft_id from, to;
     raft_term term; /* the sender's term */
     uint16_t version;
-    bool quarantined; /* the sender's store is already quarantined */
+    bool quarantined; /* true if the sender has already taken its store out of use */
     /* The hashes after the last applied entry, and at the last checkpoint, which is an index at
      * which all members record their hash (server/state/integrity.h). */
     struct hash_at applied, checkpoint;
 };
 void hash_report_encode(const struct hash_report *in, struct bytes *out);
-int hash_report_decode(struct view in, struct hash_report *out); /* ERR_MALFORMED */
+/* Decodes a report. Returns 0 or ERR_MALFORMED. */
+int hash_report_decode(struct view in, struct hash_report *out);
 
 struct hash_mismatch {
     raft_id from, to;
@@ -38,6 +39,7 @@ struct hash_mismatch {
     uint64_t ours;        /* the majority's hash at the same index */
 };
 void hash_mismatch_encode(const struct hash_mismatch *in, struct bytes *out);
-int hash_mismatch_decode(struct view in, struct hash_mismatch *out); /* ERR_MALFORMED */
+/* Decodes a mismatch. Returns 0 or ERR_MALFORMED. */
+int hash_mismatch_decode(struct view in, struct hash_mismatch *out);
 
 #endif

@@ -11,9 +11,9 @@
 /* Percent-decodes a key into `out`, and makes *key point to it. Returns 0, ERR_MALFORMED or
  * ERR_TOO_LONG. */
 int key_decode(struct view raw, uint8_t out[COMMAND_KEY_MAX], struct view *key);
-/* Appends a key, encoded for use after "/db/" or "after=". Clients remove the segments "." and ".."
- * from a path before they send it, so a slash next to such a segment is written as %2F. The keys
- * "." and ".." themselves cannot be written in a path. */
+/* Appends a key, encoded for use in a URL, after "/db/" or "after=". Clients remove the segments
+ * "." and ".." from a path before they send it, so a slash next to such a segment is written as
+ * %2F. The keys "." and ".." themselves cannot be written in a path. */
 void key_encode(struct bytes *out, struct view key);
 
 #endif

@@ -12,55 +12,58 @@
 
 /* ---- keys and commands ---- */
 
-/* Bytes of a client's key. For comparison, Vault has keys of 528 bytes for a path of seven parts,
- * and Kubernetes has keys of 581 bytes for a custom resource. */
+/* Maximum size of a client's key, in bytes. For comparison, Vault has keys of 528 bytes for a path
+ * of seven parts, and Kubernetes has keys of 581 bytes for a custom resource. */
 #define COMMAND_KEY_MAX 4096
-/* Bytes of a buffer that can hold any key, or the end of any key range. */
+/* Size, in bytes, of a buffer that can hold any key, or the end of any key range. */
 #define RECORD_KEY_MAX (COMMAND_KEY_MAX + 1)
-/* The longest TTL, as in etcd. */
+/* Maximum TTL of a key or lease, in milliseconds, as in etcd. */
 #define RECORD_TTL_MAX_MS UINT64_C(9000000000000)
 /* Maximum bytes of a user name, and of a client address, in the history. */
 #define ORIGIN_TEXT_MAX 255u
-/* Prefixes per undo or history search. Kubernetes has a prefix for each kind of resource. */
+/* Maximum number of key prefixes in one undo or history search. Kubernetes has a prefix for each
+ * kind of resource. */
 #define HISTORY_PREFIXES_MAX 1024u
-/* Bytes of the list of history rows in an undo command (row_runs.h). A row that is not adjacent to
- * the previous one takes 3 to 5 bytes. */
+/* Maximum size, in bytes, of the list of changes (history rows) that an undo command reverses
+ * (row_runs.h). A row that is not adjacent to the previous one takes 3 to 5 bytes. */
 #define UNDO_RUNS_MAX_BYTES (48u << 20)
-/* Steps per transaction: the current limit, and the limit before FORMAT_USERS. */
-#define TXN_STEPS_MAX     (1u << 20)
+/* Maximum number of steps (comparisons, reads, puts, deletes and skips) in one transaction. */
+#define TXN_STEPS_MAX (1u << 20)
+/* Maximum number of steps in one transaction in the store formats before FORMAT_USERS. */
 #define TXN_OLD_STEPS_MAX 16384u
-/* Size of an encoded transaction step, excluding key, end and value. A step whose `skip` needs 32
- * bits takes 2 more bytes. */
+/* Size of an encoded transaction step in bytes, excluding its key, range end and value. A step
+ * takes 2 more bytes if the number of steps that it skips needs 32 bits. */
 #define TXN_STEP_BYTES 35u
 
 _Static_assert(COMMAND_KEY_MAX < 1 << 14, "a command has two flags above the size of its key");
 
 /* ---- users and roles ---- */
 
-/* Bytes of a user or role name. Kamaji, a manager of Kubernetes control planes, forms such names by
- * joining two names of up to 63 bytes each. */
+/* Maximum size of a user or role name, in bytes. Kamaji, a manager of Kubernetes control planes,
+ * forms such names by joining two names of up to 63 bytes each. */
 #define AUTH_NAME_MAX 200u
-/* Bytes of a password hash. A bcrypt hash has 60. */
+/* Maximum size of a password hash, in bytes. A bcrypt hash has 60. */
 #define AUTH_PASSWORD_HASH_MAX 128u
-/* Size of the role list, or permission list, of one record: about 5000 items. Each change rewrites
- * the record. */
+/* Maximum size, in bytes, of a user's list of roles, or of a user's or role's list of permissions:
+ * about 5000 items. The limit is needed because each change rewrites the whole list. */
 #define AUTH_LIST_MAX_BYTES (256u << 10)
-/* Total size of users, roles and rate limits, which each member also holds in memory: about 100 000
- * users with a role each. Each record counts as its key and value plus the overhead. */
+/* Maximum total size of users, roles and rate limits, in bytes: about 100 000 users with a role
+ * each. Each member also holds these records in memory. */
 #define AUTH_STATE_MAX_BYTES (64u << 20)
+/* Bytes that each record counts towards AUTH_STATE_MAX_BYTES in addition to its key and value. */
 #define AUTH_RECORD_OVERHEAD 96u
-/* Hard bound on the total size of users, roles and rate limits. The size can exceed
- * AUTH_STATE_MAX_BYTES, because setting a password or token is never rejected for its size. Doing
- * so can make a small user record more than twice as large. */
+/* Hard maximum of the total size of users, roles and rate limits, in bytes. It is higher than
+ * AUTH_STATE_MAX_BYTES, because a password or token can be set even when that limit is reached.
+ * Setting them can make a small user record more than twice as large. */
 #define AUTH_STATE_BOUND_BYTES (3 * (uint64_t)AUTH_STATE_MAX_BYTES)
 
 _Static_assert(AUTH_NAME_MAX <= ORIGIN_TEXT_MAX, "the history has the whole name of a user");
 
 /* ---- entries ---- */
 
-/* Bytes of an entry without its header. */
+/* Maximum size of an entry without its header, in bytes. */
 #define ENTRY_PAYLOAD_MAX (64u << 20)
-/* Bytes of all records of one command. */
+/* Maximum total size, in bytes, of the records or transaction steps in one command. */
 #define COMMAND_PART_MAX (ENTRY_PAYLOAD_MAX - (64u << 10))
 /* Upper bound of indexes and terms, so that additions cannot overflow. */
 #define ENTRY_POSITION_LIMIT (UINT64_C(1) << 62)
@@ -71,44 +74,51 @@ _Static_assert(UNDO_RUNS_MAX_BYTES + HISTORY_PREFIXES_MAX * (4 + COMMAND_KEY_MAX
                "the largest undo fits into an entry");
 _Static_assert(ENTRY_POSITION_LIMIT <= RAFT_INDEX_MAX, "the core takes every index that decodes");
 
-#define MEMBER_NAME_MAX     64 /* bytes, with the NUL; letters, digits, "-", "_" and "." */
-#define MEMBERS_REMOVED_MAX 16 /* removed members that a configuration remembers */
-/* Bytes of an encoded configuration (members.h); members.c asserts that this suffices. */
+/* Maximum size of a member's name in bytes, with the NUL. A name consists of letters, digits, "-",
+ * "_" and ".". */
+#define MEMBER_NAME_MAX 64
+/* Maximum number of removed members that a configuration remembers. */
+#define MEMBERS_REMOVED_MAX 16
+/* Maximum size of an encoded configuration (members.h), in bytes; members.c asserts that this
+ * suffices. */
 #define MEMBERS_SIZE_MAX 16384
 
 _Static_assert(MEMBERS_SIZE_MAX <= ENTRY_PAYLOAD_MAX, "a configuration fits into an entry");
 
 /* ---- frames between members, and recordings ---- */
 
-/* Bytes of a frame's payload: the largest entry and the fixed part of its message. */
+/* Maximum size of a frame's payload, in bytes: enough for the largest entry and the fixed part of
+ * its message. */
 #define FRAME_PAYLOAD_MAX (ENTRY_PAYLOAD_MAX + (2u << 20))
-/* Bytes of a frame before the handshake: unknown peers cannot cause large allocations. */
+/* Maximum size, in bytes, of a frame before the handshake is complete, so that unknown peers cannot
+ * cause large allocations. */
 #define FRAME_GREETING_MAX 4096
-/* Snapshot file bytes per frame. */
+/* Maximum number of bytes of a snapshot file in one frame. */
 #define SNAPSHOT_CHUNK_BYTES_MAX (256u << 10)
-/* Maximum size of one member's activity report. */
+/* Maximum size, in bytes, of the report on its recent client activity that a member sends to
+ * another member (survey.h). */
 #define SURVEY_RESPONSE_MAX_BYTES (1u << 20)
-/* Bytes of one block in a recording of the Raft core's inputs (recording.h). A block can hold the
- * core's largest state, followed by the largest input. */
+/* Maximum size, in bytes, of one block in a recording of the Raft core's inputs (recording.h). A
+ * block can hold the core's largest state, followed by the largest input. */
 #define RECORDING_BLOCK_MAX (384u << 10)
 
 /* ---- limits on proposals ---- */
 
-/* The shortest TTL that a client may request. */
+/* Minimum TTL that a client may request, in milliseconds. */
 #define RECORD_TTL_MIN_MS 1000
 /* A backup is rejected if its index, term or revision reaches this limit. No real server gets that
  * far. */
 #define RESTORED_POSITION_LIMIT (ENTRY_POSITION_LIMIT / 2)
-/* The page size that is assumed when an entry's disk space is first estimated (cost.h). The leader
- * later corrects the estimate with its store's real page size. */
+/* The LMDB page size, in bytes, that is assumed when an entry's disk space is first estimated
+ * (cost.h). The leader later corrects the estimate with its store's real page size. */
 #define COST_PAGE_BYTES 4096u
 
 /* ---- memory ---- */
 
-/* Bytes of forwarded messages queued at one end of a link. The buffers for such a queue must not
- * have a smaller limit. */
+/* Maximum bytes of forwarded requests and responses that may wait at one end of a connection
+ * between members. A struct bytes that holds such a queue must allow at least this size. */
 #define FRAME_QUEUE_MAX (256u << 20)
-/* Bytes of the records that one transaction reads. */
+/* Maximum total size, in bytes, of the records that one transaction reads. */
 #define TXN_OUTPUT_MAX (256u << 20)
 /* Number of consecutive comparisons whose outcomes a transaction's result reports (struct
  * command_failures). */
@@ -117,49 +127,55 @@ _Static_assert(MEMBERS_SIZE_MAX <= ENTRY_PAYLOAD_MAX, "a configuration fits into
 _Static_assert(OPTIONS_VALUE_SIZE_MAX + RECORD_KEY_MAX < TXN_OUTPUT_MAX, "a transaction can read the largest record");
 _Static_assert(COMMAND_COMPARES_REPORTED % 64 == 0, "a result has a bit for each comparison in words of 64");
 
-/* Maximum size of a change list: enough for the deletion of 300 000 keys. */
+/* Maximum size, in bytes, of the list of changes that one batch of entries makes (changes.h):
+ * enough for the deletion of 300 000 keys. */
 #define CHANGES_BYTES_MAX (32u << 20)
-/* Bytes of the records that a transaction in the log may read. A longer output is dropped. */
+/* Maximum total size, in bytes, of the records that are read by a transaction that goes through the
+ * log. A transaction that reads more still takes effect, but its output is dropped. */
 #define TXN_WRITE_OUTPUT_MAX (64u << 20)
 /* The applier ends a batch early once its transactions have read this many bytes, because those
  * bytes are copied while the mutex is held. */
 #define CHANGES_OUTPUTS_FULL (4u << 20)
-/* Bytes of the changed users and roles in a change list. Beyond this limit the applier reloads all
- * users and roles. */
+/* Maximum total size, in bytes, of the changed users and roles in a change list. Beyond this limit
+ * the applier reloads all users and roles. */
 #define CHANGES_AUTH_MAX (8u << 20)
 /* A change list is indexed by key once readers have scanned it this many times without finding
  * their keys. By then the scans have cost about as much as building the index. */
 #define CHANGES_PASSES_UNINDEXED 4u
-/* Changes that are sorted and added to that index at a time, which takes a few milliseconds. */
+/* Number of changes that are sorted and added to a change list's index at a time, which takes a few
+ * milliseconds. */
 #define CHANGES_INDEX_RUN 16384u
 
 /* ---- JSON Lines ---- */
 
 /* Maximum size of one escaped byte of a key or value: \u00xx. */
 #define JSON_ESCAPED_MAX 6
-/* Maximum size of a key's line without its value: the key and all other fields. */
+/* Maximum size, in bytes, of the JSON line for one key, excluding the value. */
 #define JSON_PAIR_REST_BYTES (JSON_ESCAPED_MAX * COMMAND_KEY_MAX + 4096)
-/* Maximum length of a backup line, and of a backup's first line. */
-#define JSON_LINE_MAX_BYTES        (256u << 20)
+/* Maximum length of a line in a JSON Lines backup, in bytes. */
+#define JSON_LINE_MAX_BYTES (256u << 20)
+/* Maximum length of the first line (the header) of a JSON Lines backup, in bytes. */
 #define JSON_LINE_HEADER_MAX_BYTES (1u << 20)
 /* Maximum bytes of consecutive empty lines. No other limit applies to such lines. */
 #define JSON_EMPTY_LINES_MAX_BYTES (1u << 20)
-/* Nesting depth of arrays and objects in an ignored field. */
+/* Maximum nesting depth of arrays and objects in a JSON field that the reader ignores. */
 #define JSON_LINE_DEPTH_MAX 64
 
 _Static_assert(JSON_LINE_MAX_BYTES >= JSON_ESCAPED_MAX * OPTIONS_VALUE_SIZE_MAX + JSON_PAIR_REST_BYTES,
                "a line holds the largest value, with each byte escaped");
 
-/* When a line reaches JSON_LINE_SCANNED_BYTES, the reader tests whether the line can still become
- * valid JSON, so that a file without a newline is not buffered whole. It searches the first
- * JSON_LINE_BEGIN_BYTES for the opening brace. */
+/* Length of an unfinished line, in bytes, at which the reader tests whether the line can still
+ * become valid JSON. This keeps a file without a newline from being buffered whole. */
 #define JSON_LINE_SCANNED_BYTES (64u << 10)
-#define JSON_LINE_BEGIN_BYTES   64
-/* Bytes at the start of a rejected file that are examined to recognize another program's format. */
+/* Number of bytes at the start of such a long line that are searched for the opening brace. */
+#define JSON_LINE_BEGIN_BYTES 64
+/* Number of bytes at the start of a rejected file that are examined to recognize another program's
+ * format. */
 #define JSON_LINE_SNIFFED_BYTES 4096
-/* Bytes of an unknown name that an error quotes. */
+/* Maximum number of bytes of an unknown name that an error message quotes. */
 #define QUOTED_NAME_MAX 40
-/* Bytes that a reader (reader.h) requests from its source at a time. */
+/* Number of bytes that a reader of backups and snapshots (reader.h) requests from its input at a
+ * time. */
 #define READER_PIECE_BYTES (64u << 10)
 
 _Static_assert(JSON_LINE_BEGIN_BYTES <= JSON_LINE_SCANNED_BYTES, "the brace is looked for in bytes that have come");

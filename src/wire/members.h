@@ -13,7 +13,8 @@
 #include "wire/entry.h"
 #include "wire/limits.h"
 
-#define MEMBER_ID_LIMIT (UINT64_C(1) << 53) /* ids are numbers in JSON, which are doubles */
+/* Ids are below this, so JSON's doubles can hold them. */
+#define MEMBER_ID_LIMIT (UINT64_C(1) << 53)
 
 struct member {
     raft_id id;
@@ -27,12 +28,12 @@ struct member {
     char name[MEMBER_NAME_MAX];
     char client[ADDRESS_MAX]; /* HOST:PORT for clients; "": added, but not started yet */
     char peer[ADDRESS_MAX];   /* HOST:PORT for members */
-    enum profile profile;     /* the API that the member serves at `client` */
+    enum profile profile;     /* the client API that the member serves (base/profile.h) */
     uint64_t created_ns;      /* when it was added: ns since 1970, by the leader's clock */
 };
 
-/* A removed member. The last few are stored, so that a repeated removal succeeds, and so that
- * -rejoin does not bring a removed member back. */
+/* A removed member. The last few are stored, so that a repeated removal succeeds. They also keep a
+ * removed server that runs with -rejoin from joining again. */
 struct removed_member {
     raft_id id;
     char name[MEMBER_NAME_MAX];
@@ -58,7 +59,7 @@ bool member_address_valid(const char *text);
 /* Encodes or decodes an id, which is not 0. */
 void member_id_walk(struct codec *c, raft_id *id);
 
-/* Appends the encoding (codec.h walk) to out. */
+/* Appends the encoded configuration to `out`. */
 void members_encode(const struct members *m, struct bytes *out);
 /* Decodes a configuration. Returns ERR_MALFORMED for an invalid encoding, duplicate ids or names,
  * an id that is 0 or not below 2^53, or an invalid name or address. */
@@ -73,8 +74,8 @@ void members_remove(struct members *m, raft_id id, uint64_t now_ns);
  * server has not started yet. That learner gets the new id `unused`. It keeps the name, the peer
  * address, and whether it is meant to become a voter. */
 void members_vacate(struct members *m, struct member *member, raft_id unused, uint64_t now_ns);
-/* Changes the id of `member`, an element of m->list, and updates `replaces` in the other
- * members. */
+/* Changes the id of `member`, an element of m->list, and updates any other member whose `replaces`
+ * holds the old id. */
 void members_set_id(struct members *m, struct member *member, raft_id id);
 /* Returns the most recently removed member with this name or id, or NULL. A current member may have
  * the same name. This function does not check that, so search m->list first. */
@@ -90,8 +91,8 @@ unsigned member_voters(const struct members *m);
 /* Returns whether the member is unstarted: it has been added, but no server has joined as it
  * yet. */
 bool member_is_expected(const struct member *m);
-/* Returns whether the member is unstarted and was added by its peer address alone. Names are
- * mandatory, so its id serves as its name. */
+/* Returns whether the member is unstarted and was added by its peer address alone. Every member
+ * must have a name, so such a member's id serves as its name. */
 bool member_is_unnamed(const struct member *m);
 void member_name_of_id(raft_id id, char out[MEMBER_NAME_MAX]);
 

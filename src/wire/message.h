@@ -7,7 +7,7 @@
 #include "wire/entry.h"
 
 /* Returns the fields (raft/field.h) that follow the term in a message of this type, on the wire and
- * in recordings. Type 0 has no fields. */
+ * in recordings. For the value 0, which is not a message type, the list is empty. */
 const struct raft_field *message_fields(enum raft_message_type type);
 
 /* Appends the fixed part of a message. In the frame of an append, it is followed by the unchanged
@@ -17,7 +17,7 @@ void message_encode(const struct raft_message *in, struct bytes *out);
 /* A decoded message with its entries. Each receiver thread has one such struct, and reuses it for
  * each frame. */
 struct incoming {
-    struct raft_message message; /* append.heads points to `heads` */
+    struct raft_message message; /* in an append, message.append.heads points to `heads` below */
     unsigned count;
     struct raft_head heads[RAFT_APPEND_MAX];
     struct entry *entries[RAFT_APPEND_MAX]; /* one reference each, owned by this struct */

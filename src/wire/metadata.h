@@ -1,7 +1,8 @@
 /* metadata.h -- the state that a store keeps besides its records: its revision, the extent of its
- * history, the elapsed-time counter for TTLs, the cluster's hash key, and the authentication
- * setting. A field is 0 if the store's format does not have it. The fields change when log entries
- * are applied, so all of them except `dropped` are equal on all members at each index.
+ * history, the elapsed-time counter for TTLs, the cluster's secret key for hashes, and the
+ * authentication setting. A field is 0 if the store's format does not have it. The fields change
+ * when log entries are applied, so all of them except `dropped` are equal on all members at each
+ * index.
  *
  * An empty revision is an entry that becomes the store's revision without changing any key. An
  * envelope holds the fields that the leader adds to a command, such as the time (command.h). */
@@ -14,9 +15,10 @@
 #include "base/codec.h"
 #include "raft/raft.h"
 
-/* The store formats, named after the features that they introduced. An empty store has the oldest
- * format, because a log may begin in that format. Clients are served only in FORMAT_HISTORY and
- * later formats. wire/old implements the differences of the earlier formats. */
+/* The store formats, named after the features that they introduced. An empty store starts in the
+ * oldest format, because the log that it replays may begin with commands of that format. Clients
+ * are served only in FORMAT_HISTORY and later formats. wire/old implements the differences of the
+ * earlier formats. */
 #define FORMAT_OLDEST     3u
 #define FORMAT_ATTRIBUTES 4u /* adds key versions, TTLs, leases and transactions */
 #define FORMAT_HISTORY    5u /* adds the history, long keys and command envelopes */
@@ -27,8 +29,8 @@
  * cluster may have issued later revisions. Clients use revisions as fencing tokens, so revisions
  * must never decrease. */
 raft_index metadata_index_above(raft_index last, uint64_t wall_ms);
-/* The largest `last` for metadata_index_above. It is half of the range of integers that every JSON
- * parser represents exactly. */
+/* The maximum value of the argument `last` of metadata_index_above. It is half of the range of
+ * integers that every JSON parser represents exactly. */
 #define METADATA_INDEX_ABOVE_MAX (UINT64_C(1) << 52)
 
 /* The cluster's secret key for computing the HMAC of a hash (content.h). A key of all zeros means
@@ -60,8 +62,9 @@ struct auth_totals {
     uint64_t sum;   /* the sum of content_record_hash, modulo 2^64 */
 };
 #define AUTH_FIRST_REVISION 1u
-/* The store's authentication state. struct auth_status (auth_update.h) describes the fields
- * `is_on`, `revision` and `disabled_revision`. */
+/* The store's authentication state. `is_on` is true if authentication is enabled. `revision` counts
+ * the changes to users and roles, like etcd's auth revision. `disabled_revision` is its value when
+ * authentication was last disabled, or 0. */
 struct auth_metadata {
     bool is_on;
     uint64_t revision, disabled_revision;
@@ -87,17 +90,17 @@ struct metadata {
     raft_index compact_revision; /* the oldest revision that can be read */
     /* The oldest revision whose changes are in the history. It normally equals the compact
      * revision. It is one higher if the changes of the compact revision itself were never recorded.
-     * That applies to a restore, to an entry that exceeded its history limit, and to the last
-     * change before the upgrade to FORMAT_HISTORY. */
+     * Changes are not recorded for a restore, for an entry that would exceed the history's size
+     * limit, or before the upgrade to FORMAT_HISTORY. */
     raft_index first;
     /* The revision that the last successful COMMAND_COMPACT specified, or 0 if there was none. */
     raft_index compacted;
     /* The time at which the store reached the state of the compact revision, or 0 if that is its
      * initial state. This time and the next two are Unix times from the leaders' wall clocks. */
     uint64_t compact_time_ms;
-    uint64_t latest_ms;         /* the time of the last envelope (see metadata_record_time) */
+    uint64_t latest_ms;         /* the time in the last applied envelope */
     uint64_t changed_ms;        /* the time of the last change to any key */
-    struct history_totals kept; /* the totals of the history rows from the revision `first` on */
+    struct history_totals kept; /* the history's size and hash, from the revision `first` on */
 
     /* These two fields exist in FORMAT_USERS and later formats. */
     struct hash_key hash_key;
@@ -126,19 +129,21 @@ void metadata_restart(struct metadata *m, raft_index revision, uint64_t time_ms)
 /* Records that a restore has replaced all keys at `index`. The store may have any format. */
 void metadata_record_restore(struct metadata *m, raft_index index);
 /* Records that the entry `index` upgrades the store to the higher format `format`. The entry
- * becomes an empty revision. `key` must be set exactly if `format` is FORMAT_USERS or later. */
+ * becomes an empty revision. `key` is the cluster's hash key. It must be set for FORMAT_USERS and
+ * later, and all zeros for earlier formats. */
 void metadata_upgrade_format(struct metadata *m, unsigned format, raft_index index, uint64_t time_ms,
                              struct hash_key key);
 /* The times of entries can be out of order, because an entry gets its time before its log index,
  * and the clocks of leaders differ slightly. If an entry's time precedes metadata.latest_ms by at
- * most this limit, the entry counts as made at latest_ms, so that times ascend with revisions.
+ * most this many milliseconds, the entry counts as made at latest_ms, so that times ascend with
+ * revisions.
  *
  * A larger difference means that a clock was wrong. latest_ms then moves back to the entry's time.
  * Otherwise a clock that was once far ahead would determine the time of all later entries. Formats
  * before FORMAT_USERS use a larger limit (metadata.c). */
 #define METADATA_DISORDER_MS 1000u
-/* Records the wall-clock time and the elapsed-time counter from an entry's envelope. Either value
- * is 0 if the envelope does not have it. */
+/* Updates m->latest_ms and m->elapsed_ms from the wall-clock time and the elapsed-time counter in
+ * an entry's envelope. Either value is 0 if the envelope does not have it. */
 void metadata_record_time(struct metadata *m, uint64_t time_ms, uint64_t elapsed_ms);
 
 /* metadata_walk_history encodes or decodes the fields that FORMAT_HISTORY added, except `dropped`.

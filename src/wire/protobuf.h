@@ -44,7 +44,7 @@ bool pb_decode(const struct pb_field *fields, struct view in, void *message);
 bool pb_take(struct view *list, struct view *item);
 
 /* Encodes the struct `message`, and appends it to `out`. Fields that are 0 or empty are omitted.
- * The view of a repeated field is written as one item, not as a list. */
+ * For a repeated field, the struct's view must hold a single item, not a list as after decoding. */
 void pb_encode(struct bytes *out, const struct pb_field *fields, const void *message);
 /* Returns the number of bytes that pb_encode would append. */
 size_t pb_size(const struct pb_field *fields, const void *message);

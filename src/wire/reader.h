@@ -23,13 +23,14 @@ struct reader {
     struct view rest;          /* bytes received but not yet consumed */
     struct bytes buffer;
 
-    int err;                   /* an error from the source, or as in dump.h and jsonl.h */
-    struct why why;            /* the error's position and cause, without a full stop */
-    struct dump_header header; /* for JSON Lines, only cluster and position, which may be 0 */
-    uint64_t count, line;      /* records and lines read */
+    int err;        /* the first error, from the source or from decoding; 0: none */
+    struct why why; /* the error's position and cause, without a full stop */
+    /* The input's header. JSON Lines set only `cluster` and `position`, which may be 0. */
+    struct dump_header header;
+    uint64_t count, line; /* records and lines read */
     /* Records read, excluding leases and those of an unfinished restore. */
     uint64_t keys;
-    struct auth_census census; /* counts the auth records that were read or skipped */
+    struct auth_census census; /* the users, roles and rate limits read or skipped so far */
     bool in_lines;             /* true if the header of a JSON Lines backup has been read */
     /* True if the input stores leases under special keys (old/old_lease.h). */
     bool has_old_leases;
@@ -44,7 +45,8 @@ struct reader {
      * trailer (the "seal" in dump.h). NULL if this input cannot have a seal. */
     struct evp_md_ctx_st *seal;
     uint64_t hash; /* the hash of the content read so far */
-    /* Its field `kept` has the totals of the history rows read so far. The others are unused. */
+    /* rows_read.kept is the total size and hash of the history rows read so far. The struct's other
+     * fields are unused. */
     struct metadata rows_read;
     struct auth_totals auth_read;
     /* The position that the next history row must have, unless it begins a new revision. */
@@ -66,7 +68,8 @@ void reader_free(struct reader *r);
 /* Bytes from the start of the file to the end of the magic number. */
 #define READER_BBOLT_MAGIC_END 20u
 bool reader_has_bbolt(struct reader *r);
-/* Reads the header of a backup, which is either a dump, optionally with a seal, or JSON Lines. */
+/* Reads the header of a backup, which is either JSON Lines or a dump. A dump may have a SHA-256
+ * appended. */
 bool reader_begin_backup(struct reader *r);
 /* Reads the next record, after reader_begin_backup or dump_read_header. The checksum is at the end
  * of the input, so do not trust any record until the reader has reached the end without an
@@ -80,7 +83,8 @@ bool reader_has(struct reader *r, size_t size);
 struct view reader_take(struct reader *r, size_t size);
 /* Stores `name` in r->last. Returns false if it is not greater than the previous name. */
 bool reader_ascends(struct reader *r, struct record_name name);
-/* Sets the error, with the current line number or byte offset. Returns false. */
+/* Sets r->err, and sets r->why to `error` with the current line number or byte offset. Returns
+ * false. */
 bool reader_fail(struct reader *r, int err, const char *error);
 
 #endif

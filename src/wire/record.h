@@ -23,9 +23,10 @@ struct record {
     uint64_t version;  /* 1 at creation, and incremented by each write; 0 means 1 */
     uint64_t lease;    /* the id of the lease that the key is attached to; 0: none */
     uint64_t ttl_ms;   /* the record's own TTL; 0: none */
-    /* For a record with a TTL: when the TTL last started, as a value of metadata.elapsed_ms. A TTL
-     * starts with each write, and with each renewal that goes through the log. Until that entry is
-     * published, a change list or a single-key read may show a lower value. */
+    /* For a record with a TTL: when the TTL last started, by the cluster's elapsed-time counter
+     * (metadata.elapsed_ms). A TTL starts with each write, and with each renewal that goes through
+     * the log. Until the entry of that write or renewal is published, a change list or a single-key
+     * read may show a lower value. */
     uint64_t started_ms;
     bool is_lease; /* the record is a lease, not a client's key */
     bool staged;   /* in a dump: the record belongs to an unfinished restore */
@@ -71,8 +72,9 @@ uint64_t record_lease_id(struct view key);
  * but neither `created` nor the version. */
 bool record_is_as_created(const struct record *r);
 
-/* Returns the lease id that the etcd API and comparisons see. A key's own TTL appears as a lease
- * whose id is the key's revision. Returns 0 if the key has neither a lease nor a TTL. */
+/* Returns the lease id that etcd clients, and the comparisons in transactions, see for a key. A
+ * key's own TTL appears as a lease whose id is the key's revision. Returns 0 if the key has neither
+ * a lease nor a TTL. */
 uint64_t record_visible_lease(const struct record *r);
 
 /* Returns whether the expiry fields are consistent: the record does not have both a lease and a

@@ -27,15 +27,16 @@
 #include "raft/input.h"
 
 #define RECORDING_MAGIC UINT32_C(0x31424652) /* "RFB1" */
-/* Appended to the name of a full file when a new one is begun. */
+/* The suffix that a full recording file gets when a new file is begun. */
 #define RECORDING_OLDER       ".1"
 #define RECORDING_HEADER_SIZE 16
-/* The numbers of an input for which the previous value is remembered, to compute differences. If an
- * input has more numbers, each further one is stored as the difference from the number before
- * it. */
+/* How many numbers at the start of an input are stored as differences from the previous input of
+ * the same kind. If an input has more numbers, each further one is stored as the difference from
+ * the number before it in the same input. */
 #define RECORDING_DELTA_SLOTS 16
-/* The kinds of input, each of which has its own previous values: one for each enum raft_verb, and
- * two for each message type (with and without a description of the entries). */
+/* The number of kinds of input. Differences are computed only between inputs of the same kind.
+ * There is one kind for each function of the core, and two for each message type (with and without
+ * a description of the entries). */
 #define RECORDING_KINDS (RAFT_VERB_END + 2 * (RAFT_TIMEOUT_NOW + 1))
 
 /* The beginning of a block's payload. */
@@ -45,12 +46,12 @@ struct recording_head {
      * inputs that were not recorded. */
     uint64_t first;
     uint64_t wall_ns; /* the Unix time, in ns, at which the core's clock was 0 */
-    uint64_t hash;    /* recording_hash of the state before the first input */
+    uint64_t hash;    /* the hash of the core's state before the block's first input */
     char version[32]; /* the version of raftd */
     /* The configuration (members_encode); empty if it is as in the previous block. */
     struct view members;
-    /* The length of the array that follows with the core's state, or 0 if the block has no state
-     * and continues the previous block. */
+    /* The number of elements in the array that follows, which holds the core's state. It is 0 if
+     * the block has no state and continues the previous block. */
     uint32_t numbers;
 };
 

@@ -1,4 +1,5 @@
-/* row_runs.h -- the list of history rows in the log entry of an undo.
+/* row_runs.h -- the list of history rows (changes of keys) that an undo reverses, as encoded in its
+ * log entry.
  *
  * Consecutive rows form a run, so the rows that deleted a million keys take only a few bytes. */
 #ifndef WIRE_ROW_RUNS_H
@@ -20,7 +21,7 @@ struct row_runs_writer {
     struct bytes *out;   /* the caller sets this field, and zeroes the others */
     raft_index revision; /* the revision of the last run written to `out` */
     struct row_run run;  /* the current run, which has not been written yet */
-    uint64_t ordinal;    /* the ordinal of the last row added */
+    uint64_t ordinal;    /* the argument `ordinal` of the last row_runs_add */
 };
 /* Adds a row. Rows must be added in history order. `ordinal` counts all rows of the history that
  * the caller has scanned, added or not. If it is 1 more than in the previous call, the row extends

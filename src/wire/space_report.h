@@ -7,18 +7,20 @@
 
 #include "base/bytes.h"
 
-/* Sizes are in bytes of history, as struct metadata counts them. */
+/* Sizes are in bytes. The history's size is counted by a formula that is equal on all members
+ * (history_row_bytes in history.h). */
 struct space_report {
-    /* The history size that the member can retain. A larger history would take space that keys and
-     * values may need. */
+    /* The maximum size of history that the member can retain. A larger history would take space
+     * that keys and values may need. */
     uint64_t capacity;
-    uint64_t growth;  /* the additional history that fits on the disk immediately */
+    uint64_t growth;  /* how many more bytes of history fit on the disk right now */
     uint64_t wall_ms; /* the sender's Unix time; 0: not reported, as before FORMAT_USERS */
     /* The size of the sender's keys, values and history. It is 0 if it is not reported, as in a
      * frame without `wall_ms`. */
     uint64_t held;
 };
 void space_report_encode(const struct space_report *in, struct bytes *out);
-int space_report_decode(struct view in, struct space_report *out); /* ERR_MALFORMED */
+/* Decodes a report. Returns 0 or ERR_MALFORMED. */
+int space_report_decode(struct view in, struct space_report *out);
 
 #endif

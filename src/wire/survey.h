@@ -1,5 +1,5 @@
-/* survey.h -- the frames of a "survey", in which one member asks the others for their activity
- * reports, and receives the responses. */
+/* survey.h -- the frames of a "survey", in which one member asks the others for reports on their
+ * recent client activity, and receives the responses. */
 #ifndef WIRE_SURVEY_H
 #define WIRE_SURVEY_H
 
@@ -20,6 +20,7 @@ struct survey_frame {
     struct view response; /* JSON (api/monitoring/activity_response.c); empty in a request */
 };
 void survey_frame_encode(const struct survey_frame *in, struct bytes *out);
-int survey_frame_decode(struct view in, struct survey_frame *out); /* ERR_MALFORMED */
+/* Decodes the payload. Returns 0 or ERR_MALFORMED. */
+int survey_frame_decode(struct view in, struct survey_frame *out);
 
 #endif

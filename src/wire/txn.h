@@ -1,14 +1,15 @@
 /* txn.h -- the steps of a transaction: the value of a COMMAND_TXN or COMMAND_EXPIRE.
  *
  * Steps run in order. A comparison that fails skips a given number of the following steps, and a
- * SKIP step always does. This expresses "if, then, else" at any depth without recursion. All
- * comparisons see the store as it was before the entry. The steps that run must not name a key
- * twice, or put a key that another step deletes as part of a range.
+ * SKIP step skips them unconditionally. This expresses "if, then, else" at any depth without
+ * recursion. All comparisons see the store as it was before the entry. The steps that run must not
+ * name a key twice, or put a key that another step deletes as part of a range.
  *
- * A transaction is one entry, however many keys it changes. So its steps have at most
- * COMMAND_PART_MAX bytes, and applying them takes time in proportion to that.
+ * A transaction is one entry, however many keys it changes. Its steps must therefore fit in
+ * COMMAND_PART_MAX bytes. The time to apply them is proportional to their size.
  *
- * A READ, and a SKIP with a `branch`, add to the transaction's output (txn_output.h). */
+ * A transaction also produces output for its client (txn_output.h): the records that its READ steps
+ * find, and numbers that show which branches it has taken. */
 #ifndef WIRE_TXN_H
 #define WIRE_TXN_H
 
@@ -26,7 +27,9 @@
 #define TXN_END_OF_KEYS view_of("", 1) /* as a step's `end`: all keys from `key` on */
 
 enum txn_kind {
-    TXN_COMPARE, /* must hold for each key in the range; if there is none, it tests an absent key */
+    /* Holds if the comparison is true for each key in the range. If the range has no keys, the
+     * comparison is made with an absent key. */
+    TXN_COMPARE,
     TXN_SKIP,
     TXN_PUT,    /* sets a key, or grants a lease */
     TXN_DELETE, /* deleting a single lease also deletes the keys attached to it */
@@ -56,7 +59,8 @@ struct txn_step {
     /* The number of steps to skip after a SKIP, or after a COMPARE that fails. */
     uint32_t skip;
 
-    /* COMPARE holds if the key's `target` stands in `relation` to `operand`, or to `value`. */
+    /* A COMPARE tests "target relation operand", for example "version > 3". For the target
+     * TXN_VALUE, `value` is used instead of `operand`. */
     uint8_t target, relation; /* enum txn_target, enum txn_relation */
     uint64_t operand;         /* compared as a signed number, as in etcd */
 
@@ -83,7 +87,7 @@ void txn_append(struct bytes *out, const struct txn_step *step);
 bool txn_take(struct view *rest, struct txn_step *step);
 /* Returns whether all steps can be decoded, and their number is within the limit. */
 bool txn_is_valid(struct view steps);
-/* Returns whether the number or the kind of the steps requires FORMAT_USERS. */
+/* Returns whether the number or the kind of the steps requires store format 6 (FORMAT_USERS). */
 bool txn_needs_format_users(struct view steps);
 /* Returns whether the step's key, or a bound of its range, is too long for store format 4. */
 bool txn_step_is_long(const struct txn_step *step);

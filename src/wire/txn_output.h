@@ -1,7 +1,9 @@
 /* txn_output.h -- the data that a transaction has read, from which its response is built.
  *
- * Each READ that runs adds the records of its range, up to its limit, and then a RANGE_END. Each
- * SKIP with a `branch` that runs adds a BRANCH. The bytes never leave the process. */
+ * The output is a list of items. Each READ step (txn.h) that runs adds the records of its range, up
+ * to its limit, and then a RANGE_END item. A SKIP step that runs adds a BRANCH item if its `branch`
+ * is not 0. That item shows which branch the transaction has taken. The bytes never leave the
+ * process. */
 #ifndef WIRE_TXN_OUTPUT_H
 #define WIRE_TXN_OUTPUT_H
 

@@ -1,9 +1,9 @@
 /* auth.h -- the access control records (users, roles and rate limits) and their encoding.
  *
  * These records are replicated, but they are not keys: they have no history, do not appear in
- * listings or watches, and are not affected by a restore into a running cluster. The authentication
- * setting and the auth revision are in struct metadata. auth_change.h has the command that changes
- * all of them. */
+ * listings or watches, and are not affected by a restore into a running cluster. Whether
+ * authentication is enabled, and a counter of changes (the auth revision), are kept in struct
+ * metadata. auth_change.h has the command that changes the records and that setting. */
 #ifndef WIRE_AUTH_AUTH_H
 #define WIRE_AUTH_AUTH_H
 
@@ -87,14 +87,15 @@ enum auth_kind {
     AUTH_USER = 2,
     /* The rate limits for a user name, which may also come from -users or from a certificate. */
     AUTH_RATE_LIMITS = 3,
-    /* The store's internal index of the users that have each role. The service never returns it. */
+    /* A record which states that a user has a role. The store keeps these as an index, to find all
+     * users of a role. The service never returns them. */
     AUTH_HOLDER = 4
 };
 
 /* A user's rate limits, which each member enforces separately. 0 means no limit. */
 struct rate_limits {
-    uint64_t requests, write_bytes; /* per second */
-    uint64_t watches;               /* open at the same time */
+    uint64_t requests, write_bytes; /* requests, and bytes written, per second */
+    uint64_t watches;               /* watches that are open at the same time */
 };
 bool auth_has_rate_limits(const struct rate_limits *limits);
 
@@ -121,16 +122,17 @@ struct auth_record {
 };
 
 /* Returns whether the user was imported from an etcd that had authentication disabled, and cannot
- * log in yet. The other arguments are those of struct auth_metadata. */
+ * log in yet. `is_on` is true if authentication is enabled, and `disabled_revision` is 0 if it has
+ * never been disabled in this cluster. */
 static inline bool auth_user_is_inactive(const struct auth_record *user, bool is_on, uint64_t disabled_revision)
 {
-    /* Only an import gives a user the first generation. */
+    /* Only users that were imported from etcd have this generation. */
     return user->generation == AUTH_FIRST_REVISION && !is_on && disabled_revision == 0;
 }
 
 /* In the store and in dumps, an auth_record is a struct record. Its key consists of the kind and
- * the name, so records sort in that order. The name of an AUTH_HOLDER is the role's name, a zero
- * byte, and the user's name. */
+ * the name, so records sort in that order. The name of an AUTH_HOLDER record, which states that a
+ * user has a role, is the role's name, a zero byte, and the user's name. */
 #define AUTH_KEY_MAX (1 + AUTH_NAME_MAX + 1 + AUTH_NAME_MAX)
 struct auth_key {
     uint8_t bytes[AUTH_KEY_MAX];

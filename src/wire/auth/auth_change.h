@@ -36,7 +36,7 @@ enum auth_change_kind {
 
     AUTH_ROLE_ADD = 12,    /* name */
     AUTH_ROLE_REMOVE = 13, /* name. The role is revoked from its users */
-    AUTH_ROLE_GRANT = 14,  /* name, one permission, which replaces any for that range */
+    AUTH_ROLE_GRANT = 14,  /* name, one permission; replaces the role's permission for that range */
     AUTH_ROLE_REVOKE = 15, /* name, one permission, whose access is ignored */
 
     AUTH_SET_RATE_LIMITS = 16 /* name, limits. The name need not belong to a stored user */
@@ -105,8 +105,8 @@ const char *auth_outcome_text(enum auth_outcome outcome);
 /* Performs the checks that do not depend on the store. A change may be encoded only if the result
  * is AUTH_DONE. Names and permissions may be unvalidated client input. */
 enum auth_outcome auth_change_check(const struct auth_change *change);
-/* Returns whether the change could serve to lock out or throttle a client. A full store must still
- * accept such a change. */
+/* Returns whether the change could serve to lock out or throttle a client. Even a store that has
+ * reached its size limit must accept such a change. */
 bool auth_change_restricts(const struct auth_change *change);
 
 void auth_change_encode(const struct auth_change *in, struct bytes *out);

@@ -16,7 +16,7 @@ struct auth_status {
     /* False if this member has lost its store and is waiting for a snapshot. In that state it has
      * no records, and does not know whether authentication is enabled. */
     bool is_known;
-    bool is_on; /* the authentication setting */
+    bool is_on; /* true if authentication is enabled */
     /* The auth revision. As in etcd, it begins at 1 and increases with every change except enabling
      * authentication. */
     uint64_t revision;
@@ -55,8 +55,8 @@ struct auth_item {
 };
 /* Decodes the first record and advances *rest. Returns false if *rest is empty. */
 bool auth_update_take(struct view *rest, struct auth_item *out);
-/* Appends a stored record to the list, unless it is an AUTH_HOLDER. A revision of 0 marks a removed
- * record. */
+/* Appends a stored user, role or rate limit to the list `records`. A revision of 0 marks a removed
+ * record. Records of the store's internal index of users by role (AUTH_HOLDER) are skipped. */
 void auth_update_add(struct bytes *records, const struct record *r);
 
 #endif

@@ -11,7 +11,7 @@
 #include "wire/limits.h"
 #include "wire/record.h"
 
-/* In the users file, each permission includes the preceding ones. Every user has
+/* In the users file, each permission in this list includes those before it. Every user has
  * PERMISSION_STATUS. */
 enum permission_type { PERMISSION_STATUS, PERMISSION_READ, PERMISSION_WRITE, PERMISSION_ADMIN };
 

@@ -22,16 +22,16 @@ struct json_line_field {
 struct json_line {
     const char *const *names;
     struct json_line_field *fields; /* one for each name; initially all LINE_ABSENT */
-    /* `count` is the number of names. All of these fields are parsed, but only the first `known`
-     * names count as expected. A field with any other name, listed or not, is reported in
-     * `unknown`. */
+    /* `count` is the number of elements in `names` and `fields`. The first `known` names are the
+     * expected ones. The fields of the remaining names are parsed too, but are also reported in
+     * `unknown`, like a field that is not in `names` at all. */
     unsigned count, known;
     /* A buffer as large as the line, which receives the fields' strings in order. */
     uint8_t *texts;
     /* The name of an unexpected field; its data is NULL if there is none. */
     struct view unknown;
 
-    /* Where the parser stopped: */
+    /* The parser's state when it stopped, for error messages. */
     const uint8_t *at, *end;
     bool in_string, after_object, repeated;
 };

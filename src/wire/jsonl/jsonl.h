@@ -6,7 +6,8 @@
  *     {"lease_id":N,"etag":N,"ttl":N,"value":"USER"}      a lease, in a backup after all pairs
  *     {"count":N,"xxh3":"16 hex digits"}                  the trailer: XXH3 of all lines before it
  *
- * The header ends with "auth", the name of the cluster's auth_mode, if that is known.
+ * The header ends with the field "auth", which names the credentials that the cluster requires
+ * (enum auth_mode), if they are known.
  *
  * If a key has a TTL, the field "ttl" precedes the value, and gives the TTL in seconds. In a
  * listing, a key with a lease has "lease_ttl" instead, which a write treats as "ttl". In a backup a
@@ -24,7 +25,7 @@
 #include "wire/reader.h"
 #include "wire/record.h"
 
-/* The value of "raftd_backup". */
+/* The backup's format number, which is the value of the header field "raftd_backup". */
 enum jsonl_format {
     JSONL_FORMAT_OLD = 1, /* keys have at most 480 bytes */
     JSONL_FORMAT = 2
@@ -51,7 +52,8 @@ struct jsonl_value {
     bool is_text;
 };
 void jsonl_append_head(struct bytes *out, const struct record *r);
-/* Appends the full TTL of the key's lease, unless it is 0. Call it after jsonl_append_head. */
+/* Appends the field "lease_ttl" with the TTL that the key's lease was granted with, unless `ttl_ms`
+ * is 0. Call it after jsonl_append_head. */
 void jsonl_append_lease_ttl(struct bytes *out, uint64_t ttl_ms);
 bool jsonl_append_value(struct bytes *out, struct jsonl_value *v, size_t max);
 void jsonl_append_header(struct bytes *out, enum jsonl_format format, uint64_t cluster, uint64_t index, uint64_t term,
@@ -72,7 +74,7 @@ bool jsonl_read_listed(struct reader *r, struct record *out);
 /* One line of a transaction. It has the fields of a bulk write, plus "etag" and "delete". Unknown
  * fields are rejected. */
 struct jsonl_item {
-    struct record pair;         /* missing numbers are 0 */
+    struct record pair;         /* the key and value; missing numeric fields are 0 */
     bool checks, sets, deletes; /* whether the line has "etag", a value, and "delete" */
     uint64_t line;              /* the line number, from 1 */
 };

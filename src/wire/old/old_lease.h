@@ -1,10 +1,10 @@
 /* old_lease.h -- the special key under which a lease is stored among the clients' keys, in all
- * formats of release 0.2.0: entries without an envelope, dump format 3, JSON Lines format 1, and
- * store format 4.
+ * formats of release 0.2.0: entries in the old command encoding, dump format 3, JSON Lines format
+ * 1, and store format 4.
  *
  * The key consists of 480 bytes 0xff and the lease's id, so it sorts after all keys that these
- * formats allow. Only encoders and decoders use it. In memory, `is_lease` (record.h) marks a
- * lease. */
+ * formats allow. Only encoders and decoders use the special key. In memory, `is_lease` (record.h)
+ * marks a lease. */
 #ifndef WIRE_OLD_OLD_LEASE_H
 #define WIRE_OLD_OLD_LEASE_H
 

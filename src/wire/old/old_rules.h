@@ -18,7 +18,8 @@
 void old_rules_limit_record(const struct metadata *m, struct record *r);
 /* Returns whether a change of this record raises the store's revision. */
 bool old_rules_raise_revision(const struct metadata *m, const struct record *changed);
-/* Returns the oldest revision that a READ may specify. */
+/* Returns the oldest revision that a transaction's READ step may specify. Such a store has no
+ * history, so this is its current revision. */
 raft_index old_rules_compact_revision(const struct metadata *m);
 
 #endif
