@@ -20,7 +20,7 @@
 struct address {
     char host[256]; /* without brackets */
     uint16_t port;
-    bool tls; /* set only by address_parse_url */
+    bool tls; /* true for "https://"; set only by address_parse_url */
 };
 /* Parses "HOST:PORT", "[v6]:PORT", or ":PORT", which means localhost. A leading "http://" and a
  * trailing "/" are ignored. A host may contain only letters, digits, "-", "." and "_", so that it

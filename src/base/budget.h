@@ -9,7 +9,7 @@
 #define BUDGET_NO_LIMIT UINT64_MAX
 
 struct budget {
-    /* One unit of work is the time that it takes to read one byte. */
+    /* The maximum amount of work. One unit of work is the time that it takes to read one byte. */
     uint64_t work_max;
     /* The request's arrival time and its deadline, as values of clock_now_ms. */
     uint64_t arrived_ms, until_ms;

@@ -79,11 +79,12 @@ void bytes_printf(struct bytes *b, const char *format, ...) __attribute__((forma
 void bytes_consume(struct bytes *b, size_t size); /* removes bytes from the front */
 /* Returns a buffer that takes over the memory of *b, and leaves *b empty. */
 struct bytes bytes_move(struct bytes *b);
-uint8_t *bytes_grow(struct bytes *b, size_t size); /* the slow path of bytes_reserve */
+uint8_t *bytes_grow(struct bytes *b, size_t size); /* reallocates the buffer, for bytes_reserve */
 
-/* Releases the memory pages within begin..end to the kernel, unless there are only a few. Their
- * content is lost. Use it while reading a large buffer once, so that the input and the result do
- * not occupy memory at the same time. Returns the `begin` for the next call. */
+/* Releases the memory pages within begin..end to the kernel, unless the range is too small to be
+ * worth a system call. Their content is lost. Use it while reading a large buffer once, so that the
+ * buffer and the data derived from it do not occupy memory at the same time. Returns the `begin`
+ * for the next call. */
 const uint8_t *bytes_discard(const uint8_t *begin, const uint8_t *end);
 /* Appends `from`, which is part of another buffer, and releases its pages with bytes_discard. */
 void bytes_append_and_discard(struct bytes *b, struct view from);

@@ -1,6 +1,7 @@
 /* check.h -- assertions that stay on in releases.
  *
- * CHECK is for programmer errors; operating errors are an enum (err.h). */
+ * CHECK is for programmer errors; errors that can occur in correct operation are returned as an
+ * enum err (err.h). */
 #ifndef BASE_CHECK_H
 #define BASE_CHECK_H
 
@@ -40,8 +41,8 @@ _Noreturn void check_die(const char *format, ...) __attribute__((format(printf, 
  * crash, it may crash every member at every start, so the operator needs its index. */
 extern _Thread_local uint64_t check_entry;
 #define CHECK_ENTRY_ADVICE "if all members fail there, see raftd-operations(7) on: raftd recover -before "
-/* Writes a line with check_entry to stderr, unless check_entry is 0. A signal handler may call this
- * function. */
+/* Writes a line to stderr that names the entry being applied (check_entry), if there is one. A
+ * signal handler may call this function. */
 void check_name_entry(void);
 
 /* These functions allocate memory, or end the process if they cannot. Release it with free(). */

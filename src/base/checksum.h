@@ -11,7 +11,7 @@ uint64_t checksum(const void *data, size_t size, uint64_t seed);
 
 /* An incremental checksum. Its value equals checksum() of all added bytes, with the same seed. */
 struct checksum_stream;
-/* Free with checksum_stream_free. */
+/* Returns a new incremental checksum, which the caller frees with checksum_stream_free. */
 struct checksum_stream *checksum_stream_new(uint64_t seed);
 /* Restarts the checksum with a new seed. */
 void checksum_stream_reset(struct checksum_stream *s, uint64_t seed);

@@ -223,9 +223,9 @@ static inline int codec_finish_to(const struct codec *c, void *out, const void *
 #define CODEC_DEFINE(name, walk) CODEC_DEFINE_ENCODE(name, name, walk) CODEC_DEFINE_DECODE(name, walk)
 
 /* A varint stores seven bits in each byte, starting with the lowest bits. */
-#define VARINT_MAX 10 /* bytes */
+#define VARINT_MAX 10 /* the maximum size of a varint, in bytes */
 
-/* Returns the number of bytes written. */
+/* Writes `value` to `out` as a varint, and returns the number of bytes written. */
 static inline size_t codec_put_varint(uint8_t *out, uint64_t value)
 {
     size_t size = 0;

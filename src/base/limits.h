@@ -9,13 +9,15 @@
 #define OPTIONS_VALUE_SIZE_DEFAULT (3u << 19)
 /* Maximum -max-value-size, in bytes. */
 #define OPTIONS_VALUE_SIZE_MAX (32u << 20)
-/* Default and maximum -max-txn-ops: etcd's default, and the most that programs are known to
- * need. */
+/* Default -max-txn-ops, the limit on the operations in a transaction. It is the same as in etcd. */
 #define OPTIONS_TXN_OPS_DEFAULT 128u
-#define OPTIONS_TXN_OPS_MAX     100000u
-/* Bytes of a member's address: "https://", a DNS name of 255 bytes, a colon, a port and the NUL. */
+/* Maximum -max-txn-ops: the most that programs are known to need. */
+#define OPTIONS_TXN_OPS_MAX 100000u
+/* Maximum size of a member's address, in bytes: "https://", a DNS name of 255 bytes, a colon, a
+ * port and the NUL. */
 #define ADDRESS_MAX 270
-/* Bytes of a list of addresses for the largest cluster, with the NUL. */
+/* Maximum size of a list of member addresses, in bytes, with the NUL. It suffices for the largest
+ * cluster. */
 #define OPTIONS_JOIN_MAX (16 * (ADDRESS_MAX + 16))
 /* Maximum number of client and metrics URLs of a server that is started as etcd. More are a usage
  * error. */
@@ -25,13 +27,15 @@ _Static_assert(OPTIONS_VALUE_SIZE_DEFAULT <= OPTIONS_VALUE_SIZE_MAX, "the defaul
 
 /* ---- the log on stderr ---- */
 
-/* Bytes of one message before escaping. A longer message is truncated. */
+/* Maximum size of one log message before escaping, in bytes. A longer message is truncated. */
 #define LOG_MESSAGE_SIZE 1024
-/* Bytes between the quotes of a field that contains a client's string. */
+/* Maximum size, in bytes, of a client's string, such as a key, in a log line. The quotes around the
+ * string are not counted. */
 #define LOG_FIELD_MAX 200
-/* Bytes of one line. */
+/* Maximum size of one log line after escaping, in bytes. */
 #define LOG_LINE_BYTES (16 * 1024)
-/* Bytes of queued lines. Further lines are dropped. */
+/* Maximum total size, in bytes, of the lines that wait to be written to stderr. Further lines are
+ * dropped. */
 #define LOG_QUEUE_BYTES (64 * 1024)
 
 _Static_assert(2 * LOG_FIELD_MAX < LOG_MESSAGE_SIZE, "two fields leave space in a message");
@@ -40,52 +44,64 @@ _Static_assert(LOG_LINE_BYTES <= LOG_QUEUE_BYTES, "the longest line fits into th
 
 /* Maximum number of lines of one kind that clients can cause per period. Without a limit, one
  * rejected client caused 400 lines per second. */
-#define LOG_LIMIT_LINES     20
+#define LOG_LIMIT_LINES 20
+/* Length of the period to which LOG_LIMIT_LINES applies, in milliseconds. */
 #define LOG_LIMIT_PERIOD_MS 5000
 
-/* Interval at which the logger retries while stderr is blocked. */
+/* Interval, in milliseconds, at which the logger retries writing while stderr is blocked. */
 #define LOGGER_POLL_MS 100
-/* How long to wait for a blocked stderr at exit, or while the logger thread is not running. */
+/* Maximum time, in milliseconds, to wait for a blocked stderr. It applies at exit, and while the
+ * logger thread is not running. */
 #define LOGGER_FINAL_WAIT_MS 500
-#define LOGGER_STACK_BYTES   (64 * 1024) /* stack size of the logger thread */
+/* Stack size of the logger thread, in bytes. */
+#define LOGGER_STACK_BYTES (64 * 1024)
 
 /* ---- threads that cannot be started ---- */
 
-#define THREAD_RETRY_MS 100 /* retry delay after a thread fails to start */
-/* How long thread_starts_fail returns true after a thread has failed to start. It is longer than
- * the callers' retry delay, so a lasting shortage of threads is reported without gaps. */
+/* Minimum delay, in milliseconds, before the next attempt after a thread has failed to start. */
+#define THREAD_RETRY_MS 100
+/* Time, in milliseconds, for which a shortage of threads is reported (thread_starts_fail) after a
+ * thread has failed to start. It is longer than the callers' retry delay, so a lasting shortage of
+ * threads is reported without gaps. */
 #define THREAD_FAILING_MS 2000
 
 _Static_assert(THREAD_RETRY_MS < THREAD_FAILING_MS, "a lasting shortage shows without a gap");
 
 /* ---- systemd ---- */
 
-#define SD_NOTIFY_MESSAGE_SIZE 512 /* bytes, with the NUL */
-#define SD_NOTIFY_SEND_MS      500 /* send timeout, in case systemd does not read its socket */
+/* Maximum size of a status message to systemd, in bytes, with the NUL. */
+#define SD_NOTIFY_MESSAGE_SIZE 512
+/* Timeout for sending a message, in milliseconds, in case systemd does not read its socket. */
+#define SD_NOTIFY_SEND_MS 500
 
 _Static_assert(SD_NOTIFY_SEND_MS < 1000, "it is given as tv_usec");
 
 /* ---- external input ---- */
 
-#define CHUNKS_SIZE_DIGITS_MAX 13    /* digits of an HTTP chunk size: below 2^52 */
-#define CHUNKS_EXTRA_MAX       16384 /* bytes of all extensions and trailers of a body */
+/* Maximum number of hexadecimal digits in an HTTP chunk size, so that the size is below 2^52. */
+#define CHUNKS_SIZE_DIGITS_MAX 13
+/* Maximum total size, in bytes, of the chunk extensions and trailers of one HTTP body. */
+#define CHUNKS_EXTRA_MAX 16384
 
-/* Signatures verified in one search for a certificate chain. Further paths are not tried. */
+/* Maximum number of signatures that are verified in one search for a valid certificate chain.
+ * Further chains are not tried. */
 #define CHAIN_SIGNATURES_MAX 32
 /* Largest PEM file, in bytes, in which pem_find_corruption searches for the corrupt line. */
 #define PEM_SEARCHED_BYTES_MAX (16 << 20)
 
 /* ---- buffers, tables and budgets ---- */
 
-/* Bytes of a buffer's first allocation. */
+/* Minimum size, in bytes, of the first allocation of a growable buffer (struct bytes). */
 #define BYTES_CAPACITY_MIN 128
-/* Fewest bytes that are worth a system call to release their pages. */
+/* Minimum size, in bytes, of a memory range whose pages bytes_discard releases to the kernel. A
+ * smaller range is not worth the system call. */
 #define BYTES_DISCARDED_MIN (256u << 10)
-/* Buckets in a struct prefix_table. */
+/* Number of hash buckets in a struct prefix_table. */
 #define PREFIX_TABLE_BUCKETS 4096u
 /* Maximum number of bucket bounds in one histogram. */
 #define HISTOGRAM_BOUNDS_MAX 16
-/* Work of a long read, in bytes, between checks of the clock and the cancellation flag. */
+/* Amount of work, in bytes read, after which a long read of the store checks its deadline and its
+ * cancellation flag again (budget.h). */
 #define BUDGET_WORK_PER_CHECK (256u << 10)
 
 #endif

@@ -32,8 +32,8 @@ bool log_limit_admits(struct log_limit *l, uint64_t now_ms, uint64_t took_us);
  * time with UINT64_MAX. */
 void log_limits_report(uint64_t now_ms);
 
-/* Logs like log_at, with a separate rate limit for each call site. `at_level` must be a
- * constant. */
+/* Logs a line at the level `at_level`, with a separate rate limit for each call site. `of_subject`
+ * is as in struct log_limit. `at_level` must be a constant. */
 #define log_limited(at_level, of_subject, ...)                                                                         \
     do {                                                                                                               \
         static struct log_limit own_limit = {.level = (at_level), .subject = (of_subject)};                            \

@@ -1,9 +1,9 @@
-/* notifier.h -- an eventcount (eventcount.h) for a single thread that also waits for file
- * descriptors. It is based on an eventfd.
+/* notifier.h -- lets any thread wake a single thread that waits for file descriptors. It consists
+ * of a counter of notifications, as in eventcount.h, and an eventfd.
  *
- * The thread reads the counter, handles all pending work, then arms the notifier and waits with
- * epoll unless the counter has changed, so no notification is lost. notifier_notify makes a system
- * call only while the notifier is armed. */
+ * The thread reads the counter, handles all pending work, and then "arms" the notifier, which
+ * announces that it is about to wait. It waits with epoll only if the counter is unchanged, so no
+ * notification is lost. notifier_notify makes a system call only while the notifier is armed. */
 #ifndef BASE_NOTIFIER_H
 #define BASE_NOTIFIER_H
 
@@ -16,7 +16,7 @@ struct notifier {
     atomic_bool armed;
 };
 
-int notifier_open(struct notifier *n); /* 0 or ERR_NO_RESOURCES */
+int notifier_open(struct notifier *n); /* returns 0 or ERR_NO_RESOURCES */
 void notifier_close(struct notifier *n);
 /* Increments the counter, and wakes the thread if the notifier is armed. Any thread may call it. */
 void notifier_notify(struct notifier *n);

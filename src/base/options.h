@@ -20,7 +20,8 @@ struct tls_policy {
     const char *cipher_suites; /* IANA names, comma-separated; NULL: the defaults of libssl */
     bool needs_tls13;
     bool needs_certificate; /* true if the handshake fails without a valid client certificate */
-    /* With needs_certificate: true if a certificate does not identify a user. */
+    /* True if a client certificate's common name is not taken as a user name. It applies only with
+     * needs_certificate. */
     bool ignores_common_name;
 };
 
@@ -33,7 +34,8 @@ struct etcd_conventions {
     bool uses_only_peer_urls;
     /* A server joins only after MemberAdd, or if --initial-cluster lists it (join_policy.h). */
     bool requires_member_add;
-    /* If a server to be joined still runs etcd, it counts as unreachable, and is not an error. */
+    /* If the server that this one is to join still runs etcd, that is not an error. The other
+     * server only counts as unreachable. */
     bool waits_for_etcd_peers;
     /* The member logs etcd's line "ready to serve client requests". */
     bool logs_ready;
@@ -71,7 +73,7 @@ struct options {
     uint64_t max_value_size, max_txn_ops, max_request_memory, max_db_size;
     uint64_t history_ms, history_size;
     uint64_t log_max_entries, log_max_size;
-    const char *record; /* NULL: no recording */
+    const char *record; /* the file that records the Raft core's inputs; NULL: none */
     uint64_t record_size;
     const char *backup_dir, *backup_command; /* NULL: no scheduled backups, or no command */
     uint64_t backup_every_ms, backup_keep, backup_keep_daily, backup_keep_weekly;
@@ -97,16 +99,17 @@ struct options {
     const char *env_file;        /* NULL: none */
     bool version, help, check;
     const char *datadir;
-    /* With -cluster, `join` lists all members except this one. Their order depends on the profile
-     * (the client API, see profile.h). In the profile raftexample they keep the given order, and
-     * `id` is this member's position. In the profile raftd they are sorted, and the first member
+    /* -cluster lists the `cluster_size` initial members, and `join` then lists all of them except
+     * this one. Their order depends on `profile`, which selects raftd's own API or emulates another
+     * server (profile.h). When emulating etcd's raftexample, the members keep the given order, and
+     * `id` is this member's position. With raftd's own API they are sorted, and the first member
      * bootstraps the cluster. */
     uint64_t id, cluster_size;
-    const char *cluster; /* in the profile raftd: normalized and sorted */
+    const char *cluster; /* -cluster; with raftd's own API it is normalized and sorted */
     bool joins;
-    /* Options of the profile shaj13. */
+    /* -raft and -api: the peer and client addresses when emulating the server of shaj13/raft. */
     const char *raft_address, *api_address;
-    char unknown_variables[400]; /* ignored variables that begin with RAFTD_ */
+    char unknown_variables[400]; /* the unknown RAFTD_ variables in the environment */
     /* Only cmd/as_etcd sets the fields from here to `tls_policy`. When the server is started as
      * etcd, `cluster` and `join` list peer addresses. */
     struct etcd_conventions etcd;
@@ -129,7 +132,7 @@ struct options {
     const char *listen;                          /* `bind`, or its default */
     /* True if this member joins again as a new member after it has been removed. */
     bool joins_after_removal;
-    const char *forming; /* `cluster` in the profile raftd, else NULL */
+    const char *forming; /* `cluster` with raftd's own API, else NULL */
     /* How long a newly created cluster of one member waits at startup before it serves clients. In
      * this time it may learn that its server still belongs to an older cluster
      * (server/state/split_brain.h). */
@@ -146,7 +149,8 @@ static inline bool options_authenticate_peers(const struct options *o)
     return o->secret != NULL || o->peer_tls.cert != NULL;
 }
 
-/* Whether `join` is known to list peer ports. Otherwise it usually lists client ports. */
+/* Returns whether the addresses in o->join are known to be peer ports. Otherwise they are usually
+ * client ports. */
 static inline bool options_list_peer_ports(const struct options *o)
 {
     return o->etcd.uses_only_peer_urls || o->profile != PROFILE_RAFTD;

@@ -1,6 +1,6 @@
 /* profile.h -- the APIs that a server can offer to clients: its own, and those of other systems.
- * Each member chooses one at its start; members of one cluster may have different ones, because
- * they share the store and its keys. */
+ * Each such API is called a profile. Each member chooses one at its start. Members of one cluster
+ * may have different profiles, since all profiles use the same store and keys. */
 #ifndef BASE_PROFILE_H
 #define BASE_PROFILE_H
 

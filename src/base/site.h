@@ -12,8 +12,8 @@ struct site_headers {
 
 /* Returns true if the request comes from a page of this server, or not from a browser. */
 bool site_is_same(struct site_headers h);
-/* Returns whether somebody else could own the name `host`, and use it for DNS rebinding. `host` may
- * include a port. */
+/* Returns whether `host` is a name that an attacker could own in the public DNS, and use for DNS
+ * rebinding. `host` may include a port. */
 bool site_is_public_name(const char *host);
 
 #endif

@@ -28,7 +28,7 @@ struct time_spent {
 
 struct stopwatch {
     enum time_use use;
-    uint64_t since_us; /* the time before this point has been added to `spent` */
+    uint64_t since_us; /* the time up to which `spent` is complete */
     struct time_spent spent;
 };
 
