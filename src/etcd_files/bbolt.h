@@ -36,15 +36,15 @@ struct bbolt {
     int fd;
     uint32_t page_size;
     uint64_t pages;      /* pages in use; the file may be longer */
-    uint64_t pages_read; /* the total over all calls so far */
+    uint64_t pages_read; /* the number of pages read so far, by all calls */
     struct bbolt_bucket root;
     int err;        /* ERR_CORRUPT, ERR_FORMAT, ERR_IO, or the argument of bbolt_fail */
     struct why why; /* the cause of the error, without a full stop */
 };
 
 struct bbolt_pair {
-    struct view key, value; /* valid during the visit */
-    uint64_t value_offset;  /* in the file */
+    struct view key, value; /* valid only during the visitor's call */
+    uint64_t value_offset;  /* the value's offset in the file */
 };
 
 /* Reads the meta pages of a file of `size` bytes, which must contain all pages in use. The caller
@@ -63,7 +63,8 @@ uint64_t bbolt_find_number(struct bbolt *b, const char *bucket_name, const char 
 /* Reads `part` of the file into *out, replacing its content. */
 bool bbolt_read(struct bbolt *b, struct bbolt_extent part, struct bytes *out);
 
-/* These functions set the error, and return false. */
+/* These functions set b->err and b->why, and return false. bbolt_corrupt reports ERR_CORRUPT at the
+ * file offset `offset`. */
 bool bbolt_fail(struct bbolt *b, int err, const char *error);
 bool bbolt_corrupt(struct bbolt *b, uint64_t offset, const char *error);
 

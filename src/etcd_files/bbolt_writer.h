@@ -17,7 +17,7 @@
 
 struct bbolt_layout {
     uint64_t root;  /* the root page of the tree that lists the buckets */
-    uint64_t pages; /* the size of the file */
+    uint64_t pages; /* the size of the file, in pages */
 };
 
 struct bbolt_writer;

@@ -17,9 +17,10 @@
  *     "l", u64 lease id              -> struct extra_lease
  *
  * The extra bucket is stale once etcd has changed a key, a user, a role or the authentication
- * setting: it could then revive a deleted user. Its header therefore has a fingerprint of etcd's
- * buckets as they were exported, and an import ignores the bucket unless the fingerprint matches.
- * A compaction, a defragmentation and etcd's own restore leave the fingerprint unchanged. */
+ * setting. Importing a stale bucket could, for example, revive a deleted user. The bucket's header
+ * therefore has a fingerprint (a hash) of etcd's buckets as they were exported, and an import
+ * ignores the bucket unless the fingerprint matches. A compaction, a defragmentation and etcd's own
+ * restore leave the fingerprint unchanged. */
 #ifndef ETCD_FILES_BUCKETS_H
 #define ETCD_FILES_BUCKETS_H
 
@@ -55,8 +56,8 @@ struct extra_header {
     int64_t fingerprint;
     int64_t cluster;
     int64_t auth_mode;                                    /* an enum auth_mode */
-    int64_t is_auth_on, auth_revision, disabled_revision; /* as in struct auth_metadata */
-    /* Of the last log entry that the backup includes. */
+    int64_t is_auth_on, auth_revision, disabled_revision; /* see wire/metadata.h */
+    /* The index and term of the last log entry that the backup includes. */
     int64_t index, term;
 };
 extern const struct pb_field extra_header_fields[];
@@ -64,13 +65,13 @@ extern const struct pb_field extra_header_fields[];
 struct extra_lease {
     int64_t ttl_ms;
     struct view owner;    /* the user who granted the lease; may be empty */
-    int64_t is_generated; /* true if the lease only stands for the TTL of a single key */
+    int64_t is_generated; /* true if the export created the lease to represent a key's own TTL */
 };
 extern const struct pb_field extra_lease_fields[];
 
-/* The fingerprint is the sum of this hash over two sets of pairs. One is every pair of the three
- * auth buckets. The other is every change in the bucket "key", with an empty value, except for
- * deletions up to the exported revision. */
+/* Returns the hash of one key-value pair. The fingerprint is the sum of these hashes over two sets
+ * of pairs. One is every pair of the three auth buckets. The other is every change in the bucket
+ * "key", with an empty value, except for deletions up to the exported revision. */
 uint64_t extra_fingerprint(const char *bucket, struct view key, struct view value);
 
 #endif

@@ -14,14 +14,18 @@
 
 struct etcd_dir {
     struct path member_path, db_path, wal_path;
-    int db_fd; /* -1: there is no database. Its lock makes a starting etcd wait */
+    /* The database file, or -1 if there is none. The file is locked, which makes a starting etcd
+     * wait. */
+    int db_fd;
     struct view db;
     struct dirent **segment_names;
     struct view *segments;
     size_t segment_count;
-    uint64_t checksum; /* the checksum of the database and the segments */
+    uint64_t checksum; /* the checksum of the database and the WAL's segment files */
 
-    bool ignores_members; /* the caller may set this before etcd_dir_read */
+    /* The caller may set this before etcd_dir_read, to accept the directory even if its cluster had
+     * other members. */
+    bool ignores_members;
 
     /* Set by etcd_dir_read: */
     struct wal wal;

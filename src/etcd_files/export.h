@@ -3,11 +3,13 @@
  * and roles. It has no history: the snapshot is compacted up to its revision.
  *
  * etcd has no TTLs for single keys, so each such key gets a lease of its own. export_auth.h
- * describes how users are mapped. The extra bucket lets an import reverse both.
+ * describes how users are mapped. An extra bucket, which etcd ignores (buckets.h), lets an import
+ * reverse both conversions.
  *
  * A backup is ordered by key, and a snapshot by revision. The export sorts the positions of the
- * values in a temporary file, and reads each value when its page is requested. The snapshot is thus
- * never stored, and memory does not depend on the number of keys. */
+ * values in a temporary file, and reads each value only when the caller reads the snapshot page
+ * that contains it. The snapshot is thus never stored, and memory does not depend on the number of
+ * keys. */
 #ifndef ETCD_FILES_EXPORT_H
 #define ETCD_FILES_EXPORT_H
 
@@ -18,7 +20,7 @@
 #include "wire/reader.h"
 
 struct export_options {
-    struct reader *backup; /* its header has been read, and nothing else */
+    struct reader *backup; /* the backup, of which only the header has been read */
     /* The file that `backup` reads, if that is a dump. It must stay open until export_close. If
      * this is NULL, the keys and values are copied to a temporary file. */
     struct dump_file *dump;
@@ -33,7 +35,7 @@ struct export_options {
 
 struct export_info {
     uint64_t revision;
-    uint64_t keys, leases; /* `leases` excludes the generated ones */
+    uint64_t keys, leases; /* `leases` excludes those generated for keys with a TTL */
     uint64_t keys_with_ttl;
     struct export_auth_info auth;
 };
@@ -45,9 +47,9 @@ struct export;
 int export_open(const struct export_options *options, struct export **out, struct why *why);
 void export_close(struct export *e); /* `e` may be NULL */
 const struct export_info *export_info(const struct export *e);
-/* Returns the reader of the snapshot's pages, which belongs to the export. Its `size` is a multiple
- * of DUMP_SEAL_BLOCK. etcd's restore also needs the SHA-256 of the pages, which the caller
- * appends. */
+/* Returns the reader of the snapshot's pages, which belongs to the export. The reader's `size` is a
+ * multiple of 512 bytes (DUMP_SEAL_BLOCK). etcd's restore also needs the SHA-256 of the pages,
+ * which the caller appends. */
 struct reader *export_reader(struct export *e);
 
 #endif

@@ -11,15 +11,17 @@
  * the administrator "root". If there is no such administrator, the export adds one without a
  * password, and a client certificate with that name can then use it.
  *
- * The original records are also copied to the extra bucket (buckets.h). */
+ * The original records are also copied to the "extra bucket", which etcd ignores, and from which
+ * raftd's import can restore them (buckets.h). */
 #ifndef ETCD_FILES_EXPORT_AUTH_H
 #define ETCD_FILES_EXPORT_AUTH_H
 
 #include "wire/reader.h"
 
 struct export_auth_options {
-    /* The users of the -users file (wire/auth/file_users.h), in ascending order. Each shadows a
-     * stored user of the same name. Unless the list is empty, authentication is enabled. */
+    /* The users of the -users file (wire/auth/file_users.h), in ascending order. Each takes
+     * precedence over a stored user of the same name. If the list has any user, authentication is
+     * enabled in the snapshot. */
     struct view file_users;
     /* Unless this is empty, authentication is enabled, and etcd gets the administrator "root" with
      * this bcrypt hash. An import then ignores the extra bucket. */
@@ -32,17 +34,19 @@ struct export_auth_options {
 struct export_auth_info {
     /* True if "root" was not an administrator, and now is one without a password. */
     bool has_added_root;
-    uint64_t inactive_users; /* omitted, because enabling authentication would activate them */
-    enum auth_mode mode;     /* the credentials that raftd required */
-    bool is_enabled;         /* etcd will require users to log in */
-    bool has_administrator;  /* a user with the role root has a password */
-    uint64_t users, roles;   /* `roles` includes the generated ones */
+    /* The number of users that are omitted because they cannot log in to raftd
+     * (auth_user_is_inactive), but could log in once authentication is enabled in the snapshot. */
+    uint64_t inactive_users;
+    enum auth_mode mode;    /* the credentials that raftd required */
+    bool is_enabled;        /* etcd will require users to log in */
+    bool has_administrator; /* a user with the role root has a password */
+    uint64_t users, roles;  /* `roles` includes those generated for direct permissions */
 };
 
 struct export_pairs;
 
-/* Reads the auth records of `backup`, and adds the resulting pairs. Errors are stored in `backup`
- * and `pairs`. */
+/* Reads the users and roles of `backup`, and adds the key-value pairs of etcd's auth buckets to
+ * `pairs`. Errors are stored in `backup` and `pairs`. */
 void export_auth(struct reader *backup, const struct export_auth_options *options, struct export_pairs *pairs,
                  struct export_auth_info *info);
 

@@ -1,5 +1,5 @@
-/* export_pairs.h -- collects the pairs of a snapshot in any order, and returns them sorted by
- * bucket and key, as often as needed. The values stay in files until they are read.
+/* export_pairs.h -- collects the key-value pairs of an etcd snapshot in any order, and returns them
+ * sorted by bucket and key, as often as needed. The values stay in files until they are read.
  *
  * The first error is sticky, and is described in `why`. */
 #ifndef ETCD_FILES_EXPORT_PAIRS_H
@@ -10,7 +10,7 @@
 #include "etcd_files/sorter.h"
 #include "store/disk/dump_file.h"
 
-/* In the order of their names. */
+/* The snapshot's buckets (buckets.h), in the order of their names. */
 enum export_bucket {
     EXPORT_AUTH,
     EXPORT_ROLES,
@@ -26,18 +26,21 @@ const char *export_bucket_name(enum export_bucket bucket);
 struct export_pairs {
     int err;
     struct why why;
-    uint64_t fingerprint; /* of the pairs so far, for struct extra_header */
+    uint64_t fingerprint; /* the hash of the pairs added so far (see buckets.h) */
 
     /* Private: */
     const char *scratch;
-    struct dump_file *dump;   /* has the keys and values of the backup; NULL: `values` has them */
+    /* The backup's file, from which its keys and values are read. If this is NULL, they are copied
+     * to `values`. */
+    struct dump_file *dump;
     struct dump_file *values; /* a temporary file */
-    struct bytes unwritten;   /* the end of `values` */
+    struct bytes unwritten;   /* bytes for `values` that are not written yet */
     struct sorter *sorter;
     struct bytes sorted_key, read, encoded;
 };
 
-/* `scratch` and `dump` are as in struct export_options. Call export_pairs_clear even on error. */
+/* Initializes *p. `scratch` is the path prefix for temporary files. `dump` is the backup's file, or
+ * NULL if the backup is not a dump file. Call export_pairs_clear even on error. */
 void export_pairs_init(struct export_pairs *p, const char *scratch, struct dump_file *dump);
 void export_pairs_clear(struct export_pairs *p);
 
@@ -45,12 +48,12 @@ void export_pairs_clear(struct export_pairs *p);
  * with the same key. */
 void export_pairs_add(struct export_pairs *p, enum export_bucket bucket, const char *prefix, struct view key,
                       struct view value);
-/* Adds a pair to the bucket "key". If there is a dump, it must contain kv->key, followed by
+/* Adds a pair to the bucket "key". If p->dump is set, that file must contain kv->key, followed by
  * kv->value, and `dump_end` is the offset at which that value ends. */
 void export_pairs_add_key(struct export_pairs *p, struct view revision, const struct bucket_key_value *kv,
                           uint64_t dump_end);
 
-/* Ends the adding, and starts or restarts the reading at the first pair. */
+/* Starts or restarts reading at the first pair. No pairs may be added afterwards. */
 void export_pairs_rewind(struct export_pairs *p);
 struct export_pair {
     enum export_bucket bucket;

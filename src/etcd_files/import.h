@@ -3,7 +3,8 @@
  *
  * The snapshot is a bbolt file (bbolt.h). etcdctl snapshot save appends a SHA-256, which the file
  * member/snap/db lacks. buckets.h describes the content. If raftd has exported the snapshot, and
- * etcd has not changed it, the import also restores what the extra bucket holds.
+ * etcd has not changed it, the import also restores the data that etcd cannot express, which the
+ * export has put in an "extra bucket".
  *
  * The changes of keys are in chronological order, whereas a dump needs the last change of each key,
  * in key order. The import sorts the keys together with the file offsets of their values, and reads
@@ -29,10 +30,10 @@ struct import_options {
     const char *scratch;            /* the path prefix for temporary files */
     size_t sort_memory;             /* bytes; 0 means SORTER_MEMORY_BYTES */
     const atomic_bool *cancel;      /* the import fails once this is true; may be NULL */
-    /* Called very often; may be NULL. */
+    /* Reports the current step and its progress. It is called very often, and may be NULL. */
     void (*on_progress)(void *context, enum import_step step, unsigned percent);
-    /* Called for each current key that exceeds a limit; may be NULL. The import then fails when it
-     * finishes. */
+    /* Called for each current record whose key or value is too long for raftd; may be NULL. If
+     * there is such a record, the import fails when it finishes. */
     void (*on_over_limit)(void *context, const struct record *record);
     void *context;
 };

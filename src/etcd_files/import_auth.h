@@ -28,16 +28,21 @@ struct import_auth_info {
 
 struct import_auth;
 
-/* Reads the users and roles, and never returns NULL. Errors are left in `file`. Unless `newer` is
- * NULL, its buckets are read instead of the file's. */
+/* Reads the users and roles, and never returns NULL. An error is stored in file->err. `newer` holds
+ * the users and roles after etcd's WAL has been applied. If it is not NULL, it is read instead of
+ * the file. */
 struct import_auth *import_auth_read(struct bbolt *file, const struct redo_auth *newer, struct import_auth_info *info);
-/* Returns the three buckets' part of the fingerprint (buckets.h). The arguments are as above. */
+/* Returns the hash of the three auth buckets. It is part of the fingerprint that shows whether etcd
+ * has changed a snapshot that raftd exported (buckets.h). `file` and `newer` are as for
+ * import_auth_read. */
 uint64_t import_auth_fingerprint(struct bbolt *file, const struct redo_auth *newer);
-/* Works like import_auth_read, but reads raftd's own records from the extra bucket. */
+/* Works like import_auth_read, but reads raftd's own records from the bucket that raftd's export
+ * has added (the "extra bucket" of buckets.h). */
 struct import_auth *import_auth_read_extra(struct bbolt *file, const struct extra_header *header,
                                            struct import_auth_info *info);
 void import_auth_free(struct import_auth *a); /* `a` may be NULL */
-/* Encodes the next record. Returns false if none is left. */
+/* Encodes the next user or role record into a dump, through `encoder`. Returns false if none is
+ * left. */
 bool import_auth_encode_next(struct import_auth *a, struct dump_encoder *encoder);
 
 #endif

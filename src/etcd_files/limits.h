@@ -6,32 +6,46 @@
 
 /* ---- reading the file ---- */
 
-#define IMPORT_PIECE_BYTES (256u << 10) /* bytes read or written at a time */
-#define BBOLT_DEPTH_MAX    40u          /* tree levels; a branch has at least two children */
-/* Bytes that may follow the pages of a snapshot in a stream: etcd extends its file by 16 MiB at a
- * time. A much longer stream is refused. */
+/* Number of bytes of an etcd file or a temporary file that are read or written at a time. */
+#define IMPORT_PIECE_BYTES (256u << 10)
+/* Maximum number of levels in a B+tree of etcd's database. No valid file has more, because each
+ * branch page has at least two children. */
+#define BBOLT_DEPTH_MAX 40u
+/* Unused bytes that may follow the pages of a snapshot that arrives as a stream. etcd extends its
+ * file by 16 MiB at a time, so some are normal. A stream is refused if it is longer than twice the
+ * pages in use plus this allowance. */
 #define IMPORT_UNUSED_BYTES (32u << 20)
-#define IMPORT_COPY_BYTES   (1u << 20) /* bytes of a stream that are copied to a file at a time */
+/* Number of bytes of a snapshot that are copied from a stream to a temporary file at a time. */
+#define IMPORT_COPY_BYTES (1u << 20)
 
 /* ---- writing the file ---- */
 
-/* At most this fraction of a leaf stays unused, except in the last leaf. */
+/* At most 1/N of a B+tree leaf in an exported snapshot stays unused, except in the last leaf. */
 #define BBOLT_WASTE_PART 8u
 
 /* ---- etcd's data directory ---- */
 
-#define ETCD_DIR_MEMBERS_MAX 256u /* members at any time since the snapshot; more are refused */
-/* Levels of nested transactions in a WAL entry, which bounds the stack; more are refused. etcd's
- * default --max-txn-ops allows no more. */
+/* Maximum number of members that etcd's cluster may have had at any time since its last Raft
+ * snapshot. A directory with more is refused. */
+#define ETCD_DIR_MEMBERS_MAX 256u
+/* Maximum nesting depth of the transactions in an entry of etcd's WAL. Deeper nesting is refused,
+ * to bound the stack. etcd's default --max-txn-ops allows no deeper nesting either. */
 #define REDO_TXN_DEPTH_MAX 128u
-#define REDO_TTL_MIN_S     2 /* etcd's minimum lease TTL with its default election timeout */
+/* Minimum TTL, in seconds, of a lease that is granted in etcd's WAL. etcd raises shorter TTLs to
+ * this value, with its default election timeout. */
+#define REDO_TTL_MIN_S 2
 
 /* ---- sorting ---- */
 
-#define SORTER_MEMORY_BYTES (4u << 20)  /* bytes of pairs that are sorted in memory */
-#define SORTER_PAIR_MAX     (8u << 10)  /* bytes of a key and its value */
-#define SORTER_PIECE_BYTES  (12u << 10) /* bytes of a run written or read at a time */
-#define SORTER_MERGED_MAX   64u         /* runs merged at a time */
+/* Maximum bytes of key-value pairs that are sorted in memory at a time. Each such sorted batch (a
+ * "run") is written to a temporary file. */
+#define SORTER_MEMORY_BYTES (4u << 20)
+/* Maximum size of one pair to be sorted, in bytes: a key and its value. */
+#define SORTER_PAIR_MAX (8u << 10)
+/* Number of bytes of a sorted run that are written or read at a time. */
+#define SORTER_PIECE_BYTES (12u << 10)
+/* Maximum number of sorted runs that are merged at a time. */
+#define SORTER_MERGED_MAX 64u
 
 _Static_assert(RECORD_KEY_MAX < SORTER_PAIR_MAX, "the longest key can be sorted");
 _Static_assert(SORTER_PAIR_MAX < SORTER_MEMORY_BYTES, "the memory for sorting holds the largest pair");

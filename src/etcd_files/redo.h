@@ -2,8 +2,8 @@
  *
  * etcd logs requests and not their results, so this module repeats etcd's comparisons, permission
  * checks and revision numbering. It cannot use raftd's own state machine, which checks permissions
- * and numbers revisions differently. If the effect of an entry is unknown (REDO_UNKNOWN), the
- * import fails. */
+ * and numbers revisions differently. If the effect of an entry cannot be determined from the files,
+ * the import fails. */
 #ifndef ETCD_FILES_REDO_H
 #define ETCD_FILES_REDO_H
 

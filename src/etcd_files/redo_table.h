@@ -45,7 +45,7 @@ struct redo_rows redo_table_all(const struct redo_table *t);
 /* Returns the rows of a key range. As in etcd's API, an empty `end` selects one key, and "\0"
  * selects all keys from `key` on. */
 struct redo_rows redo_table_range(const struct redo_table *t, struct view key, struct view end);
-/* Returns the row for `name`, which must have been reserved. */
+/* Returns the row for `name`, which must have been passed to redo_table_reserve. */
 struct redo_row *redo_table_row(const struct redo_table *t, struct redo_name name);
 /* Returns the row of the lease `id`, or NULL if no such lease exists. */
 struct redo_row *redo_table_lease(const struct redo_table *t, uint64_t id);

@@ -13,7 +13,7 @@ struct sorter_pair {
 
 struct sorter;
 
-/* Creates a sorter. `scratch` is the prefix for file_create_nameless. The sorter holds about
+/* Creates a sorter. `scratch` is the path prefix for its temporary file. The sorter holds about
  * `memory` bytes of pairs, and needs one more megabyte for merging. */
 int sorter_new(const char *scratch, size_t memory, struct sorter **out);
 void sorter_free(struct sorter *s); /* `s` may be NULL */

@@ -54,7 +54,8 @@ void wal_clear(struct wal *w);
 uint64_t wal_last_index(const struct wal *w);
 uint32_t wal_crc(uint32_t previous, struct view data);
 
-/* Returns the request to etcd's v2 store that the entry contains, or an empty view. */
+/* If the entry is a request to etcd's old v2 store, returns that request. Otherwise it returns an
+ * empty view. */
 struct view wal_v2_request(const struct wal_entry *e);
 
 #endif
