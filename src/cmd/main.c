@@ -129,7 +129,7 @@ static int run(struct options *o, const struct as_etcd *etcd)
     announce(o);
     succeeded = etcd == NULL || as_etcd_prepare(etcd, o, &why) == 0;
     if (o->check)
-        return start_check(o);
+        return succeeded ? start_check(o) : end_with(EXIT_FAILURE, why.text);
     start_check_backups(o);
     if (succeeded)
         succeeded = run_server(o, &why);

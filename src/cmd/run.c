@@ -230,6 +230,20 @@ static void report_old_data(struct run *r)
         log_warn("%s", message.text);
 }
 
+static void report_force_flag(struct run *r)
+{
+    const char *message = "--force-new-cluster is still set, and is ignored; remove it, because etcd would split the "
+                          "cluster at the next restart; after another loss of quorum, stop this member and run "
+                          "raftd recover -force-new-cluster on its --data-dir";
+    struct service_cluster cluster;
+
+    if (!r->options->has_force_flag)
+        return;
+    service_cluster(r->node, &cluster);
+    if (node_set_condition(r->node, CONDITION_FORCE_FLAG_IGNORED, cluster.count > 1 ? message : ""))
+        log_warn("%s", message);
+}
+
 static bool is_local_only(const struct options *o)
 {
     if (o->endpoint_count > 0)
@@ -329,6 +343,7 @@ static int open_member(struct run *r, struct why *why)
     follow_backup_auth(r);
     r->old_data_due_ms = 0;
     report_old_data(r);
+    report_force_flag(r);
     err = serve_clients(r, why);
     if (err != 0)
         return err;
@@ -378,19 +393,6 @@ static void report_memory(struct run *r)
         message = "";
     if (node_set_condition(r->node, CONDITION_REQUEST_MEMORY_EXHAUSTED, message))
         log_warn("large requests are refused for lack of memory: to-do=\"raise -max-request-memory\"");
-}
-
-static void report_force_flag(struct run *r)
-{
-    const char *message = "--force-new-cluster is still set, and is ignored until this member has started once without "
-                          "it; remove it, because etcd would split the cluster at the next restart";
-    struct service_cluster cluster;
-
-    if (!r->options->has_force_flag)
-        return;
-    service_cluster(r->node, &cluster);
-    if (node_set_condition(r->node, CONDITION_FORCE_FLAG_IGNORED, cluster.count > 1 ? message : ""))
-        log_warn("%s", message);
 }
 
 /* Waits for news of the node. NODE_NOTHING: a signal stops the member. */

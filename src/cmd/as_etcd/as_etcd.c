@@ -152,7 +152,7 @@ static void log_names(const char *event, const struct bytes *names)
  * records the flag too, or it would leave the cluster that it joins at its first restart. */
 static int record_force_flag(const struct options *o, struct why *why)
 {
-    const struct path path = path_add(o->datadir, AS_ETCD_FORCED_FILE);
+    const struct path path = path_add(o->datadir, MEMBER_DIR_FORCED);
     struct datadir *d = NULL;
     int err = 0;
 
@@ -169,13 +169,27 @@ static int record_force_flag(const struct options *o, struct why *why)
     return err;
 }
 
+static struct etcd_takeover takeover_of(const struct as_etcd *e, const struct options *o)
+{
+    return (struct etcd_takeover){.etcd_dir = e->etcd_dir,
+                                  .wal_dir = flags_get(&e->flags, "wal-dir"),
+                                  .datadir = o->datadir,
+                                  .name = o->name,
+                                  .ignores_members = o->has_force_flag};
+}
+
+/* start_check reports all other errors. */
+static int check_directory(const struct as_etcd *e, const struct options *o, struct why *why)
+{
+    struct etcd_takeover takeover = takeover_of(e, o);
+
+    takeover.datadir = e->dir.source.text;
+    return e->dir_err == 0 && takeover.datadir[0] != '\0' ? etcd_takeover_check(&takeover, why) : 0;
+}
+
 static int prepare_directory(const struct as_etcd *e, const struct options *o, struct why *why)
 {
-    const struct etcd_takeover takeover = {.etcd_dir = e->etcd_dir,
-                                           .wal_dir = flags_get(&e->flags, "wal-dir"),
-                                           .datadir = o->datadir,
-                                           .name = o->name,
-                                           .ignores_members = o->has_force_flag};
+    const struct etcd_takeover takeover = takeover_of(e, o);
     int err = e->dir_err;
 
     if (err != 0)
@@ -195,19 +209,15 @@ int as_etcd_prepare(const struct as_etcd *e, const struct options *o, struct why
     log_info("raftd started as etcd: version=%s", PACKAGE_VERSION);
     log_names("etcd flags without effect", &e->ignored);
     log_names("unknown etcd settings ignored", &e->flags.unknown);
-    return o->check ? 0 : prepare_directory(e, o, why);
+    return o->check ? check_directory(e, o, why) : prepare_directory(e, o, why);
 }
 
 struct path as_etcd_find_datadir(const char *path)
 {
-    struct member_dir m;
+    struct why warning = {""};
+    const struct path found = member_dir_find_data(path, &warning);
 
-    (void)member_dir_inspect(&m, path, NULL);
-    const struct path *found = m.brings_back ? &m.source : &m.current;
-    if (access(path_add(found->text, "/raftd").text, F_OK) != 0)
-        return m.top;
-    /* If `path` is raftd-data itself, the marker is not below it. */
-    if (m.is_stale && !m.brings_back && strcmp(found->text, path) != 0)
-        fprintf(stderr, "raftd: warning: %s/member was deleted or replaced; this is the data from before that\n", path);
-    return *found;
+    if (warning.text[0] != '\0')
+        fprintf(stderr, "raftd: warning: %s\n", warning.text);
+    return found;
 }

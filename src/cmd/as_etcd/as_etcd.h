@@ -36,19 +36,16 @@ void as_etcd_free(struct as_etcd *e);
 int as_etcd_parse(struct as_etcd *e, char *const *words, struct options *o, struct why *why);
 void as_etcd_print_help(void);
 void as_etcd_print_version(void);
-/* Logs the settings that have no effect. Unless o->check is set, it then sets stale data aside,
- * takes over etcd's data, creates the marker and carries out --force-new-cluster. */
+/* Logs the settings that have no effect. It then sets stale data aside, takes over etcd's data,
+ * creates the marker and carries out --force-new-cluster. If o->check is set, it only verifies
+ * that etcd's files do not conflict with raftd's data. */
 int as_etcd_prepare(const struct as_etcd *e, const struct options *o, struct why *why);
 
 /* The steps of as_etcd_parse, in translate.c and urls.c. */
 int as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why);
 int as_etcd_translate_urls(struct as_etcd *e, struct options *o, struct why *why);
 
-/* This file in raftd's data directory means that the last start had --force-new-cluster. */
-#define AS_ETCD_FORCED_FILE "/etcd-forced"
-
-/* Returns raftd's data directory if `path` is a --data-dir that contains one, and otherwise `path`.
- * Warns on stderr if a start would not serve that data. The offline commands use this. */
+/* Like member_dir_find_data, but prints the warning on stderr. The offline commands use this. */
 struct path as_etcd_find_datadir(const char *path);
 
 #endif

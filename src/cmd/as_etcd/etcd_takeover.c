@@ -14,6 +14,7 @@
 #include "base/check.h"
 #include "base/log_field.h"
 #include "base/logger.h"
+#include "cmd/as_etcd/member_dir.h"
 #include "cmd/limits.h"
 #include "cmd/offline/restore.h"
 #include "etcd_files/etcd_dir.h"
@@ -149,11 +150,14 @@ static int check_unchanged(const struct etcd_takeover *t, const struct etcd_dir 
         return why_set(why, ERR_NOT_FOUND,
                        "etcd's WAL is missing from %.150s: set --wal-dir as at the import, or move %.150s away",
                        etcd->wal_path.text, etcd->db_path.text);
-    return why_set(
-        why, ERR_EXISTS,
-        "%s; to keep raftd's data, move %s away; to import etcd's data and lose raftd's writes, move %s away",
-        size < 0 ? "both etcd and raftd have data here" : "etcd's files have changed since raftd imported them",
-        etcd->db_path.text, t->datadir);
+    const struct path marker = member_dir_required_marker(t->etcd_dir, t->datadir);
+    const bool has_marker = marker.text[0] != '\0';
+    return why_set(why, ERR_EXISTS,
+                   "%s; to keep raftd's data, move %s away; to import etcd's data without raftd's writes, %s %s %s",
+                   size < 0 ? "both etcd and raftd have data here"
+                            : "etcd's files have changed since raftd imported them",
+                   etcd->db_path.text, has_marker ? "delete" : "move", has_marker ? marker.text : t->datadir,
+                   has_marker ? "(raftd then sets its data aside)" : "away");
 }
 
 static int take_over(const struct etcd_takeover *t, struct etcd_dir *etcd, struct why *why)
@@ -190,6 +194,20 @@ int etcd_takeover(const struct etcd_takeover *t, struct why *why)
         err = take_over(t, etcd, why);
     if (lock >= 0)
         close(lock);
+    etcd_dir_close(etcd);
+    free(etcd);
+    return err;
+}
+
+int etcd_takeover_check(const struct etcd_takeover *t, struct why *why)
+{
+    if (access(path_add(t->datadir, "/raftd").text, F_OK) != 0)
+        return 0;
+    struct etcd_dir *etcd = xmalloc(sizeof *etcd);
+    int err = etcd_dir_open(etcd, t->etcd_dir, t->wal_dir, why);
+
+    if (err == 0 && etcd->db_fd >= 0)
+        err = check_unchanged(t, etcd, why);
     etcd_dir_close(etcd);
     free(etcd);
     return err;

@@ -22,5 +22,7 @@ struct etcd_takeover {
  * start, before opening `datadir`. After success, etcd's database stays locked until the process
  * exits. */
 int etcd_takeover(const struct etcd_takeover *t, struct why *why);
+/* Only verifies etcd's files, if both they and `datadir` exist. */
+int etcd_takeover_check(const struct etcd_takeover *t, struct why *why);
 
 #endif

@@ -22,14 +22,15 @@
 #include "store/limits.h"
 #include "store/log/log_store.h"
 
-#define MARKER_FILE MEMBER_DIR_MARKER "/README"
+#define MARKER_FILE "/member/snap/raftd-marker"
+#define GUARD       "/member/snap/.touch"
 #define ID_FILE     "/" DATADIR_MARKER_ID
 #define OLD_PREFIX  MEMBER_DIR_DATA ".old-"
 #define ID_DIGITS   16
 #define MANUAL      "see raftd-etcd(7), The member directory"
 #define EXPLANATION                                                                                                    \
-    "This marker keeps etcd from starting, because raftd has this member's data, outside\n"                            \
-    "the directory \"member\". Deleting the marker or that directory resets the member;\n" MANUAL ".\n"
+    "raftd has this member's data, outside the directory \"member\".\n"                                                \
+    "Deleting this marker or that directory resets the member;\n" MANUAL ".\n"
 
 /* It has many callers, and inlined copies of its path would exceed the limit on stack frames. */
 __attribute__((noinline)) static bool contains(const char *directory, const char *name)
@@ -55,6 +56,15 @@ static bool has_old(const struct member_dir *m, uint64_t id)
 static bool is_in_top(const struct member_dir *m)
 {
     return strcmp(m->current.text, m->top.text) == 0;
+}
+
+/* An interrupted reset of files in --data-dir itself leaves the identity in one of two directories.
+ * If both have one, the operator has put a copy of the data back. */
+static bool is_partly_moved(const struct member_dir *m)
+{
+    if (!is_in_top(m) || !has_old(m, m->data_id))
+        return false;
+    return !contains(m->top.text, "/raftd") || !contains(old_path(m, m->data_id).text, "/raftd");
 }
 
 /* ---- IDs ---- */
@@ -108,27 +118,43 @@ static bool is_blank(const struct member_dir *m)
     return m->data_id == 0 && !is_in_top(m) && !contains(m->current.text, "/kv") && !contains(m->current.text, "/log");
 }
 
+/* Returns `err`. */
+static int explain_lost_marker(const struct member_dir *m, int err, const char *cause, struct why *why)
+{
+    return why_set(why, err,
+                   "%s; to keep serving the intact data in %.60s, copy its file " DATADIR_MARKER_ID
+                   " to %.60s" MARKER_FILE,
+                   cause, m->current.text, m->top.text);
+}
+
 /* An unmounted volume, or a copy of `member` alone, must not turn into an empty cluster without
- * authentication. */
+ * authentication. If the guard is left, the operator has deleted the visible files. */
 static int check_without_data(const struct member_dir *m, struct why *why)
 {
     const char *top = m->top.text;
+    const bool has_db = access(path_add(top, "/member/snap/db").text, F_OK) == 0;
+    const char *to_reset = has_db ? MARKER_FILE " to import etcd's files" : "/member to start with an empty store";
+    struct why cause = {""};
 
-    if (m->marker_id != 0)
-        return why_set(why, ERR_NOT_FOUND,
-                       "%.100s/member is raftd's marker, but its data in raftd-data is missing: mount or restore that "
-                       "directory, or delete %.100s%s",
-                       top, top,
-                       contains(top, "/member/snap/db") ? MEMBER_DIR_MARKER " to import etcd's files again"
-                                                        : "/member to start with an empty store");
-    if (!contains(top, "/member") || access(path_add(top, "/member/snap/db").text, F_OK) == 0)
-        return 0;
-    if (errno != ENOENT)
+    if (!has_db && errno != ENOENT && contains(top, "/member"))
         return file_failed(why, "access", path_add(top, "/member/snap/db").text);
-    return why_set(why, ERR_NOT_FOUND,
-                   "%.200s/member exists, but contains no etcd database: mount or restore it, or remove it to start "
-                   "with an empty store",
-                   top);
+    if (m->marker_id != 0 && !m->is_stale)
+        return why_set(why, ERR_NOT_FOUND,
+                       "%.100s/member has raftd's marker, but its data in raftd-data is missing: mount or restore that "
+                       "directory, or delete %.100s%s",
+                       top, top, to_reset);
+    if (m->marker_id != 0)
+        why_set(&cause, 0, "the marker in member belongs to other data: delete %.60s%s", top, to_reset);
+    else if (!has_db && contains(top, "/member") && !contains(top, GUARD))
+        why_set(&cause, 0,
+                "%.80s/member exists, but contains no etcd database or marker: mount or restore it, or remove it to "
+                "start with an empty store",
+                top);
+    else
+        return 0;
+    if (m->is_stale)
+        return explain_lost_marker(m, ERR_NOT_FOUND, cause.text, why);
+    return why_set(why, ERR_NOT_FOUND, "%s", cause.text);
 }
 
 int member_dir_inspect(struct member_dir *m, const char *top, struct why *why)
@@ -146,8 +172,7 @@ int member_dir_inspect(struct member_dir *m, const char *top, struct why *why)
         err = read_id(top, MARKER_FILE, &m->marker_id, why);
     if (err != 0)
         return err;
-    const bool is_partly_moved = is_in_top(m) && has_old(m, m->data_id);
-    m->is_stale = m->data_id != 0 && (m->data_id != m->marker_id || is_partly_moved);
+    m->is_stale = m->data_id != 0 && (m->data_id != m->marker_id || is_partly_moved(m));
     m->brings_back = has_old(m, m->marker_id) && (m->is_stale || is_blank(m));
     if (!m->is_stale && !m->brings_back && has_files(m->current.text))
         return 0;
@@ -159,13 +184,48 @@ int member_dir_inspect(struct member_dir *m, const char *top, struct why *why)
     return 0;
 }
 
+static bool is_data_of(const char *path, const char *top)
+{
+    struct stat given, inner;
+
+    if (stat(path, &given) != 0 || stat(path_add(top, MEMBER_DIR_DATA).text, &inner) != 0)
+        return false;
+    return given.st_dev == inner.st_dev && given.st_ino == inner.st_ino;
+}
+
+/* Returns the --data-dir of `path`, which may be raftd-data itself, even as a symbolic link. */
+__attribute__((noinline)) static struct path top_of(const char *path)
+{
+    struct path top = path_parent(path);
+
+    if (!is_data_of(path, top.text))
+        top = path_add(path, "/..");
+    return is_data_of(path, top.text) ? top : path_add(path, "");
+}
+
+struct path member_dir_find_data(const char *path, struct why *warning)
+{
+    struct member_dir m;
+
+    (void)member_dir_inspect(&m, top_of(path).text, NULL);
+    const bool is_top = strcmp(m.top.text, path) == 0;
+    const struct path *found = is_top && m.brings_back ? &m.source : &m.current;
+    if (!contains(found->text, "/raftd"))
+        return path_add(path, "");
+    if (m.is_stale && found == &m.current)
+        explain_lost_marker(&m, 0, "the directory member was deleted or replaced, so a start does not serve this data",
+                            warning);
+    return path_add(is_top ? found->text : path, "");
+}
+
 /* ---- setting data aside ---- */
 
 static int move(const char *from, const char *to, struct why *why)
 {
-    if (rename(from, to) != 0)
-        return why_set(why, err_from_errno(errno), "cannot move %.150s to %.150s: %s", from, to, strerror(errno));
-    return file_explain(why, dir_sync_parent(to), "sync the directory of", to);
+    if (rename(from, to) == 0)
+        return file_explain(why, dir_sync_parent(to), "sync the directory of", to);
+    return why_set(why, err_from_errno(errno), "cannot move %.100s to %.100s: %s%s", from, to, strerror(errno),
+                   errno == EBUSY ? "; if it is a mount point, move its contents yourself; " MANUAL : "");
 }
 
 static int is_movable(const struct dirent *e)
@@ -200,6 +260,22 @@ static int remove_durably(const char *directory, const char *name, struct why *w
     return file_explain(why, err != 0 ? err : dir_sync(directory), "remove", path.text);
 }
 
+/* The name is taken if the operator has put back a copy of data that was set aside before. */
+static int free_old_name(const struct member_dir *m, struct why *why)
+{
+    if (!has_old(m, m->data_id) || is_partly_moved(m))
+        return 0;
+    return move(old_path(m, m->data_id).text, old_path(m, clock_random_id()).text, why);
+}
+
+/* When the data is served again, a --force-new-cluster in the flags was meant for other data. */
+static int disable_force_flag(const char *directory, struct why *why)
+{
+    const struct path path = path_add(directory, MEMBER_DIR_FORCED);
+
+    return file_explain(why, file_save(path.text, "", 0), "write", path.text);
+}
+
 /* Without its ID, the data is served again if the operator renames it to raftd-data. */
 static int set_aside(const struct member_dir *m, struct why *why)
 {
@@ -207,6 +283,10 @@ static int set_aside(const struct member_dir *m, struct why *why)
     const char *current = m->current.text;
     int err = remove_durably(current, "/ballast", why); /* the next member needs that space */
 
+    if (err == 0)
+        err = disable_force_flag(current, why);
+    if (err == 0)
+        err = free_old_name(m, why);
     if (err == 0)
         err = is_in_top(m) ? move_each_file(current, old.text, why) : move(current, old.text, why);
     if (err == 0)
@@ -285,14 +365,12 @@ static int write_ids(const struct member_dir *m, struct why *why)
     return err != 0 ? err : write_id(m->datadir.text, ID_FILE, id, why);
 }
 
-int member_dir_mark(const struct member_dir *m, struct why *why)
+static int tie_to_marker(const struct member_dir *m, struct why *why)
 {
     struct datadir *d = NULL;
     struct why cause = {""};
     int err = 0;
 
-    if (contains(m->datadir.text, ID_FILE))
-        return 0;
     err = datadir_open(m->datadir.text, "raftd etcd", &d, why);
     if (err != 0)
         return err;
@@ -306,6 +384,26 @@ int member_dir_mark(const struct member_dir *m, struct why *why)
         return 0;
     }
     return err != 0 ? why_set(why, err, "%s", cause.text) : 0;
+}
+
+/* An etcd that was killed may have left a file of the guard's name. */
+static void create_guard(const char *top)
+{
+    const struct path guard = path_add(top, GUARD);
+    struct why why = {""};
+
+    (void)unlink(guard.text);
+    if (dir_make_with_parents(guard.text, &why) != 0)
+        log_warn("etcd is not kept from starting on this directory: error=\"%s\"", why.text);
+}
+
+int member_dir_mark(const struct member_dir *m, struct why *why)
+{
+    const int err = contains(m->datadir.text, ID_FILE) ? 0 : tie_to_marker(m, why);
+
+    if (err == 0 && contains(m->top.text, MARKER_FILE))
+        create_guard(m->top.text);
+    return err;
 }
 
 struct path member_dir_required_marker(const char *top, const char *datadir)

@@ -10,6 +10,7 @@
 #include "cmd/as_etcd/as_etcd.h"
 #include "cmd/as_etcd/etcd_takeover.h"
 #include "cmd/limits.h"
+#include "cmd/offline/recover.h"
 #include "cmd/options/options.h"
 #include "store/datadir.h"
 #include "store/disk/file.h"
@@ -158,6 +159,14 @@ static bool has_data(struct as_etcd *e, const struct options *o)
     return is_member;
 }
 
+/* Forcing a restored member that is alone would only remove its split-brain protection. */
+static bool obeys_force_flag(const struct member_dir *m)
+{
+    if (m->brings_back || contains(m->source.text, MEMBER_DIR_FORCED))
+        return false;
+    return !recover_is_restored_alone(m->source.text);
+}
+
 static int translate_directory(struct as_etcd *e, struct options *o, struct why *why)
 {
     const char *given = flags_get(&e->flags, "data-dir");
@@ -177,7 +186,7 @@ static int translate_directory(struct as_etcd *e, struct options *o, struct why 
     const bool is_member = has_data(e, o);
     o->expects_data = has_etcd_data || is_member || e->dir_err != 0;
     o->has_force_flag = flags_get(&e->flags, "force-new-cluster") != NULL;
-    o->forces_new_cluster = o->has_force_flag && is_member && !contains(source, AS_ETCD_FORCED_FILE);
+    o->forces_new_cluster = o->has_force_flag && is_member && obeys_force_flag(&e->dir);
     e->is_restored = e->is_restored && !o->forces_new_cluster;
     return 0;
 }

@@ -244,7 +244,8 @@ static bool has_local_client_url(const struct as_etcd *e)
 }
 
 /* A member with data uses --initial-cluster only to admit the listed servers, to rejoin, and after
- * a restore to detect other clusters. The list may be outdated or invalid. */
+ * a restore or --force-new-cluster to detect other clusters. The list may be outdated or
+ * invalid. */
 static void list_seeds(struct as_etcd *e, struct options *o)
 {
     struct view list = list_of(e, "initial-cluster", "");
@@ -257,7 +258,7 @@ static void list_seeds(struct as_etcd *e, struct options *o)
         if (!is_self && take_url(&url, "initial-cluster", &peer, NULL) == 0 && !is_same(&peer, &e->peer))
             add_member(e, &peer);
     }
-    o->join = (e->is_restored || o->rejoin) && e->members[0] != '\0' ? e->members : NULL;
+    o->join = (e->is_restored || o->forces_new_cluster || o->rejoin) && e->members[0] != '\0' ? e->members : NULL;
     o->rejoin = o->rejoin && o->join != NULL;
     o->learner = o->learner && o->join != NULL;
 }

@@ -336,7 +336,7 @@ int convert_main(int argc, char **argv)
 
     if (status != SUBCOMMAND_RUNS)
         return status;
-    if (etcd_file_refuse_directory(as_etcd_find_datadir(arguments[0]).text))
+    if (etcd_file_refuse_directory(member_dir_find_data(arguments[0], NULL).text))
         return EXIT_FAILURE;
     c.source = arguments[0];
     c.target = arguments[1];

@@ -19,7 +19,7 @@
 #include "base/err.h"
 #include "base/logger.h"
 #include "base/text.h"
-#include "cmd/as_etcd/as_etcd.h"
+#include "cmd/as_etcd/member_dir.h"
 #include "cmd/limits.h"
 #include "cmd/offline/new_cluster.h"
 #include "cmd/offline/salvage.h"
@@ -155,9 +155,19 @@ static int open_corrupt_store(struct recovery *r, struct why *why)
     return why_set(why, err, "%s", cause.text);
 }
 
-static int open_all(const char *path, struct recovery *r, struct why *why)
+static int read_members(struct recovery *r, struct why *why)
 {
     const struct log_state *s = &r->state;
+
+    r->members = r->position.members;
+    r->config_index = MAX(r->position.config_index, s->config_count > 0 ? s->configs[s->config_count - 1] : 0);
+    if (r->config_index > r->position.config_index)
+        return log_read_members(r->log, r->config_index, &r->members, why);
+    return 0;
+}
+
+static int open_all(const char *path, struct recovery *r, struct why *why)
+{
     int err;
 
     /* Unlike a start, this does not create a missing directory. */
@@ -179,11 +189,7 @@ static int open_all(const char *path, struct recovery *r, struct why *why)
     err = r->salvages ? open_corrupt_store(r, why) : open_store(r, why);
     if (err != 0)
         return err;
-    r->members = r->position.members;
-    r->config_index = MAX(r->position.config_index, s->config_count > 0 ? s->configs[s->config_count - 1] : 0);
-    if (r->config_index > r->position.config_index)
-        return log_read_members(r->log, r->config_index, &r->members, why);
-    return 0;
+    return read_members(r, why);
 }
 
 static const char *name_of(struct recovery *r, raft_id id)
@@ -596,6 +602,33 @@ int recover_force_new_cluster(const char *datadir, struct why *why)
     return err;
 }
 
+/* The salvage reader is the only way to open a store without writing to it. */
+static int read_without_changes(struct recovery *r, struct why *why)
+{
+    int err = log_store_open_read_only(datadir_path(r->datadir, DATADIR_LOG), OFFLINE_MAX_SIZE, &r->log, why);
+
+    if (err == 0)
+        err = log_store_state(r->log, &r->state);
+    if (err == 0)
+        err = kv_salvage_open(datadir_path(r->datadir, DATADIR_KV), &r->corrupt, &r->position, why);
+    return err != 0 ? err : read_members(r, why);
+}
+
+bool recover_is_restored_alone(const char *datadir)
+{
+    struct recovery *r = xcalloc(1, sizeof *r);
+    struct why ignored;
+    bool is_alone = false;
+
+    if (datadir_open_read_only(datadir, &r->datadir, &ignored) == 0 && datadir_identity(r->datadir)->is_restored)
+        is_alone = read_without_changes(r, &ignored) == 0 && r->members.count == 1 && r->members.removed_count == 0;
+    kv_salvage_close(r->corrupt);
+    log_store_close(r->log);
+    datadir_close(r->datadir);
+    free(r);
+    return is_alone;
+}
+
 /* ---- the command ---- */
 
 /* `text` may be NULL. False: a line on stderr has the error. */
@@ -644,12 +677,18 @@ int recover_main(int argc, char **argv)
                 above_text != NULL ? "-above" : "-before");
         return SUBCOMMAND_USAGE;
     }
+    datadir = member_dir_find_data(operand, &why);
+    if (why.text[0] != '\0' && (forced || salvages)) {
+        fprintf(stderr, "raftd: %s\n", why.text);
+        return EXIT_FAILURE;
+    }
+    if (why.text[0] != '\0')
+        fprintf(stderr, "raftd: warning: %s\n", why.text);
     guard_install();
     r = xcalloc(1, sizeof *r);
     r->before = before;
     r->salvages = salvages;
     salvage_report_init(&r->report);
-    datadir = as_etcd_find_datadir(operand);
     err = open_all(datadir.text, r, &why);
     r->salvages_alone = err == 0 && salvages && !has_other_members(r);
     if (err == 0 && !salvages)

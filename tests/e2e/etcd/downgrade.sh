@@ -45,7 +45,7 @@ serves "which is no reset after an upgrade" "$current" 1
 begin_with_etcd
 serves "a takeover by 0.5.0" "$old" etcd
 serves "is upgraded" "$current" 1
-check "without a marker" [ ! -e m1/member/snap/.touch ]
+check "without a marker" [ ! -e m1/member/snap/raftd-marker ]
 rm -r m1/member
 serves "and deleting member is no reset" "$current" 1
 

@@ -45,9 +45,32 @@ for n in 1 2; do
     as_etcd $n "$(listing_of 1 2 3)" $force
     await $n
     equals "member $n stays in its cluster" "3 0" "$(member_count $n) $(copies $n)"
-    eventually "and reports the flag" 20 reports_condition $n force_new_cluster_ignored
+    check "and reports the flag at once" reports_condition $n force_new_cluster_ignored
 done
-matches "raftctl status shows it" "$force is still set" "$(ctl 3 status)"
+matches "raftctl status shows it" "$force is still set.*raftd recover -force-new-cluster" "$(ctl 3 status)"
+
+# ---- the flag was meant for other data ----
+
+kill9 3
+mv m3/member member3
+prepare 3 $force
+cp -a m3 reset3
+rm -r m3/member && mv member3 m3/member
+as_etcd 3 "$(listing_of 1 2 3)" $force
+await 3
+equals "data that comes back stays in its cluster" "3 0" "$(member_count 3) $(copies 3)"
+curl -sfL -m "$patience" -o backup "$(url 1)/backup"
+kill9 3
+mv m3 kept3 && mv reset3 m3
+rm -r m3/raftd-data && mv m3/raftd-data.old-* m3/raftd-data
+matches "also if it is renamed" 'goes on as member' "$(dry_run 3 $force)"
+restore 3
+as_etcd 3 "$(listing_of 1 2 3)" $force
+eventually "a restored member keeps its split-brain protection" 20 reports_condition 3 restored_apart
+wipe 3
+mv kept3 m3
+as_etcd 3
+await 3
 
 # ---- the survivor of a raftd cluster ----
 
@@ -64,6 +87,9 @@ await 2
 equals "the survivor has the data" raftd "$(value_at 2 a)"
 equals "is alone, and has kept its original files" "1 1" "$(member_count 2) $(copies 2)"
 check "its revision has increased" [ "$(at 2 get a -w fields | sed -n 's/"Revision" : //p')" -gt "$revision" ]
+as_etcd 3 "$(listing_of 1 2 3)" $force
+eventually "a second member with the flag reports the split" 20 reports_condition 3 other_cluster
+kill9 3
 as_etcd 1 "$(listing_of 1 2 3)"
 eventually "an old member does not belong to the new cluster" 20 reports_condition 2 other_cluster
 equals "which continues" OK "$(at 2 put a forced)"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# DATA-DIR/member is a marker on which etcd does not start. Deleting or replacing it resets the
+# DATA-DIR/member has a marker, and etcd does not start on it. Deleting or replacing it resets the
 # member, and keeps the old data.
 . "$(dirname "$0")/servers.sh"
 need_programs etcd etcdctl
@@ -7,7 +7,8 @@ begin 21
 use_memory
 cd "$dir" || exit 1
 export ETCD_ELECTION_TIMEOUT=300 ETCD_HEARTBEAT_INTERVAL=30
-marker=member/snap/.touch
+marker=member/snap/raftd-marker
+guard=member/snap/.touch
 
 serve() { as_etcd 1 "$@" && await 1; }
 files() { find m1 -type f -exec cksum {} + | sort; }
@@ -27,7 +28,7 @@ etcd_refuses() { # WHAT FLAG...
     real_etcd 1 "${@:2}"
     eventually "etcd exits on $1" 20 ended 1
     [ -z "${pids[1]:-}" ] || kill9 1
-    check "because of the marker" logs 1 "$marker"
+    check "because of the guard" logs 1 "$guard"
     equals "and changes no file" "$before" "$(files)"
 }
 
@@ -52,20 +53,28 @@ check "verify accepts --data-dir" has_one_key m1
 matches "and so does recover" 'store +1 key' "$("$raftd" recover m1)"
 equals "raftd-data itself causes no warning" "" "$("$raftd" verify m1/raftd-data 2>&1 >/dev/null)"
 cp -a m1 deleted && rm -r deleted/member
+cp -a m1 cold
 
 mv m1/raftd-data away
 refuses "a marker without its data" 'data in raftd-data is missing'
 mv away m1/raftd-data
 mv m1/member first-member && mkdir m1/member
-refuses "an empty mount point" 'contains no etcd database'
-mkdir -p m1/$marker && echo nonsense >m1/$marker/README
-refuses "a corrupt marker" 'README is corrupt'
+refuses "an empty mount point" "contains no etcd database.*intact data in m1/raftd-data, copy .* to m1/$marker"
+mkdir m1/member/snap && echo 0123456789abcdef >m1/$marker
+refuses "another member's marker" 'belongs to other data.*intact data in m1/raftd-data'
+echo nonsense >m1/$marker
+refuses "a corrupt marker" 'raftd-marker is corrupt'
 rm -r m1/member
 
 # ---- deleting it ----
 
 matches "the check announces a reset" 'sets this data aside.*makes a new cluster.*status 0' "$(dry_run)"
 matches "verify warns" 'member was deleted or replaced' "$("$raftd" verify m1 2>&1)"
+equals "convert warns once" 1 "$("$raftd" convert m1 stale.db 2>&1 | grep -c 'member was deleted')"
+for path in m1 m1/raftd-data/; do
+    matches "recover refuses to change $path" "copy .*$marker.*status 1" \
+        "$("$raftd" recover -force-new-cluster $path 2>&1 || echo "status $?")"
+done
 flock m1/raftd-data "$raftd" etcd "${flags[@]}" 2>locked.out
 check "data that is in use is not moved" grep -q 'in use by another process' locked.out
 serve
@@ -74,7 +83,7 @@ check "the old data is intact" has_one_key m1/raftd-data.old-*
 at 1 put a second >/dev/null
 rm -r m1/member
 eventually "a running member stops if its marker is deleted" 20 ended 1
-check "and names the marker" logs 1 "$marker/README was removed"
+check "and names the marker" logs 1 "$marker was removed"
 serve
 check "the member reports the old data" reports_condition 1 data_set_aside
 matches "with its size" 'before 2 resets of this member uses [1-9][0-9]* MiB' "$(ctl 1 status)"
@@ -93,10 +102,22 @@ eventually "one old directory remains" 20 reports_condition 1 data_set_aside
 rm -r m1/raftd-data.old-*
 eventually "the condition ends when it is deleted" 20 lacks_condition 1 data_set_aside
 stop 1
+rm m1/member/snap/*
+check "deleting the visible files is a reset too" prepare 1
+check "which keeps the data" has_one_key m1/raftd-data.old-*
+
+# A copy from before a reset is put back, and is reset again.
+resets_twice() { # TEMPLATE
+    rm -rf m1 && cp -a "$1" m1 && rm -r m1/member && prepare 1 &&
+        rm -r m1/member m1/raftd-data && cp -a "$1/." m1 && prepare 1 && [ "$(old_count)" = 1 ] &&
+        rm -r m1/member && prepare 1 && [ "$(old_count)" = 2 ] &&
+        for old in m1/raftd-data.old-*; do has_one_key "$old" || return 1; done
+}
+check "the same data can be set aside twice" resets_twice cold
 
 # ---- etcd's directory, and replacing it by a restored one ----
 
-mv m1 used
+rm -r m1 && cp -a cold used
 real_etcd 1
 eventually "etcd accepts a write" 20 at 1 put a saved
 at 1 snapshot save etcd.db >/dev/null
@@ -106,16 +127,22 @@ serve
 equals "raftd takes over" etcd "$(value_at 1 a)"
 at 1 put a raftd >/dev/null
 stop 1
+rmdir m1/$guard
+serve
+equals "a copy without dot files keeps raftd's data" raftd "$(value_at 1 a)"
+stop 1
 etcd_refuses "a directory that raftd took over"
 mv m1/raftd-data away
 refuses "a takeover that has lost its data" "delete m1/$marker to import"
 mv away m1/raftd-data
 cp -a m1 taken
 
-rm -r m1/$marker
+rmdir m1/$guard
 real_etcd 1
-eventually "etcd starts without the marker" 20 at 1 put a reverted
+eventually "etcd starts without the guard" 20 at 1 put a reverted
 stop 1
+refuses "etcd's changes" "have changed.*delete m1/$marker"
+rm m1/$marker
 serve
 equals "raftd then imports etcd's data again" reverted "$(value_at 1 a)"
 at 1 put a kept >/dev/null
@@ -136,6 +163,9 @@ for template in used taken; do
     stop 1
 done
 
+rm -r m1 && cp -a cold m1 && cp -a restored/member m1
+refuses "a restored directory that was copied over the marker" "both etcd and raftd.*delete m1/$marker"
+
 # ---- raftd restore into --data-dir itself ----
 
 restore 1
@@ -143,17 +173,20 @@ serve
 equals "a restored directory is served" first "$(value_at 1 a)"
 stop 1
 etcd_refuses "a restored directory"
+cp -a m1 flat-cold
 mv m1/member flat-member
+matches "verify warns of its lost marker" 'member was deleted or replaced' "$("$raftd" verify m1 2>&1)"
 echo notes >m1/notes
 cp -a m1 flat
 serve
 equals "it is reset in the same way" "" "$(value_at 1 a)"
 matches "only raftd's files are moved" '^member notes raftd-data raftd-data.old-[0-9a-f]+$' "$(cd m1 && echo *)"
 stop 1
+check "it too can be set aside twice" resets_twice flat-cold
 
 # ---- a kill or a full disk at each step ----
 
-is_marked() { prepare 1 && cmp -s "m1/$marker/README" m1/raftd-data/scratch.etcd-marker; }
+is_marked() { prepare 1 && cmp -s "m1/$marker" m1/raftd-data/scratch.etcd-marker; }
 is_reset() { is_marked && [ "$(old_count)" = 1 ] && has_one_key m1/raftd-data.old-*; }
 is_empty() { is_reset && [ ! -e m1/raftd-data/kv ] && [ ! -e m1/kv ]; }
 is_imported() { is_reset && has_one_key m1/raftd-data; }
@@ -181,13 +214,18 @@ if may_mount; then
     head -c 64M /dev/zero >m1/filler 2>/dev/null
     check "a full disk does not keep an upgraded member from starting" prepare 1
     umount m1
+    cp -a deleted/. m1
+    mount --bind m1/raftd-data m1/raftd-data
+    prepare 1
+    check "a reset of a mount point gives advice" grep -q 'mount point, move its contents' prepare.log
+    umount m1/raftd-data
 else
     skip_part "a full disk needs root and namespaces"
 fi
 
 # ---- a cluster ----
 
-export ETCD_ELECTION_TIMEOUT=1000
+export ETCD_ELECTION_TIMEOUT=500
 wipe 1
 serve
 for n in 2 3; do
@@ -207,4 +245,5 @@ eventually "it is removed" 20 at 2 member remove "$(wait_for "$patience" write_u
 eventually "and added" 20 at 2 member add m1 --peer-urls "$(peer 1)"
 serve "$(listing_of 1 2 3)" --initial-cluster-state=existing
 equals "and then joins as a new member" cluster "$(value_at 1 a)"
+wipe 1 2 3
 finish

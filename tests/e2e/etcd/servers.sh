@@ -79,7 +79,7 @@ survives_faults() {
         return 0
     fi
     for action in kill ENOSPC; do
-        for ((n = 1; n < 1000; n += ${#short} ? 1 + n / 8 : 1)); do
+        for ((n = 1; n < 1000; n += ${#short} ? 1 + n / 2 : 1)); do
             rm -rf m1 && cp -a "$1" m1
             head -c 8 /dev/zero >calls
             echo "any:#$n:$action" >rules

@@ -17,7 +17,7 @@ URL, PEER_URL, UNUSED_URL = ("http://127.0.0.1:" + os.environ[name] for name in 
 HOME = pathlib.Path(os.environ["DIR"], "case")
 DATA = HOME / "data"
 DB, WAL, OWN, DRAFT = (DATA / name for name in ("member/snap/db", "member/wal", "raftd-data", "raftd-data.import"))
-MARKER = DATA / "member/snap/.touch"
+MARKER = DATA / "member/snap/raftd-marker"
 RAFTD_LOG, ETCD_LOG = HOME.parent / "node.1.log", HOME.parent / "etcd.out"
 RAFTD = [os.environ["PROGRAM"], "etcd"]
 ETCD = [os.environ.get("TAKEOVER_ETCD", "etcd"), "--backend-batch-interval=1h", "--bcrypt-cost=4",

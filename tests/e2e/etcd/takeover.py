@@ -15,13 +15,14 @@ from single import (CLUSTER, DATA, DB, DRAFT, ETCD, EVERYTHING, HOME, KEYS, MARK
 
 
 def checksums():
-    files = (path for path in (DATA / "member").rglob("*") if path.is_file() and path.parent != MARKER)
+    files = (path for path in (DATA / "member").rglob("*") if path.is_file() and path != MARKER)
     return {path: zlib.crc32(path.read_bytes()) for path in files}
 
 
 def remove_marker():
     """Leaves the directory as release 0.5.0 creates it."""
-    shutil.rmtree(MARKER)
+    MARKER.unlink()
+    (MARKER.parent / ".touch").rmdir()
     (OWN / "scratch.etcd-marker").unlink()
 
 
