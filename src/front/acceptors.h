@@ -1,4 +1,4 @@
-/* acceptors.h -- private to src/front: accepts new connections from the listeners' queues.
+/* acceptors.h -- private to src/front: accepts new connections on the listening sockets.
  *
  * If no descriptor is left for a new connection, the connections that have been idle longest are
  * closed. If none is idle, accepting is paused, and new connections wait in the kernel's queue. The

@@ -2,8 +2,9 @@
  * functions, called steps (request.h).
  *
  * The event loop receives most bodies in full before the first step. Otherwise the body is
- * "pending", and there are two ways to receive the rest. A step can move to a worker thread and
- * block there, or it can defer the request, which then waits in the event loop.
+ * "pending", and there are two ways to receive the rest. The handler can continue in a worker
+ * thread and block there. Or it can "defer" the request, which then waits in the event loop without
+ * blocking.
  *
  * "100 Continue" is sent only when a step requests the body. A client that waits for it therefore
  * sends no body if the request is rejected for its length or its path. If a response is sent before
@@ -24,12 +25,14 @@ bool http_body_is_pending(const struct http_request *r);
 bool http_body_exceeds(const struct http_request *r, uint64_t limit);
 
 /* Receives the whole body into r->body.received. Returns ERR_TOO_LONG if it is longer than `limit`
- * bytes, or ERR_CLOSED if it is malformed, incomplete or late (see r->shared.body_end). */
+ * bytes, or ERR_CLOSED if it is malformed, incomplete or late. r->shared.body_end then gives the
+ * reason. */
 int http_body_receive(struct http_request *r, uint64_t limit);
 
 /* Reads up to `size` bytes of a body that is too large to keep in memory. `offset` must be the
  * number of bytes read so far. Sets *got to the number of bytes read, which is 0 at the end of the
- * body. Returns ERR_CLOSED like http_body_receive. Only a worker may call this function. */
+ * body. Returns ERR_CLOSED if the body is malformed, incomplete or late. Only a worker may call
+ * this function. */
 int http_body_read(struct http_request *r, uint64_t offset, void *out, size_t size, size_t *got);
 
 /* These receive the pending body of a deferred request without blocking. First call

@@ -36,7 +36,7 @@ enum client_state {
     CLIENT_RELAYING,  /* a worker is handling the request */
     CLIENT_RESPONDED, /* the response is complete, and is being sent */
     CLIENT_STREAMING, /* the response is open-ended, and the request is freed (stream.c) */
-    CLIENT_LENT,      /* like STREAMING, but the socket and output are lent to a pusher */
+    CLIENT_LENT,      /* like STREAMING, but a pusher is using the socket and output */
     CLIENT_HTTP2,     /* the connection carries concurrent requests (http2.c) */
     CLIENT_LINGERING, /* the last response has been sent; further input is discarded */
     CLIENT_CLOSED,    /* the socket is closed, but a worker may still hold the request */
@@ -49,14 +49,14 @@ struct client_socket {
     bool may_read;       /* true if input may be waiting; if false, wait for an epoll event */
     bool is_half_closed; /* true if the client has closed its side of the connection */
     bool is_exhausted;   /* true if the client is half-closed and all its input was received */
-    struct bytes output; /* the kernel has taken the first `sent` bytes of this buffer */
+    struct bytes output; /* the buffered output; its first `sent` bytes have been sent */
     size_t sent;
     uint64_t progress_ms;   /* when a byte was last transferred in either direction */
-    uint64_t written_bytes; /* the total that the kernel has taken */
-    /* The part of written_bytes that the client's TCP had acknowledged at the last clients_tick. */
+    uint64_t written_bytes; /* total bytes written to the socket */
+    /* How many of written_bytes the client's TCP had acknowledged at the last timeout check. */
     uint64_t delivered_bytes;
-    /* The estimated time by which a slow client has read the delivered bytes from its own socket
-     * buffer. */
+    /* The estimated time by which a slow client will have read the acknowledged bytes from its own
+     * socket buffer. */
     uint64_t reading_until_ms;
 };
 
@@ -66,7 +66,7 @@ struct arrival {
     uint64_t began_ms;
     uint64_t bytes;  /* bytes received for this request */
     size_t searched; /* input bytes already searched for the end of the headers */
-    size_t gathered; /* input bytes that hold the body gathered by the event loop */
+    size_t gathered; /* input bytes that hold the part of the body received so far */
     struct chunks chunks;
 };
 
@@ -78,34 +78,38 @@ struct client {
     struct arrival arrival;
     struct http_request *request; /* NULL if the connection is idle, or is not HTTP/1.1 */
     struct relay *relay;          /* the connection to the request's worker (relay.h), or NULL */
-    struct stream *stream;        /* set in CLIENT_STREAMING and CLIENT_LENT */
-    struct http2 *http2;          /* set in CLIENT_HTTP2 */
+    struct stream *stream;        /* the open-ended response, in CLIENT_STREAMING and CLIENT_LENT */
+    struct http2 *http2;          /* the HTTP/2 session, in CLIENT_HTTP2 */
     struct {
         uint64_t began_ms;
-        unsigned pause_ms; /* the time without input after which lingering ends */
+        unsigned pause_ms; /* in CLIENT_LINGERING, close after this long without input */
     } linger;
 
     struct event_source source;
     struct garbage garbage;
-    TAILQ_ENTRY(client) link;    /* in clients.all */
-    STAILQ_ENTRY(client) queued; /* in the queue for workers, while QUEUED */
-    LIST_ENTRY(client) woken;    /* in clients.woken, while `is_woken` */
+    TAILQ_ENTRY(client) link;    /* link in the list of all clients */
+    STAILQ_ENTRY(client) queued; /* link in the queue for workers, in CLIENT_QUEUED */
+    LIST_ENTRY(client) woken;    /* link in clients.woken, while `is_woken` is true */
     bool is_woken;
-    struct socket_peer peer; /* never changes, so workers may read it */
+    struct socket_peer peer; /* the client's address; never changes, so workers may read it */
     /* The client's certificate, or NULL if it presented none. The field is set before the first
      * request and never changes afterwards, so workers may read it. */
     struct certificate *certificate;
-    unsigned tls_generation; /* http.tls_generation when the certificate's CA was last checked */
+    /* The version of the server's TLS settings (http.tls_generation) against which the
+     * certificate's CA was last checked. */
+    unsigned tls_generation;
 };
 
 /* The event loop's state for all clients. */
 struct clients {
-    TAILQ_HEAD(client_list, client) all; /* ordered by their last response, oldest first */
+    /* All clients, ordered by the time of their last response, oldest first. */
+    TAILQ_HEAD(client_list, client) all;
+    /* The clients that client_wake has scheduled for a call of client_advance. */
     LIST_HEAD(woken_list, client) woken;
     uint64_t buffered_bytes;     /* the total buffered output of all clients */
     struct http_request *spares; /* unused request structs, which idle connections share */
     unsigned spare_count;
-    uint8_t scratch[65536]; /* holds input briefly, until it is passed on or discarded */
+    uint8_t scratch[65536]; /* a receive buffer that all clients share; holds input only briefly */
 };
 
 /* ---- client.c: opening, advancing and closing ---- */
@@ -115,7 +119,7 @@ void clients_close_all(struct clients *all);
 void clients_free(struct clients *all);
 
 void client_open(struct loop *l, const struct listener *listener, int fd);
-/* Advances the connection as far as its input and output allow. */
+/* Reads requests, runs their handlers and sends responses, until the connection has to wait. */
 void client_advance(struct client *c);
 /* Schedules a call of client_advance just before the event loop next waits for events. The delay
  * lets many responses share one system call. */
@@ -126,7 +130,7 @@ void client_close(struct client *c);
 
 /* ---- client_socket.c: input and output ---- */
 
-/* Records the events that epoll has reported. */
+/* Updates c->socket from the events that epoll has reported for it. */
 void client_record_events(struct client *c, uint32_t events);
 /* Returns whether the client's certificate was valid at the handshake, but has since expired or its
  * CA is no longer trusted. If so, it logs the reason, and the caller must close the connection.
@@ -137,14 +141,15 @@ int client_receive(struct client *c, void *data, size_t size);
 /* Sends as much as the kernel accepts, and buffers the rest as output. */
 void client_write(struct client *c, struct view data);
 void client_queue(struct client *c, struct view data); /* buffers the data without sending */
-/* Both send the buffered output, and return whether all of it has been sent. client_flush also
- * frees the buffer once it is sent. client_send_output does not, so that a pusher may call it. */
+/* Both send the buffered output, and return whether all of it has been sent. client_flush then also
+ * frees the output buffer, which only the event loop may do. A pusher calls client_send_output. */
 bool client_send_output(struct client *c, uint64_t now_ms);
 bool client_flush(struct client *c);
 void client_close_socket(struct client *c);
 
 /* ---- client_timeouts.c ---- */
 
+/* Checks the timeouts of all clients, and disconnects those that are too slow or idle. */
 void clients_tick(struct clients *all);
 /* Returns whether the client has no request, and has been silent long enough that it may be closed
  * to free its descriptor. */

@@ -1,8 +1,8 @@
 /* http.h -- the HTTP server for clients: its ports, limits, startup and shutdown.
  *
  * src/front handles connections, TLS, HTTP/1.1 and HTTP/2, but knows nothing of paths or keys. A
- * protocol registers a table of callbacks for a port (request.h, http2.h), and keeps its own state
- * behind a pointer.
+ * "protocol" is an API that the server serves, such as the HTTP API or gRPC. It registers a table
+ * of callbacks for a port (request.h, http2.h), together with a pointer to its own state.
  *
  * One thread, the event loop (loop.h), owns all client connections and runs the handlers that never
  * block. Other handlers run in a fixed number of workers, which are threads of the HTTP library
@@ -33,20 +33,22 @@ struct http_limits {
     unsigned pressed_ms;      /* replaces stall_ms when workers, descriptors or memory run low */
     unsigned stream_stall_ms; /* replaces stall_ms for an open-ended response */
     unsigned keep_alive_ms;   /* longest pause between two requests */
-    unsigned body_ms;         /* time for a whole request, plus 1 ms per HTTP_BYTES_A_MS bytes */
-    /* How long a watch or other open-ended request that needs a leader stays open while there is
-     * none. */
+    /* Maximum time for receiving a whole request, plus 1 ms per HTTP_BYTES_A_MS bytes received. */
+    unsigned body_ms;
+    /* Maximum time for which an open-ended request that needs a leader, such as a watch, stays open
+     * while the cluster has no leader. */
     unsigned leaderless_ms;
     /* After a connection's last response, the server discards further input until the client pauses
      * for this long, or for body_ms in total. It then closes the connection. */
     unsigned linger_ms;
-    unsigned tick_ms;      /* the interval at which the event loop checks the timeouts */
-    uint64_t memory_bytes; /* the memory budget (memory.h); 0 means no limit */
+    unsigned tick_ms; /* the interval at which the event loop checks the timeouts */
+    /* Maximum memory for all large requests and responses together (memory.h); 0 means no limit. */
+    uint64_t memory_bytes;
 };
 extern const struct http_limits http_limits_default;
 
 struct http_options {
-    unsigned workers; /* -threads */
+    unsigned workers; /* the number of worker threads (-threads) */
     struct http_limits limits;
     struct tls_context *tls;   /* the server takes ownership; NULL disables TLS */
     struct notifier *notifier; /* lets other threads wake the event loop */
@@ -57,7 +59,7 @@ struct listener {
     uint16_t port;
     const char *option; /* the option that sets the port, for error messages */
     bool is_plain;      /* true if the port has no TLS, even if the server has a TLS context */
-    /* A request goes to the first protocol whose `claims` callback accepts the path. */
+    /* The HTTP/1.1 protocols. A request goes to the first one that handles its path. */
     struct http_binding {
         const struct http_protocol *protocol;
         void *context;
@@ -73,11 +75,12 @@ struct listener {
 
 /* The buffers of one thread that runs handlers. */
 struct http_thread {
-    void *state;               /* the protocols' per-thread state, set before http_start */
+    /* Data that the protocols keep for this thread; set before http_start. */
+    void *state;
     struct bytes out;          /* output that is being prepared for a client */
     struct bytes body;         /* the request body that a worker has received */
-    int64_t date_s;            /* the time in `date`, in seconds since 1970 */
-    char date[HTTP_DATE_SIZE]; /* "Sat, 21 Nov 2026 02:07:00 GMT" */
+    int64_t date_s;            /* the time that `date` shows, in seconds since 1970 */
+    char date[HTTP_DATE_SIZE]; /* the cached Date header: "Sat, 21 Nov 2026 02:07:00 GMT" */
 };
 
 enum http_stage {
@@ -102,9 +105,10 @@ struct http {
     _Atomic enum http_stage stage;
     _Atomic uint64_t last_arrival_ms; /* when the last request arrived */
     _Atomic unsigned clients;         /* open connections */
-    _Atomic unsigned in_flight;       /* requests that http_drain waits for */
+    _Atomic unsigned in_flight;       /* unfinished requests, which a shutdown waits for */
     _Atomic unsigned busy_workers;
-    _Atomic uint64_t cut; /* connections that were closed for being slow or idle */
+    /* Number of connections that were closed because the client was slow or idle. */
+    _Atomic uint64_t cut;
 
     struct memory memory;
 

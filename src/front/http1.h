@@ -23,7 +23,8 @@ enum http1_input http1_receive(struct client *c);
 /* Stops waiting for the rest of the request, and makes the incomplete request ready for its first
  * step. */
 void http1_give_up(struct client *c, enum body_end why);
-/* Discards the finished request's input after its response, and returns to CLIENT_RECEIVING. */
+/* Prepares the connection for its next request, once a response has been sent. Discards the
+ * finished request's input, and returns to CLIENT_RECEIVING. */
 void http1_await_next(struct client *c);
 
 /* ---- http1_head.c ---- */
@@ -33,8 +34,8 @@ struct http1_origin {
     bool tls;
     uint16_t port;
 };
-/* Parses the request line and headers in head->text into the other fields of *head. The values are
- * NUL-terminated in place. */
+/* Parses the request line and headers in head->text into the other fields of *head. The header
+ * values are NUL-terminated in place. */
 void http1_parse_head(struct request_head *head, struct http1_origin origin);
 
 /* ---- request.c: the steps ---- */
@@ -47,13 +48,15 @@ void request_reset(struct client *c);
 void request_release(struct client *c); /* does nothing if the client has no request */
 void requests_free_spares(struct clients *all);
 
-void request_serve(struct client *c);   /* runs the first step */
-void request_advance(struct client *c); /* calls a deferred request's `advance` callback */
+/* Runs the first step of c->request. */
+void request_serve(struct client *c);
+/* Lets a request that waits in the event loop make progress, by calling its `advance` callback. */
+void request_advance(struct client *c);
 /* Runs a step in the event loop, and moves the client to the resulting state. */
 void request_run(struct client *c, http_step *step);
 void request_run_in_worker(struct http_request *r);
-/* Calls the protocol's `ended` callback for the client's request. Does nothing if the request has
- * not been served yet, or has already ended. */
+/* Tells the request's handler that the request is over, by calling its `ended` callback. Does
+ * nothing if the first step has not run yet, or if the handler has already been told. */
 void request_finish(struct client *c);
 
 #endif

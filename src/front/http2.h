@@ -20,10 +20,11 @@ struct http2_field {
     struct view value;
 };
 
+/* The result of a protocol's `read` callback, which produces the body of a response. */
 enum http2_body {
-    HTTP2_BODY_GOES_ON, /* call `read` again when more can be sent */
-    HTTP2_BODY_PAUSES,  /* there is no more data until http2_resume */
-    HTTP2_BODY_ENDS     /* the protocol has called http2_finish */
+    HTTP2_BODY_GOES_ON, /* the server must call `read` again when more can be sent */
+    HTTP2_BODY_PAUSES,  /* there is no more data until the protocol calls http2_resume */
+    HTTP2_BODY_ENDS     /* the body is complete, and the protocol has called http2_finish */
 };
 
 /* The callbacks of a protocol. `state` is the value that `open` returned. */
@@ -50,8 +51,8 @@ struct http2_protocol {
  * event loop iteration in which the stream is closed. */
 const char *http2_address(const struct http2_stream *s);
 const char *http2_ip(const struct http2_stream *s);
-/* Returns the estimated time by which a slow client has read the output that has reached its
- * machine. All streams of a connection share the value. */
+/* Returns the estimated time by which a slow client will have read the output that waits in its own
+ * socket buffer. All streams of a connection share the value. */
 uint64_t http2_reading_until_ms(const struct http2_stream *s);
 /* Returns the client's certificate, even an invalid one, or NULL if the client presented none. The
  * result is valid as long as the stream. */
@@ -62,6 +63,7 @@ void http2_request_reconnect(struct http2_stream *s);
 /* Sends the response headers. The body comes from the `read` callback. */
 void http2_respond(struct http2_stream *s, const struct http2_field *fields, size_t count);
 bool http2_has_responded(const struct http2_stream *s);
+/* Makes the server call `read` again, after it has returned HTTP2_BODY_PAUSES. */
 void http2_resume(struct http2_stream *s);
 
 /* Lets the client send more of the request body. Call it when the protocol has consumed the data so

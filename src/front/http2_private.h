@@ -8,8 +8,9 @@
 #include "base/bytes.h"
 #include "front/client.h"
 
-/* These two return false if the connection must end, and the caller then calls http2_end. `input`
- * holds the bytes that have been received so far. */
+/* http2_begin switches the connection to HTTP/2, and `input` holds the bytes received so far.
+ * http2_advance receives and sends whatever it can without blocking. Both return false if the
+ * connection must end, and the caller then calls http2_end. */
 bool http2_begin(struct client *c, struct view input);
 bool http2_advance(struct client *c);
 

@@ -34,8 +34,8 @@ void http_response_begin_sized(struct http_request *r, int status, uint64_t size
 /* Sends a piece of the body. Returns false if the client has disconnected. */
 bool http_response_write(struct http_request *r, struct view piece);
 /* Sends one HTTP chunk of `size` bytes over several calls, for a client that needs a long message
- * as a single chunk. Each call sends `part`. A call begins a new chunk if r->response.chunk_left is
- * 0. Otherwise it continues the current chunk, and ignores `size`. */
+ * as a single chunk. Each call sends `part`. A call begins a new chunk if the previous chunk is
+ * complete. Otherwise it continues the current chunk, and ignores `size`. */
 void http_response_write_part(struct http_request *r, struct view part, uint64_t size);
 void http_response_end(struct http_request *r);
 /* Closes the connection without the last chunk, so that the client sees that the response is
@@ -45,14 +45,15 @@ void http_response_break_off(struct http_request *r);
 /* Tests whether a client that has closed its side of the connection is still reading. It sends
  * "HTTP/1.1 " early, which is how every response begins. If the client has disconnected, its
  * machine responds with a TCP reset, and the request is abandoned. Call it in the event loop, for a
- * deferred request (request.h) whose response has not begun. */
+ * request that is waiting there and whose response has not begun. */
 void http_response_probe(struct http_request *r);
 
 /* ---- queries ---- */
 
 /* Returns the status of the response, or 0 if the response has not begun. */
 int http_response_status(const struct http_request *r);
-/* Returns the reason phrase, such as "Not Found". A new status needs a line in http_response.c. */
+/* Returns the reason phrase, such as "Not Found". To use a new status, add its phrase to
+ * http_response.c. */
 const char *http_status_reason(int status);
 /* Sends the client's buffered output, and returns whether all of it was sent. Call it in the event
  * loop. */
@@ -62,7 +63,7 @@ bool http_response_flush(struct http_request *r);
  * output. Call it in the event loop. */
 bool http_response_memory_is_short(const struct http_request *r);
 
-/* Frames a piece as a chunk in *buffer, and returns the result. */
+/* Encodes `piece` as one HTTP chunk in *buffer, and returns a view of the chunk. */
 struct view http_chunk(struct bytes *buffer, struct view piece);
 
 #endif

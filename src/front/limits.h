@@ -1,7 +1,8 @@
 /* limits.h -- limits and tuning of client connections, the event loop and the workers.
  *
- * A "step" is one function of a request's handler, and a "worker" is a thread of the HTTP library
- * civetweb in which a step may block. The "head" of a message is its first line and its headers. */
+ * A "worker" is a thread of the HTTP library civetweb. It handles the requests that may block,
+ * which the event loop passes to it over a loopback connection. The "head" of a message is its
+ * first line and its headers. */
 #ifndef FRONT_LIMITS_H
 #define FRONT_LIMITS_H
 
@@ -9,24 +10,34 @@
 
 #include "net/limits.h"
 
-/* ---- timeouts: the values of struct http_limits, which http.h documents ---- */
+/* ---- timeouts: the values of struct http_limits (http.h) ---- */
 
-#define HTTP_STALL_MS        10000
-#define HTTP_PRESSED_MS      2000
+/* Maximum time for which a client may pause in the middle of a request or response. */
+#define HTTP_STALL_MS 10000
+/* Replaces HTTP_STALL_MS while the server is short of workers, descriptors or memory. */
+#define HTTP_PRESSED_MS 2000
+/* Maximum time for which a client may stop reading an open-ended response, such as a watch. */
 #define HTTP_STREAM_STALL_MS 30000
-#define HTTP_KEEP_ALIVE_MS   75000
-#define HTTP_BODY_MS         30000
-#define HTTP_LEADERLESS_MS   5000
-#define HTTP_LINGER_MS       1000
-#define HTTP_TICK_MS         250
+/* Maximum idle time of a connection between two requests. */
+#define HTTP_KEEP_ALIVE_MS 75000
+/* Maximum time for receiving a whole request. HTTP_BYTES_A_MS extends it for large requests. */
+#define HTTP_BODY_MS 30000
+/* Maximum time for which a watch that needs a leader stays open while there is no leader. */
+#define HTTP_LEADERLESS_MS 5000
+/* After a connection's last response, the server discards further input. It closes the connection
+ * once the client has sent nothing for this long. */
+#define HTTP_LINGER_MS 1000
+/* Interval at which the event loop checks the timeouts above. */
+#define HTTP_TICK_MS 250
 /* The time limit for receiving a request is HTTP_BODY_MS, plus 1 ms for each HTTP_BYTES_A_MS bytes
  * received. For example, 64 000 bytes add one second. */
 #define HTTP_BYTES_A_MS 64
-/* Bytes per millisecond at which a slow client is assumed to read the output that has reached its
- * machine (client_timeouts.c). The manual promises to tolerate 30 KB/s. This rate is lower, to
- * allow for clients that read unevenly. */
+/* Rate, in bytes per millisecond, at which a slow client is assumed to read from its own socket
+ * buffer. The server cannot observe that reading, so it uses this rate to estimate how long it
+ * takes. The manual promises to tolerate clients that read 30 KB/s. This rate is lower, to allow
+ * for clients that read unevenly. */
 #define HTTP_READ_BYTES_A_MS 25
-/* Poll interval during a shutdown, until the clients have finished. */
+/* Interval at which a stopping server checks whether all requests have finished. */
 #define HTTP_DRAIN_POLL_MS 2
 
 _Static_assert(HTTP_PRESSED_MS <= HTTP_STALL_MS, "a shortage does not make the server more patient");
@@ -35,39 +46,53 @@ _Static_assert(HTTP_TICK_MS < HTTP_LINGER_MS && HTTP_TICK_MS < HTTP_PRESSED_MS, 
 
 /* ---- connections and descriptors ---- */
 
-#define HTTP_LISTENERS_MAX (OPTIONS_ENDPOINTS_MAX + 2) /* with -admin and -metrics */
-#define HTTP_PROTOCOLS_MAX 2                           /* protocols over HTTP/1.1 on one port */
+/* Maximum number of listening ports: those for client and metrics URLs, plus one each for -admin
+ * and -metrics. */
+#define HTTP_LISTENERS_MAX (OPTIONS_ENDPOINTS_MAX + 2)
+/* Maximum number of APIs that share one port over HTTP/1.1. */
+#define HTTP_PROTOCOLS_MAX 2
 
-/* Descriptors withheld from clients, for the log, the store, peer links and other uses. */
+/* Number of file descriptors that clients may not use. They are reserved for the log, the store,
+ * connections to other members and other uses. */
 #define HTTP_OTHER_FILES 112
-/* Descriptors withheld per worker: both ends of its connection from the event loop. */
+/* Number of file descriptors reserved for each worker: the two ends of its loopback connection. */
 #define HTTP_WORKER_FILES 2
-/* Fewest descriptors that ulimit -n must leave for clients, or the member does not start. */
+/* Minimum number of file descriptors that ulimit -n must leave for clients. With fewer, the member
+ * does not start. */
 #define HTTP_CLIENTS_MIN 16
-/* Idle connections that are closed together when descriptors run out. */
+/* Maximum number of idle connections that are closed at a time when descriptors run out. */
 #define HTTP_VICTIMS_MAX 8
 
-/* ---- work per iteration of the event loop, before it serves other clients ---- */
+/* ---- work in one iteration of the event loop, limited so that all clients are served ---- */
 
-#define LOOP_EVENTS_MAX           256          /* events per wait */
-#define LOOP_ACCEPTED_MAX         64           /* connections from one listener */
-#define LOOP_CLIENT_STEPS_MAX     100          /* state changes per client; 2 or 3 per request */
-#define HTTP2_RECEIVED_PIECES_MAX 4            /* pieces of 64 KB received from one client */
-#define HTTP2_SENT_BYTES_MAX      (256u << 10) /* bytes sent to one client in one system call */
+/* Maximum number of events that one wait in epoll returns. */
+#define LOOP_EVENTS_MAX 256
+/* Maximum number of connections accepted from one port. */
+#define LOOP_ACCEPTED_MAX 64
+/* Maximum number of state changes of one connection. A request takes 2 or 3. */
+#define LOOP_CLIENT_STEPS_MAX 100
+/* Maximum number of reads, of up to 64 KB each, from one HTTP/2 connection. */
+#define HTTP2_RECEIVED_PIECES_MAX 4
+/* Bytes of output for one HTTP/2 connection at which the server stops collecting frames, and sends
+ * them in one system call. */
+#define HTTP2_SENT_BYTES_MAX (256u << 10)
 
 /* ---- requests ---- */
 
 /* Size of the first read from a connection. Most requests fit. */
 #define HTTP_FIRST_READ_BYTES 1000
-/* Body bytes that the event loop receives before the first step: per request, and approximately for
- * all requests together. */
+/* Maximum bytes of a request's body that the event loop receives before it calls the handler. The
+ * handler must ask for the rest. */
 #define BODY_GATHERED_MAX_BYTES 65536
+/* Approximate maximum of the body bytes that all connections together receive before their handlers
+ * are called. Each connection gets an equal share. */
 #define BODY_GATHERED_ALL_BYTES (1U << 28)
 /* Bytes of a chunked body that are read at a time. */
 #define BODY_PIECE_BYTES 65536
-/* Number of request structs that are kept for reuse. A struct is freed instead if its input buffer
- * is larger than REQUEST_SPARE_INPUT_BYTES. */
-#define REQUEST_SPARES_MAX        256
+/* Maximum number of unused request structs that are kept for reuse. */
+#define REQUEST_SPARES_MAX 256
+/* Maximum size of the input buffer of a request struct that is kept for reuse. A struct with a
+ * larger buffer is freed. */
 #define REQUEST_SPARE_INPUT_BYTES 16384
 
 _Static_assert(HTTP_FIRST_READ_BYTES <= HTTP_HEAD_MAX_BYTES, "the first read does not exceed the longest head");
@@ -75,86 +100,103 @@ _Static_assert(HTTP_FIRST_READ_BYTES <= REQUEST_SPARE_INPUT_BYTES, "a usual requ
 
 /* ---- responses ---- */
 
-/* Largest body that is sent together with its head. The kernel nearly always accepts it
- * immediately. */
+/* Maximum size of a response body that is sent in one write with its head. The kernel nearly always
+ * accepts such a write immediately. */
 #define RESPONSE_SMALL_BYTES 16384
-/* Preferred size for the pieces of a long body. */
+/* Preferred size of each write when a long response body is sent in pieces. */
 #define RESPONSE_PIECE_BYTES 65536
-/* Largest buffer that a thread keeps after a response. */
+/* Maximum size of the output buffer or request body buffer that a thread keeps for its next
+ * request. A larger buffer is freed after the response. */
 #define RESPONSE_THREAD_BUFFER_BYTES 65536
-/* Memory for all responses that the event loop buffers for slow readers. */
+/* Maximum total output that the event loop should buffer for clients that read slowly. Beyond it,
+ * long responses are sent from workers, which wait for the client instead. */
 #define RESPONSE_BUFFERED_MAX_BYTES (32U << 20)
-/* Limit on the unsent bytes in the socket of a streaming response. Without it, the kernel would
- * accept megabytes. It would report the socket as writable only after the client has read a third
- * of them, so a slow client would appear to have stalled. */
+/* Maximum unsent bytes in the socket of an open-ended response. Without this limit, the kernel
+ * would accept megabytes, and would report the socket as writable only after the client has read a
+ * third of them. A slow client would then appear to have stalled. */
 #define STREAM_UNSENT_MAX_BYTES 65536
 
 _Static_assert(RESPONSE_SMALL_BYTES < RESPONSE_THREAD_BUFFER_BYTES, "a small answer does not free the thread's buffer");
 
-/* ---- the memory budget (memory.h) ---- */
+/* ---- the memory budget (memory.h) ----
+ *
+ * Large requests and responses share one budget. A "claim" is a request's reservation in it. */
 
-/* The default of -max-request-memory. The largest transaction takes three quarters of it. */
+/* Default size of the budget (-max-request-memory). The largest transaction takes three quarters of
+ * it. */
 #define MEMORY_BUDGET_BYTES (256u << 20)
-/* Largest request or response that needs no claim, that is, no reservation in the budget. */
+/* Maximum size of a request or response that needs no claim. */
 #define MEMORY_SMALL_BYTES BODY_GATHERED_MAX_BYTES
-/* Each worker may hold some memory for bodies and values without a claim. These allowances add up
- * to 1/N of the budget. With the default options, a worker's allowance fits the longest value. */
+/* Each worker may hold some memory for bodies and values without a claim. This allowance is the
+ * budget divided by this number, and then by the number of workers. With the default options, the
+ * longest value fits in it. */
 #define MEMORY_ALLOWANCE_DIVISOR 2u
-/* Copies of a request in memory: as received, as transaction steps, and as a log entry. */
+/* A request claims this many times its size, because it is in memory in three forms: as received,
+ * as a transaction, and as a log entry. */
 #define MEMORY_REQUEST_COPIES 3u
-/* Time for which a claim waits before it is rejected. etcdctl gives up after 5 s. */
+/* Maximum time for which a claim waits for memory before its request is rejected. It is less than
+ * the 5 s after which etcdctl gives up. */
 #define MEMORY_WAIT_MS 3000
 /* While other claims are waiting, a client may hold its claim only for a limited time. The limit is
  * HTTP_STALL_MS if the client is sending, or HTTP_STREAM_STALL_MS if it is reading. The limit is
  * extended by 1 ms for each MEMORY_BYTES_A_MS bytes transferred, that is, by one second per
  * megabyte. */
 #define MEMORY_BYTES_A_MS 1000
-/* The member reports a condition once it has kept rejecting claims for MEMORY_REFUSALS_PERSIST_MS.
- * A series of rejections ends after MEMORY_REFUSALS_GAP_MS without a rejection. */
+/* Minimum duration of a series of rejected claims for which the member reports a condition. */
 #define MEMORY_REFUSALS_PERSIST_MS 10000
-#define MEMORY_REFUSALS_GAP_MS     60000
+/* Time without a rejected claim after which such a series has ended. */
+#define MEMORY_REFUSALS_GAP_MS 60000
 
 _Static_assert(HTTP_PRESSED_MS + HTTP_TICK_MS < MEMORY_WAIT_MS, "a wait outlasts a sender that has stalled");
 
 /* ---- HTTP/2 ---- */
 
-/* Concurrent streams per connection. */
+/* Maximum number of concurrent streams on one connection. */
 #define HTTP2_STREAMS_MAX 4096
-/* Stream resets allowed per second. Programs cancel thousands of requests when they shut down. */
+/* Maximum number of streams that a client may reset per second. The limit is high because programs
+ * cancel thousands of requests when they shut down. */
 #define HTTP2_RESETS_A_SECOND 10000
-/* The flow-control window of a stream: the body bytes that a client may send before the server asks
- * for more (http2_request_input). A stream starts with the first size, which bounds the input that
- * a request holds while it waits for memory. http2_widen_window selects the second size. */
+/* Initial flow-control window of a stream: the maximum body bytes that a client may send before the
+ * server asks for more. It bounds the input that a request holds while it waits for memory. */
 #define HTTP2_FIRST_WINDOW_BYTES (2 * MEMORY_SMALL_BYTES)
-#define HTTP2_WINDOW_BYTES       (4 << 20)
-/* Fields in the headers or trailers of a response. */
+/* Flow-control window of a stream after its handler has enlarged it with http2_widen_window. */
+#define HTTP2_WINDOW_BYTES (4 << 20)
+/* Maximum number of fields in the headers, or in the trailers, of a response. */
 #define HTTP2_FIELDS_MAX 4
 
 /* ---- threads ---- */
 
-#define LOOP_PARTS_MAX   12 /* calls of loop_add_part (loop.h) */
-#define POOL_THREADS_MAX 4  /* threads per pool */
+/* Maximum number of modules that register callbacks with the event loop (loop_add_part). */
+#define LOOP_PARTS_MAX 12
+/* Maximum number of threads in one thread pool (pool.h). */
+#define POOL_THREADS_MAX 4
 /* Idle time after which a pool thread exits. A few seconds suffice to make thread starts rare. */
 #define POOL_IDLE_MS 10000
 
-/* Pushers are the threads that send the output of watches (stream.h). There is one for every two
- * CPUs, but at least this many, and at most POOL_THREADS_MAX. */
-#define PUSHERS_MIN              2
-#define PUSHER_BATCH_CLIENTS     32 /* sockets that the event loop passes to a pusher at a time */
-#define PUSHER_BATCHES           4  /* batches per pusher, so it never waits for the event loop */
-#define PUSHER_YIELD_INTERVAL_US 50 /* minimum interval between a pusher's sched_yield calls */
+/* "Pushers" are the threads that write the output of watches to the clients' sockets (stream.h).
+ * There is one for every two CPUs, but at least this many, and at most POOL_THREADS_MAX. */
+#define PUSHERS_MIN 2
+/* Maximum number of sockets in one batch that the event loop passes to a pusher. */
+#define PUSHER_BATCH_CLIENTS 32
+/* Maximum number of unfinished batches per pusher. With several batches queued, a pusher need not
+ * wait for the event loop to fill the next one. */
+#define PUSHER_BATCHES 4
+/* Minimum interval between a pusher's calls of sched_yield. */
+#define PUSHER_YIELD_INTERVAL_US 50
 
 _Static_assert(PUSHERS_MIN <= POOL_THREADS_MAX, "a pool has space for the pushers");
 
-#define WORKER_SILENT_MS       1000  /* civetweb's timeout for one read or write */
-#define WORKER_WRITE_MAX_BYTES 16384 /* bytes written per civetweb call */
-/* Highest descriptor number, exclusive, that a shutdown searches for civetweb's listening socket.
- * That socket is opened before any client's, so its number is low. */
+/* Civetweb's timeout for one read or write on a worker's connection to the event loop. */
+#define WORKER_SILENT_MS 1000
+/* Maximum bytes that a worker writes in one call to civetweb. */
+#define WORKER_WRITE_MAX_BYTES 16384
+/* At shutdown, raftd finds civetweb's listening socket by examining all descriptors below this
+ * number. That socket is opened before any client connects, so its number is low. */
 #define WORKER_LISTENER_FD_MAX 1024
-/* At startup, raftd polls at this interval until civetweb's accepting thread runs, and exits if the
- * thread has not run after this many polls. The limit is a count and not a time, so that a process
- * that was suspended does not give up when it resumes. */
+/* Interval at which raftd checks, at startup, whether civetweb's accepting thread is running. */
 #define WORKER_ACCEPTOR_POLL_US 200
-#define WORKER_ACCEPTOR_POLLS   50000
+/* Maximum number of checks for civetweb's accepting thread, after which raftd exits. The limit is a
+ * count and not a time, so that a process that was suspended does not give up when it resumes. */
+#define WORKER_ACCEPTOR_POLLS 50000
 
 #endif

@@ -18,7 +18,8 @@
 #include "front/http.h"
 #include "front/limits.h"
 
-#define LOOP_AT_ONCE 0 /* results of loop_part.due_us: immediately, or never */
+/* Special times at which a module can request the next turn: immediately, or never. */
+#define LOOP_AT_ONCE 0
 #define LOOP_NEVER   UINT64_MAX
 
 /* The callbacks of a module whose work in the event loop does not come from a client socket. Each
@@ -31,12 +32,12 @@ struct loop_part {
      * after a wait that returned no events. If the loop is always busy, it is called at least once
      * per millisecond. */
     void (*flush)(void *state);
-    void (*tick)(void *state); /* called every limits.tick_ms while there are clients */
+    void (*tick)(void *state); /* called in each tick; ticks occur only while there are clients */
     void (*stop)(void *state); /* called at shutdown, after all clients are closed */
 };
 
-/* A descriptor in the epoll set. It is edge-triggered, so `ready` is called once for each
- * change. */
+/* The callback for a descriptor in the epoll set. epoll is edge-triggered, so `ready` is called
+ * only when the descriptor's state changes. */
 struct event_source {
     void (*ready)(void *owner, uint32_t events);
     void *owner;
@@ -54,7 +55,9 @@ struct loop {
     uint64_t now_ms;       /* the time at the end of the last wait */
     uint64_t next_tick_ms; /* when the next tick is due */
     unsigned event_count;  /* the number of events that the last wait returned */
-    unsigned notified;     /* the notifier's count at the beginning of this turn */
+    /* The number of wake-ups that other threads had sent through `notifier` when this turn
+     * began. */
+    unsigned notified;
     atomic_bool stopping;
 
     /* The state of other modules in src/front. Each module owns its own field. */
@@ -68,7 +71,7 @@ struct loop {
     bool has_thread;
     int epoll, timer;
     struct event_source timer_source;
-    uint64_t timer_at_us; /* LOOP_NEVER if the timer is not set */
+    uint64_t timer_at_us; /* when `timer` expires; LOOP_NEVER if it is not set */
     struct garbage *garbage;
     unsigned part_count;
     struct {
@@ -80,10 +83,11 @@ struct loop {
 /* ---- for the thread that starts and stops the server ---- */
 
 struct loop *loop_new(struct http *h, struct notifier *notifier);
-/* Registers a part's callbacks. Call it only before loop_start. */
+/* Registers a module's callbacks. Call it only before loop_start. */
 void loop_add_part(struct loop *l, const struct loop_part *hooks, void *state);
-int loop_start(struct loop *l, struct why *why); /* may return ERR_NO_RESOURCES */
-void loop_stop(struct loop *l);                  /* closes all connections, and joins the thread */
+/* Starts the event loop's thread. Returns ERR_NO_RESOURCES on failure. */
+int loop_start(struct loop *l, struct why *why);
+void loop_stop(struct loop *l); /* closes all connections, and joins the thread */
 void loop_free(struct loop *l);
 
 /* ---- within the event loop ---- */
@@ -95,7 +99,7 @@ bool loop_is_this_thread(const struct loop *l);
  * current state again. An owner with unfinished work can use this to be called in the next turn.
  * Returns false if the kernel is out of memory. */
 bool loop_poll(struct loop *l, int fd, struct event_source *source);
-/* Removes a descriptor and closes it. */
+/* Removes a descriptor from the epoll set, and closes it. */
 void loop_close(struct loop *l, int fd);
 /* Frees `memory` at the end of the turn, because other events or callers further up the stack may
  * point to it until then. `link` must be a field within `memory`. */

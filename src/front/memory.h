@@ -4,10 +4,11 @@
  * before it allocates any. If the memory is not available, the claim waits in a queue. It holds no
  * memory while it waits, so requests cannot deadlock.
  *
- * No claim counts as more than three quarters of the budget, so even the largest request fits in
- * any budget. Claims are granted in order of arrival, with one exception: later claims may
- * "overtake" a waiting claim, as long as they use at most a quarter of the budget together. The
- * first claim in the queue never needs that quarter, so it cannot starve.
+ * A claim for more than three quarters of the budget is counted as three quarters, so even the
+ * largest request can be granted. Claims are granted in order of arrival, with one exception: later
+ * claims may "overtake" a waiting claim, as long as they use at most a quarter of the budget
+ * together. The first claim in the queue always fits in the other three quarters, so it cannot
+ * starve.
  *
  * A worker thread may learn a request's size only as it reads the body. Such a worker keeps the
  * memory that it has while it waits for more. Only one worker at a time may wait in this way, so no
@@ -28,19 +29,21 @@ enum memory_verdict { MEMORY_GRANTED, MEMORY_REFUSED };
 struct memory_wait {
     uint64_t bytes;
     uint64_t until_ms;
-    /* Called when the wait ends; NULL for memory_raise, which blocks instead. */
+    /* Called when the claim is granted or rejected. NULL if the caller blocks instead
+     * (memory_raise). */
     void (*ended)(void *owner, enum memory_verdict verdict);
     void *owner;
 };
 
 /* One request's reservation in the budget. An all-zero struct holds nothing. */
 struct memory_claim {
-    _Atomic uint64_t bytes;    /* atomic: the event loop reads it while a worker raises it */
+    /* Bytes reserved. Atomic, because the event loop reads it while a worker raises it. */
+    _Atomic uint64_t bytes;
     uint64_t overtaking_bytes; /* the part of `bytes` that was granted by overtaking */
     /* The claim's number in the order of arrival. A claim that waits a second time keeps its
      * number. */
     uint64_t arrival;
-    /* When memory_is_overdue first found the claim holding memory, or 0. */
+    /* The time from which the claim counts as holding memory, or 0. memory_is_overdue sets it. */
     uint64_t since_ms;
     bool is_waiting;
     struct memory_wait wait;
@@ -59,10 +62,12 @@ struct memory {
     TAILQ_HEAD(memory_queue, memory_claim) queue;
     uint64_t overtaking_bytes;
     uint64_t last_arrival;
-    uint64_t first_refusal_ms, last_refusal_ms; /* the latest series of rejections */
-    pthread_cond_t changed;                     /* wakes the workers in the queue */
+    /* Start and end of the latest series of rejections. */
+    uint64_t first_refusal_ms, last_refusal_ms;
+    /* Wakes the workers whose claims are in the queue. */
+    pthread_cond_t changed;
 
-    _Atomic uint64_t due_ms; /* when memory_serve next has work to do */
+    _Atomic uint64_t due_ms; /* when the queue must next be checked, by memory_serve */
 };
 
 void memory_init(struct memory *m, uint64_t limit_bytes);
@@ -85,7 +90,7 @@ void memory_await(struct memory *m, struct memory_claim *c, struct memory_wait w
 void memory_set(struct memory *m, struct memory_claim *c, uint64_t bytes);
 /* Releases the claim. Also cancels a wait, without calling `ended`. */
 void memory_release(struct memory *m, struct memory_claim *c);
-/* Ends the waits that can be granted, or have timed out. */
+/* Grants the waiting claims that now fit in the budget, and rejects those that have timed out. */
 void memory_serve(struct memory *m, uint64_t now_ms);
 
 /* Returns whether the claim holds memory while other claims are waiting. */

@@ -34,7 +34,7 @@ struct pool {
     const char *name;
     unsigned threads_max;
     uint64_t idle_ms;     /* the idle time after which a thread exits */
-    unsigned pending;     /* jobs that have been added and are not done */
+    unsigned pending;     /* jobs that were added and whose `done` has not run yet */
     pthread_mutex_t lock; /* guards the fields below */
     struct pool_thread threads[POOL_THREADS_MAX];
     bool stopping;

@@ -3,9 +3,9 @@
  *
  * A "relay" is a loopback connection from the event loop to the worker that handles one request.
  * The worker finds the headers in the struct http_request, together with any part of the body that
- * has already arrived. The rest of the body goes through the relay, without chunk framing. The
- * event loop ends the body by closing its side of the relay, and stores the reason in
- * request->shared.body_end.
+ * has already arrived. The rest of the body goes through the relay, without chunk framing. When no
+ * more of the body will come, the event loop closes its side of the relay. It records in
+ * request->shared.body_end whether the body was complete.
  *
  * The response comes back through the relay, and ends when the worker closes the relay. The event
  * loop copies it to the client unchanged, and only as fast as the client reads. A slow client
@@ -19,20 +19,22 @@
 #include "front/loop.h"
 
 struct relays *relays_new(struct loop *l);
-/* Frees the clients that were waiting for a worker to finish. Call it after the event loop and the
- * workers have stopped. */
+/* Ends all relays, and frees their clients, which must already be closed. Call it after the event
+ * loop and the workers have stopped. */
 void relays_end_all(struct relays *all);
 void relays_free(struct relays *all);
 bool relays_have_queue(const struct relays *all); /* are requests waiting for a worker? */
 
-/* Runs request->worker_step in a worker as soon as one is free. */
+/* Passes the client's request to a worker as soon as one is free. */
 void relay_begin(struct client *c);
 void relay_advance(struct relay *r);
 /* Returns whether the relay is waiting for the client to send more of the body. All earlier bytes
  * have then been passed to the worker. */
 bool relay_awaits_client(const struct relay *r);
-void relay_give_up(struct relay *r); /* ends the body with BODY_TIMED_OUT */
-/* Handles a client that has disconnected in CLIENT_QUEUED or CLIENT_RELAYING. */
+/* Stops waiting for the request body, and tells the worker that the body has timed out. */
+void relay_give_up(struct relay *r);
+/* Handles the disconnection of a client. Removes its request from the queue for workers or, if a
+ * worker already has the request, tells the worker that it may stop. */
 void relay_abandon(struct client *c);
 
 #endif

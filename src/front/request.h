@@ -1,4 +1,5 @@
-/* request.h -- one HTTP/1.1 request, and the protocol that handles it.
+/* request.h -- one HTTP/1.1 request, and the "protocol" that handles it. A protocol is an API, such
+ * as the HTTP API or etcd's JSON gateway, and is represented by a table of callbacks.
  *
  * The handler of a request is a series of functions, called "steps". The event loop first receives
  * the "head" (the request line and the headers) and the body, or only the start of a long body. It
@@ -50,8 +51,8 @@ struct http_protocol {
     uint64_t (*body_max)(const struct http_request *r);
     /* The first step. It is also called for a malformed request, which it must reject. */
     http_step *serve;
-    /* Rejects the request if it cannot be passed to a worker, for lack of a file descriptor. NULL
-     * if the protocol uses no workers. */
+    /* Called to reject a request that cannot be passed to a worker, for lack of a file descriptor.
+     * NULL if the protocol uses no workers. */
     http_step *refuse_busy;
     /* Called when the response is complete, in the thread of the last step. Not called if the
      * client disconnected while the request was deferred or waiting for a worker. */
@@ -76,10 +77,11 @@ struct http_deferral {
      * client that is too slow. */
     bool (*tick)(struct http_request *r);
     /* True if a client that closes its side of the connection counts as disconnected. Set it for a
-     * wait that may never end, in which no output would reveal a disconnect. */
+     * wait that may never end and sends no output. The server would otherwise never notice a
+     * disconnect. */
     bool ends_with_input;
-    /* True if the response is open-ended, so that limits.stream_stall_ms applies to a client that
-     * stops reading. */
+    /* True if the response is open-ended. The client may then stop reading for longer than usual
+     * (limits.stream_stall_ms) before it is disconnected. */
     bool is_stream;
 };
 
@@ -87,11 +89,12 @@ struct request_head {
     struct bytes text; /* the raw head, into which all views in this struct point */
     struct http_head fields;
     enum http_method method;
-    struct view path;             /* as received; followed by a NUL or by the query */
-    struct view query;            /* as received, NUL-terminated; data is NULL without a "?" */
-    bool is_http_1_0;             /* true for HTTP/1.0, which has no chunked encoding */
-    bool expects_continue;        /* true if the client sends the body only after "100 Continue" */
-    struct http_head_error error; /* if error.text is set, the other fields may be incomplete */
+    struct view path;      /* not decoded; followed by a NUL or by the query */
+    struct view query;     /* not decoded, NUL-terminated; data is NULL without a "?" */
+    bool is_http_1_0;      /* true for HTTP/1.0, which has no chunked encoding */
+    bool expects_continue; /* true if the client sends the body only after "100 Continue" */
+    /* Why the head is malformed. If error.text is set, the other fields may be incomplete. */
+    struct http_head_error error;
 };
 
 /* The reason why no more of a body will arrive. */
@@ -109,13 +112,15 @@ enum response_framing { FRAMING_LENGTH, FRAMING_CHUNKS, FRAMING_UNTIL_CLOSE };
 struct request_response {
     struct bytes headers; /* the header lines that have been added */
     enum response_framing framing;
-    uint64_t bytes;      /* bytes so far, including the head */
-    uint64_t chunk_left; /* bytes that http_response_write_part still expects */
+    uint64_t bytes;      /* bytes of the response so far, including its head */
+    uint64_t chunk_left; /* bytes still missing from an HTTP chunk that is sent in parts */
     /* True if the connection is closed after the response. The protocol may set this field. */
     bool closes;
-    /* True once http_response_probe has sent the first bytes of the status line. */
+    /* True if the first bytes of the status line were sent early, to test whether the client is
+     * still connected (http_response_probe). */
     bool is_probed;
-    const struct stream_protocol *stream; /* set if the response is open-ended (stream.h) */
+    /* The callbacks that produce an open-ended response (stream.h), or NULL. */
+    const struct stream_protocol *stream;
 };
 
 /* The fields that the event loop and a worker use at the same time. */
@@ -129,15 +134,16 @@ struct request_shared {
 struct http_request {
     struct http *http;
     const struct http_protocol *protocol; /* NULL until the head has arrived */
-    void *context;                        /* the protocol's context, from the listener */
+    void *context;                        /* the pointer that was registered with the protocol */
     void *state;                          /* the protocol's state for this request */
     struct http_thread *thread;           /* the thread that runs the current step */
-    struct stopwatch stopwatch;           /* runs from the first step onwards */
+    struct stopwatch stopwatch;           /* times the request, from its first step onwards */
     bool lacks_tls;                       /* true if the port uses TLS, but the client does not */
     struct request_head head;
     struct request_body body;
     struct request_response response;
-    struct memory_claim claim; /* released when the request has ended */
+    /* The request's reservation in the memory budget (memory.h), released when the request ends. */
+    struct memory_claim claim;
     /* This field is aligned to avoid a data race. A compiler may read several adjacent flags with
      * one wide load, and such a load must not include fields that another thread writes. */
     _Alignas(8) struct request_shared shared;
@@ -148,10 +154,10 @@ struct http_request {
      * that follow the head. */
     struct bytes input;
     const struct http_deferral *deferral; /* NULL unless the request is deferred */
-    http_step *worker_step;               /* NULL if the request stays in the event loop */
+    http_step *worker_step;               /* the step that a worker must run, or NULL */
     /* The worker's connection to the event loop; NULL outside a worker. */
     struct mg_connection *worker;
-    bool is_gathering; /* set from http_body_request until the body has arrived */
+    bool is_gathering; /* true while a deferred request is waiting for its body */
     bool is_open;      /* true between the calls of `serve` and `ended` */
     struct http_request *next_spare;
 };
@@ -172,11 +178,13 @@ bool http_request_is_in_worker(const struct http_request *r);
 
 /* ---- in the event loop ---- */
 
-bool http_request_has_client(const struct http_request *r);         /* false after a disconnect */
-uint64_t http_request_received_bytes(const struct http_request *r); /* so far, including the head */
-/* Returns the estimated time by which a slow client has read the output that has reached its
- * machine. Until then, a lack of progress does not mean that the client has stalled. The estimate
- * is updated four times per second. */
+/* False after the client has disconnected. */
+bool http_request_has_client(const struct http_request *r);
+/* Returns the number of bytes received for the request so far, including the head. */
+uint64_t http_request_received_bytes(const struct http_request *r);
+/* Returns the estimated time by which a slow client will have read the output that waits in its own
+ * socket buffer. Until then, a lack of progress does not mean that the client has stalled. The
+ * estimate is updated four times per second. */
 uint64_t http_request_reading_until_ms(const struct http_request *r);
 
 /* Ends the current step, and runs `step` in a worker as soon as one is free. If no descriptor is

@@ -2,8 +2,9 @@
  *
  * A handler begins the response, and turns it into a stream with http_response_continue. Once the
  * socket has accepted the handler's output, the struct http_request is freed. From then on, the
- * protocol produces one piece at a time in the event loop, and only when the socket has accepted
- * the previous piece. A stream therefore needs no thread and little memory.
+ * handler's callbacks (struct stream_protocol) produce the body one piece at a time, in the event
+ * loop. A piece is produced only when the socket has accepted the previous one. A stream therefore
+ * needs no thread and little memory.
  *
  * Sending a piece costs several times as much as producing it. The pieces of many streams are
  * therefore collected in batches, and the event loop lends their sockets to a pool of threads, the
@@ -35,7 +36,8 @@ void http_response_continue(struct http_request *r, const struct stream_protocol
 
 /* Returns whether the stream accepts a piece. If not, `drained` is called when it does. */
 bool stream_is_ready(const struct stream *s);
-/* Both queue a piece, and add the stream to the current batch. The last piece may be empty. */
+/* Both queue a piece, and add the stream to the batch that is being collected for the pushers.
+ * stream_send_last also ends the response, and its piece may be empty. */
 void stream_send(struct stream *s, struct view piece);
 void stream_send_last(struct stream *s, struct view piece);
 /* Closes the connection instead of sending a piece, so that the client sees that the response is
@@ -43,8 +45,8 @@ void stream_send_last(struct stream *s, struct view piece);
 void stream_abort(struct stream *s);
 
 /* Returns whether the pushers can take another batch. If they cannot, the caller should delay
- * producing pieces. A piece would only wait in memory, whereas a later piece can also include the
- * changes that happen in the meantime. */
+ * producing pieces. A piece produced now would only wait in memory. If a watch produces its piece
+ * later, that piece can also carry the changes of the meantime. */
 bool pushers_have_capacity(const struct pushers *all);
 /* These send the current batch although it is not full. A full batch goes to the pushers
  * automatically. pushers_send passes the batch to a pusher. pushers_send_here sends it from the

@@ -1,10 +1,11 @@
 /* workers.h -- private to src/front: the threads in which a request's handler may block.
  *
  * The workers are the threads of the HTTP library civetweb, which listens on a loopback port that
- * the kernel chooses. To reach a worker, the event loop stores the struct http_request in a
- * numbered slot, and sends its own short request to that port. The path of that request contains
- * the slot number and a secret of this process. Any other local process lacks the secret, and gets
- * 403 or is disconnected after a second.
+ * the kernel chooses. To reach a worker, the event loop stores the client's struct http_request in
+ * a "slot", an element of an array that it shares with the workers. It then sends a short HTTP
+ * request, the "greeting", to that port. The greeting's path contains the slot's number and a
+ * secret of this process. Any other local process lacks the secret, and gets 403 or is disconnected
+ * after a second.
  *
  * civetweb never sees the client's request line or headers. There is therefore no second parser
  * that could disagree with raftd's own. */
@@ -27,8 +28,8 @@ void workers_stop(struct workers *all);
 /* ---- for the event loop ---- */
 
 /* Puts the request in a slot, and returns a socket that connects to civetweb, or -1 if no
- * descriptor is left. `greeting` receives the short request that names the slot, which the caller
- * must send first. A worker must be free. */
+ * descriptor is left. Also fills in `greeting`, which the caller must send first on that socket. A
+ * worker must be free. */
 int workers_connect(struct workers *all, struct http_request *r, struct bytes *greeting);
 /* Empties the slot of a request that no worker has taken. */
 void workers_withdraw(struct workers *all, struct http_request *r);
