@@ -2,7 +2,8 @@
  *
  * An "item" is one comparison or operation in a Txn request. A "step" is one comparison, read or
  * write in the store transaction that a request is translated into (kv/kv_plan.h). A "claim" is a
- * reservation in the memory budget (front/memory.h). The "gateway" is the API's JSON form. */
+ * reservation in the memory budget that large requests and responses share (front/memory.h). The
+ * "gateway" is the API's JSON form. */
 #ifndef ETCD_LIMITS_H
 #define ETCD_LIMITS_H
 
@@ -15,12 +16,13 @@
 
 /* ---- the size of a request ---- */
 
-/* Largest request that etcd accepts by default. */
+/* Maximum size of a request in etcd, by default. raftd accepts at least this size. */
 #define ETCD_REQUEST_BYTES (1536u << 10)
-/* Additional bytes for a Txn that compares, puts and reads the longest key. */
+/* Bytes by which a request may exceed ETCD_REQUEST_BYTES. They suffice for a Txn that names the
+ * longest key three times: to compare, put and read it. */
 #define ETCD_REQUEST_KEYS_BYTES (16u << 10)
-/* If the options allow values or Txns larger than ETCD_REQUEST_BYTES, the request size limit is
- * that larger size plus this margin. */
+/* The options may allow values or Txns that are larger than ETCD_REQUEST_BYTES. The maximum size of
+ * a request is then that larger size plus this margin. */
 #define ETCD_REQUEST_MARGIN_BYTES (512u << 10)
 
 _Static_assert(ETCD_REQUEST_BYTES <= OPTIONS_VALUE_SIZE_DEFAULT,
@@ -31,32 +33,38 @@ _Static_assert(ETCD_REQUEST_KEYS_BYTES <= ETCD_REQUEST_MARGIN_BYTES,
 _Static_assert(OPTIONS_VALUE_SIZE_MAX + ETCD_REQUEST_MARGIN_BYTES < FRAME_QUEUE_MAX,
                "the largest request can be forwarded");
 
-/* Request bytes that each item of -max-txn-ops allows. Raising that option therefore raises the
- * request size limit, but at most to OPTIONS_VALUE_SIZE_MAX plus the margin. */
+/* A request may have this many bytes for each item that -max-txn-ops allows. Raising that option
+ * therefore raises the maximum size of a request, but at most to OPTIONS_VALUE_SIZE_MAX plus
+ * ETCD_REQUEST_MARGIN_BYTES. */
 #define ETCD_REQUEST_BYTES_AN_ITEM (ETCD_REQUEST_BYTES / OPTIONS_TXN_OPS_DEFAULT)
-/* A whole request may have ETCD_TXN_STEPS_AN_ITEM steps for each item of -max-txn-ops, but at least
- * ETCD_TXN_STEPS_MIN. As in etcd, that option limits each of a Txn's three lists. A nested Txn gets
- * the remainder: if the limit is 128 and the parent's longest list has 100 items, each list of the
- * nested Txn may have 28. */
-#define ETCD_TXN_STEPS_MIN     2048u
+/* Number of steps that a request may always have, however low -max-txn-ops is. */
+#define ETCD_TXN_STEPS_MIN 2048u
+/* The maximum number of steps in a request is -max-txn-ops times this number, if that exceeds
+ * ETCD_TXN_STEPS_MIN.
+ *
+ * As in etcd, -max-txn-ops itself limits the items in each of a Txn's three lists: compare, success
+ * and failure. A nested Txn gets the remainder. For example, if the limit is 128 and the parent's
+ * longest list has 100 items, each list of the nested Txn may have 28. */
 #define ETCD_TXN_STEPS_AN_ITEM 6u
-/* Limit on the costly steps in a Txn that writes. A step is costly if its work depends on the
+/* Maximum number of costly steps in a Txn that writes. A step is costly if its work depends on the
  * contents of the store: it compares or reads a range, reads a past revision, or copies a value.
  * Other writes must wait while the Txn is applied, so -max-txn-ops does not raise this limit.
  * Deleting a range is not counted, because each key can be deleted only once. */
 #define ETCD_TXN_COSTLY_MAX ETCD_TXN_STEPS_MIN
-/* Number of times that a Txn may compare or read the same key for free. Further such steps count as
- * costly, because each one verifies the key's whole value. */
+/* Maximum number of times that a Txn may compare or read the same key before such steps count as
+ * costly. They are limited because each of them verifies the key's whole value. */
 #define ETCD_TXN_FREE_READS 4u
-/* Nesting depth of Txns: as deep as the default -max-txn-ops allows. Each level uses stack
- * space. */
+/* Maximum nesting depth of Txns. The default -max-txn-ops allows no deeper nesting. The depth is
+ * limited because each level uses stack space. */
 #define ETCD_TXN_DEPTH_MAX OPTIONS_TXN_OPS_DEFAULT
-/* Limit on the JSON values in a request, because jansson needs a few hundred bytes for each. The
- * limit is GATEWAY_VALUES_AN_ITEM for each item of -max-txn-ops, but at least GATEWAY_VALUES_MIN.
- * The number per item suffices for one comparison, and one operation in each branch. */
-#define GATEWAY_VALUES_MIN     50000u
+/* Number of JSON values that a gateway request may always have. The number is limited because the
+ * JSON parser (jansson) needs a few hundred bytes for each value. */
+#define GATEWAY_VALUES_MIN 50000u
+/* The maximum number of JSON values in a request is -max-txn-ops times this number, if that exceeds
+ * GATEWAY_VALUES_MIN. This many values suffice for one comparison, and one operation in each
+ * branch. */
 #define GATEWAY_VALUES_AN_ITEM 20u
-/* Nesting depth of arrays and objects in a JSON request. */
+/* Maximum nesting depth of arrays and objects in a JSON request. */
 #define GATEWAY_DEPTH_MAX 400
 
 _Static_assert(ETCD_TXN_STEPS_MIN <= TXN_OLD_STEPS_MAX, "by default a plan needs no format upgrade");
@@ -65,25 +73,31 @@ _Static_assert(3 * ETCD_TXN_DEPTH_MAX < GATEWAY_DEPTH_MAX, "the gateway takes th
 
 /* ---- memory of RPCs ---- */
 
-/* Small RPCs and streams make no claim, so all RPCs together can hold more than the memory budget.
- * These constants limit the excess. Beyond the first amount, large input and large responses to
- * writes are rejected unless they have a claim. Beyond the second amount, all input is rejected. */
+/* Small RPCs and streams make no claim, so all RPCs together can hold more memory than the budget.
+ * Once they exceed it by this many bytes, large requests and large responses to writes are accepted
+ * only if they have a claim. */
 #define RPC_OVER_BUDGET_INPUT_BYTES (128u << 20)
-#define RPC_OVER_BUDGET_MAX_BYTES   (768u << 20)
-/* Copies of a response in memory: as read from the store, and encoded. */
+/* Maximum bytes by which all RPCs together may exceed the budget. Beyond it, all requests are
+ * rejected. */
+#define RPC_OVER_BUDGET_MAX_BYTES (768u << 20)
+/* A response claims this many times its size, because it is in memory in two forms: as read from
+ * the store, and encoded. */
 #define RPC_RESPONSE_COPIES 2u
-/* The size of a read's output is not known in advance, so the first attempt may return
- * RPC_READ_FIRST_BYTES without a claim. If the output does not fit, the read restarts with a claim
- * that is RPC_READ_GROWTH times as large: 4 MiB, then 16 MiB, and so on. */
+/* Maximum output of the first attempt at a read. The size of the output is not known in advance, so
+ * this attempt makes no claim. */
 #define RPC_READ_FIRST_BYTES (1u << 20)
-#define RPC_READ_GROWTH      4u
+/* If a read's output does not fit, the read restarts with a claim for this many times as much
+ * output: 4 MiB, then 16 MiB, and so on. */
+#define RPC_READ_GROWTH 4u
 /* Unsent bytes at which an RPC stops producing responses. */
 #define RPC_UNSENT_MAX_BYTES 16384u
-/* Output that a client may leave unread indefinitely. */
+/* Maximum output of an RPC that its client may leave unread indefinitely. With more unread output,
+ * the timeout for slow clients applies. */
 #define RPC_UNREAD_BYTES (256u << 10)
-/* Memory for the lease renewals in flight (rpc/pipeline.h), per stream and per member. The stream
- * limit allows a few thousand renewals. */
+/* Maximum memory for the unfinished lease renewals of one stream, which run concurrently
+ * (rpc/pipeline.h). It allows a few thousand renewals. */
 #define PIPELINE_STREAM_MAX_BYTES (8u << 20)
+/* Maximum memory for the unfinished lease renewals of all streams together. */
 #define PIPELINE_MEMBER_MAX_BYTES (64u << 20)
 
 _Static_assert(RPC_OVER_BUDGET_INPUT_BYTES < RPC_OVER_BUDGET_MAX_BYTES, "small rpcs go on when large ones are refused");
@@ -93,40 +107,45 @@ _Static_assert(PIPELINE_STREAM_MAX_BYTES < PIPELINE_MEMBER_MAX_BYTES, "one strea
 
 /* ---- long responses ---- */
 
-/* Largest response built in the event loop. A larger response would delay other clients, and is
- * built in a pool thread. */
+/* Maximum size of a response that is built in the event loop. A larger response would delay other
+ * clients, and is built in a pool thread. */
 #define RPC_LOOP_RESPONSE_MAX_BYTES 65536u
 /* Maximum size of any protobuf message. */
 #define RPC_RESPONSE_MAX_BYTES INT32_MAX
-/* A large Range response is produced in parts. A part ends with the record that takes it to
- * LIST_PART_BYTES, so its buffer has a somewhat larger capacity. */
-#define LIST_PART_BYTES    (256u << 10)
+/* A large Range response is produced and sent in parts. Records are added to a part until it has at
+ * least this many bytes. */
+#define LIST_PART_BYTES (256u << 10)
+/* Initial size of the buffer for one part of a Range response. It leaves space for the last record,
+ * which takes the part beyond LIST_PART_BYTES. */
 #define LIST_PART_CAPACITY (LIST_PART_BYTES + (16u << 10))
-/* Largest protobuf response that is converted to JSON whole, and the part size for larger
- * responses. */
+/* Maximum size of a protobuf response that the gateway converts to JSON all at once. */
 #define GATEWAY_WHOLE_MAX_BYTES (4u << 20)
-#define GATEWAY_PART_BYTES      (256u << 10)
-/* Time for which Snapshot waits for a quorum before it sends the member's own data. It covers an
- * election with etcd's default timeout, and is shorter than etcdctl's usual timeout of 5 s. */
+/* Bytes of JSON that the gateway produces at a time for a larger response. */
+#define GATEWAY_PART_BYTES (256u << 10)
+/* Maximum time for which the Snapshot call waits for a quorum to confirm that this member's store
+ * is current. After that, it sends the store unconfirmed. The time covers an election with etcd's
+ * default timeout, and is shorter than etcdctl's usual timeout of 5 s. */
 #define SNAPSHOT_QUORUM_MS 3000
-/* Backup bytes per response. */
+/* Maximum bytes of the backup in one response of the Snapshot call. */
 #define BACKUP_BLOB_BYTES (256u << 10)
 
 /* ---- thread pools (offload.c) ---- */
 
-/* Threads in each of the three pools for reads. Every read starts in the short pool. If it exceeds
- * that pool's work limit, it restarts in the medium pool, and then in the long pool. Short reads
- * therefore do not queue behind long reads. */
+/* Maximum number of threads in each of the three pools for reads. Every read starts in the short
+ * pool. A read that exceeds the work limit of its pool restarts in the next pool: medium, and then
+ * long. Short reads therefore do not queue behind long reads. */
 #define POOL_SHORT_THREADS  3
 #define POOL_MEDIUM_THREADS 2
 #define POOL_LONG_THREADS   2
-/* Work limit of one read in the short and medium pools, in bytes (base/budget.h). The limits
- * correspond to about 4000 and 250 000 small keys. */
-#define POOL_SHORT_WORK_MAX  (2u << 20)
+/* Maximum work of one read in the short pool, enough for about 4000 small keys. Work is measured in
+ * bytes (base/budget.h). */
+#define POOL_SHORT_WORK_MAX (2u << 20)
+/* Maximum work of one read in the medium pool, enough for about 250 000 small keys. */
 #define POOL_MEDIUM_WORK_MAX (128u << 20)
-/* Threads for membership calls. */
+/* Maximum number of threads for calls that change the membership or the leader. */
 #define POOL_MEMBERS_THREADS 2
-/* Backup threads: one per concurrent backup, and one that rejects further backups immediately. */
+/* Maximum number of threads for the Snapshot call: one for each backup that may run at a time, and
+ * one more to reject further calls immediately. */
 #define POOL_BACKUP_THREADS (SERVICE_BACKUPS_MAX + 1)
 
 _Static_assert(POOL_SHORT_WORK_MAX < POOL_MEDIUM_WORK_MAX, "a read that begins again gets further");
@@ -134,20 +153,21 @@ _Static_assert(POOL_BACKUP_THREADS <= POOL_THREADS_MAX, "a pool has space for th
 
 /* ---- forwarding to the leader ---- */
 
-/* Deadline of a forwarded request. It exceeds the leader's own deadline, so that the leader's more
- * precise error can arrive. */
+/* Maximum time for which a member waits for the response to a request that it has forwarded. It
+ * exceeds the leader's own timeout, so that the leader's more precise error can arrive. */
 #define FORWARD_DEADLINE_MS (SERVICE_DEADLINE_MS + 2000)
-/* Time for which a forwarded request waits for memory on the leader. */
+/* Maximum time for which a forwarded request waits for memory on the leader. */
 #define FORWARD_MEMORY_WAIT_MS 1500
-/* Time without a response until a read or renewal is first retried. The delay then doubles. */
+/* Time without a response after which a forwarded read or lease renewal is sent again. The delay
+ * doubles after each retry. */
 #define FORWARD_FIRST_REPEAT_MS 500
-/* Time for which a forwarded write still waits for a response after its leader has lost
- * leadership. */
+/* Maximum time for which a forwarded write still waits for a response after the member that it was
+ * sent to has lost leadership. */
 #define FORWARD_DEPOSED_MS 1000
-/* Time for which the Alarm call waits for the leader, before this member responds by itself.
- * Cluster installers allow only 2 s for the whole call. */
+/* Maximum time for which the Alarm call waits for the leader, before this member responds by
+ * itself. Tools that install clusters allow only 2 s for the whole call. */
 #define FORWARD_CONSULT_MS 750
-/* Buckets in the hash table of RPCs that wait for the leader. */
+/* Number of buckets in the hash table of RPCs that wait for the leader. */
 #define FORWARD_BUCKETS 256
 
 _Static_assert(FORWARD_MEMORY_WAIT_MS + SERVICE_DEADLINE_MS < FORWARD_DEADLINE_MS,
@@ -157,28 +177,30 @@ _Static_assert(FORWARD_DEPOSED_MS < FORWARD_DEADLINE_MS, "a write learns of a ne
 
 /* ---- watches ---- */
 
-/* Watches per member, for both APIs together. */
+/* Maximum number of watches on one member, for both APIs together. */
 #define WATCHES_MAX 1000000
-/* Size of a fragment, which is one of several responses that share the events of a large revision.
- * The size is the same as in etcd. It is measured in protobuf, even for a client that receives
- * JSON. */
+/* Maximum size of a "fragment". A client may allow the events of a large revision to be split over
+ * several responses, which etcd calls fragments. The size is the same as in etcd. It is measured in
+ * protobuf, even for a client that receives JSON. */
 #define WATCH_FRAGMENT_BYTES ETCD_REQUEST_BYTES
-/* Event bytes in one response, excluding its header. */
+/* Maximum bytes of events in one response, excluding the response's header. */
 #define WATCH_EVENTS_BYTES_MAX (RPC_RESPONSE_MAX_BYTES - 1024u)
-/* Memory for the events of revisions that watches have read only in part, for all watches
- * together. */
+/* A watch collects all events of a revision before it sends them. This is the maximum memory that
+ * all watches together may hold for revisions that they have not finished collecting. */
 #define WATCH_PARTIAL_BYTES_MAX (8u << 20)
 
-/* A watch works in "turns", between which the event loop serves other clients. A turn ends at
- * either of these limits. The first counts each revision, and each skipped series of changes to
- * unwatched keys. The second counts the changes within one revision. */
-#define WATCH_TURN_STEPS_MAX   64u
+/* A watch works in "turns", between which the event loop serves other clients. This is the maximum
+ * number of revisions that a watch processes in one turn. Skipping a series of changes to unwatched
+ * keys counts as one revision. */
+#define WATCH_TURN_STEPS_MAX 64u
+/* Maximum number of changed keys that a watch processes in one turn, within a large revision. */
 #define WATCH_TURN_CHANGES_MAX 4096u
-/* Output of a watch per turn. If a client stops reading, the output of two turns stays in memory.
- * The long size therefore applies only while all RPCs together hold less than
- * WATCH_AMPLE_HELD_BYTES, and the short size applies otherwise. */
-#define WATCH_LONG_TURN_BYTES  (1u << 20)
+/* Maximum output of a watch in one turn, while memory is plentiful. */
+#define WATCH_LONG_TURN_BYTES (1u << 20)
+/* Maximum output of a watch in one turn, while memory is scarce. It is lower because the output of
+ * two turns stays in memory if a client stops reading. */
 #define WATCH_SHORT_TURN_BYTES RPC_UNSENT_MAX_BYTES
+/* Memory counts as scarce for watches once all RPCs together hold this many bytes. */
 #define WATCH_AMPLE_HELD_BYTES (8u << 20)
 
 _Static_assert(WATCH_AMPLE_HELD_BYTES < RPC_OVER_BUDGET_INPUT_BYTES, "turns get short before requests are refused");
@@ -191,21 +213,22 @@ _Static_assert(WATCH_AMPLE_HELD_BYTES < RPC_OVER_BUDGET_INPUT_BYTES, "turns get 
 #define LEASE_TTL_MAX_S ((int64_t)(RECORD_TTL_MAX_MS / 1000))
 /* TTL of the lease that is created for a Lock or Campaign call that supplies none, as in etcd. */
 #define LOCK_OWN_LEASE_S 60
-/* To use a lease, a user may need write permission for all of its keys. This many keys are checked
- * one by one. For further keys, the check lists the ranges that the user may write, and skips the
- * rest of a range once it has found one key in it. */
+/* To use a lease, a user may need write permission for all of its keys. This is the maximum number
+ * of keys that are checked one by one. Further keys are compared with the ranges that the user may
+ * write. Once one key is found in such a range, the other keys in that range are skipped. */
 #define LEASE_SINGLE_KEYS_MAX 8
-/* Work limit for checking a lease's keys in the event loop (base/budget.h), enough for 32 keys. A
- * longer check moves to a pool thread. */
+/* Maximum work, in bytes (base/budget.h), that the event loop spends on checking the permissions
+ * for a lease's keys. It is enough for 32 keys. A longer check moves to a pool thread. */
 #define LEASE_LOOP_WORK_MAX (16u << 10)
-/* Lock and Election calls make "internal requests" on their clients' behalf
- * (rpc/internal_request.h). Such a request is retried for this long after its start. */
+/* To serve a Lock or Election call, the member makes "internal requests", such as a Txn, on the
+ * client's behalf (rpc/internal_request.h). This is the maximum time for which a failed internal
+ * request is retried, counted from its first attempt. */
 #define INTERNAL_REQUEST_RETRY_LIMIT_MS 10000
-/* Time for which a member keeps trying to delete the key of a client that no longer waits for a
- * lock or election. A leftover key would block all other clients for as long as its lease is
+/* Maximum time for which a member keeps trying to delete the key of a client that no longer waits
+ * for a lock or election. A leftover key would block all other clients for as long as its lease is
  * renewed. */
 #define LOCK_WITHDRAWAL_RETRY_LIMIT_MS 60000
-/* Internal requests per iteration of the event loop, before it serves other clients. */
+/* Maximum number of internal requests that the event loop handles in one iteration. */
 #define TURN_INTERNAL_REQUESTS_MAX 256
 
 _Static_assert(1000 * LEASE_TTL_MIN_S >= RECORD_TTL_MIN_MS, "a lease has a valid TTL");

@@ -1,6 +1,6 @@
 /* auth.h -- handlers for etcd's Auth service: logins and enabling authentication (auth.c), users
- * (auth_user.c) and roles (auth_role.c). The handlers read the user table (auth/users.h), and
- * change it through auth_write.h. */
+ * (auth_user.c) and roles (auth_role.c). The handlers read users and roles from the member's table
+ * in memory (auth/users.h), and change them through the log (auth_write.h). */
 #ifndef ETCD_ADMIN_AUTH_H
 #define ETCD_ADMIN_AUTH_H
 

@@ -19,7 +19,8 @@ bool kv_check_put(struct rpc *r, const struct etcd_put_request *q);
 bool kv_check_compare(struct rpc *r, const struct etcd_compare *q);
 
 /* These check one step of a store transaction (wire/txn.h): the sizes of its key and value, and the
- * user's permission for it. The step must have a key, so it must not be a TXN_SKIP. */
+ * user's permission for it. A step is a comparison, a read or a write. It must not be a jump
+ * (TXN_SKIP), which has no key. */
 bool kv_check_sizes(struct rpc *r, const struct txn_step *step);
 bool kv_check_permission(struct rpc *r, const struct txn_step *step);
 

@@ -1,5 +1,5 @@
 /* kv_response.h -- builds the response to a KV request from the output of its store transaction.
- * The output consists of the records that the transaction's steps have read (kv_plan.h,
+ * The output consists of the records that the transaction has read (kv_plan.h,
  * wire/txn_output.h). */
 #ifndef ETCD_KV_KV_RESPONSE_H
 #define ETCD_KV_KV_RESPONSE_H
@@ -12,8 +12,8 @@
 #include "wire/protobuf.h"
 #include "wire/record.h"
 
-/* Fails the RPC and returns false if a txn step needed a key, lease or revision that does not
- * exist. In that case the store has run none of the steps. */
+/* Fails the RPC and returns false if the transaction needed a key, lease or revision that does not
+ * exist. In that case the store has run no part of the transaction. */
 bool kv_response_check_absent(struct rpc *r);
 
 /* Each of these appends the response for r->request to r->response. It may run in the event loop or

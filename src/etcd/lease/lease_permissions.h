@@ -9,12 +9,16 @@
  * A lease without an owner follows etcd's rule: any user who may write all of its keys may use it
  * and revoke it. While such a lease has no keys, every user may do so.
  *
- * To renew or revoke a lease, even its owner needs write permission for all of its keys. Another
- * user could therefore lock the owner out, by attaching a key that the owner may not write. Only
- * users who may revoke the lease anyway are allowed to do that. An owner who is defined in the
- * users file is an exception, and needs only write permission for some key.
+ * To renew or revoke a lease, even its owner needs write permission for all of its keys. If another
+ * user attached a key that the owner may not write, the owner could no longer renew the lease.
+ * Attaching such a key is therefore rejected, except for users who may write every key, and so
+ * could revoke the lease anyway.
  *
- * The permission is checked before the lease is used, not atomically in the same log entry. */
+ * An owner who is defined in the users file, and not in the store, cannot be locked out in this
+ * way. Such an owner can use the lease as long as the owner may write at least one key, attached or
+ * not.
+ *
+ * The check is a separate read that precedes the use of the lease, so the two are not atomic. */
 #ifndef ETCD_LEASE_LEASE_PERMISSIONS_H
 #define ETCD_LEASE_LEASE_PERMISSIONS_H
 
@@ -24,30 +28,33 @@
 #include "etcd/rpc/rpc.h"
 #include "wire/record.h"
 
-/* Returns whether the lease has no owner, because it was granted while authentication was disabled
- * or was imported from etcd. The result is always false unless authentication is enabled in the
- * store (AuthEnable). If only a users file controls access, such a lease is therefore treated as
- * another user's lease, as in release 0.3.0. */
+/* Returns whether etcd's rule for a lease without an owner applies to this lease. A lease has no
+ * owner if it was granted while authentication was disabled, or was imported from etcd. The rule
+ * applies only after AuthEnable has enabled authentication. If only a users file controls access,
+ * the result is false, and such a lease counts as another user's lease, as in release 0.3.0. */
 bool lease_permissions_is_ownerless(const struct rpc *r, const struct record *lease);
 
-/* The next three functions must be called in the event loop. Each runs `next`, immediately or after
- * waiting, if the user may use the lease or the lease does not exist. Otherwise it fails the
- * RPC. */
+/* The three lease_permissions_require functions must be called in the event loop. If the RPC's user
+ * may use the lease, or the lease does not exist, they call `next`, immediately or after waiting.
+ * Otherwise they fail the RPC. */
 
-/* Checks a renewal. The check must be quick, because the lease can still expire until the renewal
- * reaches the service layer. It therefore first tries the lease's keys as of the last LMDB commit
- * (the published keys), which can be read without waiting for a busy applier. As a result, it may
- * miss a key that was attached very recently. */
+/* Checks that the user may renew the lease `id`. The lease could expire during a slow check. The
+ * function therefore first checks the user's permission for the published keys of the lease, which
+ * can be read without waiting for the applier. That check may miss a key that was attached very
+ * recently. If it does not grant access, the function checks the lease's current keys. */
 void lease_permissions_require_for_renewal(struct rpc *r, uint64_t id, rpc_step *next);
-/* Checks a revocation. For the lease's owner, it first tries the published keys, as for a renewal.
- * The caller must still check who owns the lease. */
+/* Checks the user's permission for the keys of the lease `id`, before a revocation. If the user
+ * owns the lease, permission for its published keys suffices. This check also passes some users
+ * other than the owner, so the caller must still check who owns the lease. */
 void lease_permissions_require_for_revocation(struct rpc *r, uint64_t id, rpc_step *next);
-/* Checks each lease that a PUT in r->txn_steps refers to, in any branch. */
+/* Checks that the user may attach keys to the leases that a request names. These are the leases of
+ * all puts in the request's transaction (r->txn_steps), in any of its branches. */
 void lease_permissions_require_for_steps(struct rpc *r, rpc_step *next);
 
-/* Sets *may_use to whether the user may use the lease with this record. Call it in a pool thread
- * (rpc/offload.h). Returns false if the RPC has failed or the read must restart, and the caller
- * must then return (see rpc_check_read). */
+/* Sets *may_use to whether the user may use the lease whose record is `lease`. It reads the store,
+ * so call it in a pool thread (rpc/offload.h). If it returns false, the caller must return
+ * immediately. The RPC has then failed, or the caller will be run again with a higher work
+ * limit. */
 bool lease_permissions_read(struct rpc *r, const struct record *lease, bool *may_use);
 
 #endif

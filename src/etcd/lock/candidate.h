@@ -1,7 +1,7 @@
 /* candidate.h -- runs a Lock or Campaign call. The caller is a "candidate" for the lock or for
- * leadership. The candidate puts its own key under the name of the lock or election, and has won
- * once that key is the oldest there (recipe.h). It waits in the event loop of the member that
- * received the call. */
+ * leadership. Each candidate puts one key, whose prefix is the name of the lock or election. A
+ * candidate has won once its key is the oldest with that prefix (recipe.h). Until then, the call
+ * waits in the event loop of the member that received the call. */
 #ifndef ETCD_LOCK_CANDIDATE_H
 #define ETCD_LOCK_CANDIDATE_H
 

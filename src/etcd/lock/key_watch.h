@@ -1,6 +1,6 @@
 /* key_watch.h -- a watch that this member keeps on behalf of a Lock or Election client. The feed
- * (api_common/feed.h) marks the watch as "due" when it may have a change to report, and then calls
- * its on_due callback. Only the event loop's thread may call these functions. */
+ * (api_common/feed.h), which distributes changes to all watches, calls the watch's on_due callback
+ * when there may be a change to report. Only the event loop's thread may call these functions. */
 #ifndef ETCD_LOCK_KEY_WATCH_H
 #define ETCD_LOCK_KEY_WATCH_H
 
@@ -12,7 +12,7 @@
 #include "wire/record.h"
 
 struct key_watch {
-    /* The owner sets these three fields, and zeroes the others. */
+    /* The code that uses the watch sets these three fields, and zeroes the others. */
     struct watches *watches;
     void (*on_due)(struct key_watch *w); /* must call key_watch_next */
     void *owner;
@@ -37,7 +37,8 @@ void key_watch_open(struct key_watch *w, struct view key, struct view range_end,
 void key_watch_close(struct key_watch *w); /* the watch need not be open */
 /* Returns the next change in the range. KEY_WATCH_DELETED and KEY_WATCH_UNKNOWN close the watch. */
 enum key_watch_result key_watch_next(struct key_watch *w, struct record *out);
-/* Schedules another call of on_due, for an owner that skipped key_watch_next in an earlier call. */
+/* Schedules another call of on_due, for use when an earlier call of on_due did not call
+ * key_watch_next. */
 void key_watch_make_due(struct key_watch *w);
 
 #endif

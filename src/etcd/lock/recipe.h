@@ -32,10 +32,11 @@ struct recipe_keys {
 };
 
 /* Sets *out to the key range for `name`. If the name is too long or the user lacks the permission
- * for the range, it fails the RPC and returns false, and *out need not be cleared. */
+ * for the range, it fails the RPC and returns false, and *out then needs no recipe_keys_clear. */
 bool recipe_keys_init(struct recipe_keys *out, struct rpc *r, struct view name, enum permission_type permission);
 /* Returns whether the user has both `permission` and read permission for the key range. If not, the
- * RPC is rejected as by rpc_may (rpc_permissions.h). */
+ * handler must return. The RPC has then failed, or its handler will be run again after an
+ * inquiry. */
 bool recipe_may(struct rpc *r, const struct recipe_keys *keys, enum permission_type permission);
 void recipe_keys_clear(struct recipe_keys *keys);
 

@@ -17,7 +17,8 @@
 /* Keys are never empty, so a single zero byte is the lowest key. */
 #define KEY_RANGE_FIRST_KEY view_of("", 1)
 
-/* Returns a txn step for the range. The step points to the data of `key` and `range_end`. */
+/* Returns the range as a struct txn_step of this `kind`. The step points to the data of `key` and
+ * `range_end`. */
 struct txn_step key_range_step(enum txn_kind kind, struct view key, struct view range_end);
 
 bool key_range_is_single(const struct txn_step *range);

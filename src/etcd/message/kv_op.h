@@ -18,14 +18,14 @@ struct kv_op {
     } request;
 };
 
-/* A Txn is translated into a flat list of steps (kv/kv_plan.h). The first step of each branch has
- * one of these values in its `branch` field. The store copies the value to the transaction's
- * output, where it identifies the branch that ran. */
+/* A Txn is translated into a flat list of "steps": comparisons, reads, writes and jumps
+ * (kv/kv_plan.h). The first step of each branch has one of these values in its `branch` field. The
+ * store copies the value to the transaction's output, where it identifies the branch that ran. */
 enum kv_branch { KV_BRANCH_SUCCESS = 1, KV_BRANCH_FAILURE };
 
 /* Decodes an etcd_request_op and the request that it contains. The views in *out point into
- * `message`. Returns ERR_NOT_FOUND if no request can be extracted, or ERR_MALFORMED if the request
- * cannot be decoded. */
+ * `message`. Returns ERR_NOT_FOUND if the etcd_request_op itself is malformed or empty, or
+ * ERR_MALFORMED if the request within it is malformed. */
 int kv_op_decode(struct view message, struct kv_op *out);
 
 #endif

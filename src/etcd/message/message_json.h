@@ -12,7 +12,7 @@
 #include "base/err.h"
 #include "wire/protobuf.h"
 
-/* The text that surrounds each response of a streaming call, so that each response is one line. */
+/* The text before and after each response of a streaming call. Each response takes one line. */
 #define JSON_LINE_BEGIN "{\"result\":"
 #define JSON_LINE_END   "}\n"
 

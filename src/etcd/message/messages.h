@@ -81,7 +81,8 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
     M(revision_request, \
       F(1, INT, revision, ))
 
-/* A request_op has one of its four fields, and a response_op has the corresponding field. */
+/* Exactly one of the four fields of a request_op is set, and the corresponding field of its
+ * response_op. */
 #define ETCD_KV_MESSAGES(M, F) \
     M(range_request, \
       F(1, BYTES, key, ) \
@@ -151,7 +152,7 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
       F(2, BOOL, succeeded, ) \
       F(3, MESSAGE, responses, .fields = etcd_response_op, .repeated = true))
 
-/* A watch_request has one of its three fields. */
+/* Only one of the three fields of a watch_request is set. */
 #define ETCD_WATCH_MESSAGES(M, F) \
     M(watch_create, \
       F(1, BYTES, key, ) \
@@ -177,7 +178,7 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
       F(2, INT, watch_id, ) \
       F(3, BOOL, created, ) \
       F(4, BOOL, canceled, ) \
-      F(5, INT, compact_revision, )        /* if not 0, cancelled for lack of history */ \
+      F(5, INT, compact_revision, )        /* not 0 if compaction cancelled the watch */ \
       F(6, TEXT, cancel_reason, ) \
       F(7, BOOL, fragment, )               /* more events of this revision follow */ \
       F(11, MESSAGE, events, .fields = etcd_event, .repeated = true))
@@ -190,7 +191,7 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
       F(2, INT, ID, ))                     /* 0 lets the server choose */ \
     M(lease_request, \
       F(1, INT, ID, ) \
-      F(2, BOOL, keys, ))                  /* LeaseTimeToLive must list the keys */ \
+      F(2, BOOL, keys, ))                  /* asks LeaseTimeToLive to list the keys */ \
     M(lease_response, \
       ETCD_HEADER(F) \
       F(2, INT, ID, ) \
@@ -354,7 +355,8 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
     M(health_response, \
       F(1, ENUM, status, .values = "UNKNOWN SERVING NOT_SERVING"))
 
-/* These messages are specific to raftd, and are sent only between members (forward.c). */
+/* These messages are specific to raftd, and are sent only between members (forward.c). An
+ * `envelope` carries one request that is forwarded to the leader, or the leader's response. */
 #define ETCD_FORWARD_MESSAGES(M, F) \
     M(envelope, \
       F(1, INT, id, ) \

@@ -1,10 +1,10 @@
 /* internal_request.h -- an etcd API request that this member makes on behalf of a client.
  *
  * An internal request runs as an RPC without a client connection. Like any other RPC, it has the
- * user's permissions, is forwarded to the leader, and records the user and the client in the
- * history. It may outlive the client's own RPC. If it fails because of a leader change or a lack of
- * capacity, it is retried, even if its outcome is unknown. The request must therefore be safe to
- * apply twice.
+ * user's permissions, is forwarded to the leader if necessary, and records the user and the client
+ * in the history. It may outlive the client's own RPC. If it fails because of a leader change or a
+ * lack of capacity, it is retried, even if its outcome is unknown. The request must therefore be
+ * safe to apply twice.
  *
  * The "owner" is the code that begins the request. A request starts and ends in later iterations of
  * the event loop, so the owner's callback never runs inside one of the owner's own calls. Only the
@@ -35,7 +35,7 @@ typedef void internal_request_ended(void *owner, const struct internal_request_o
 enum internal_request_state {
     INTERNAL_REQUEST_DUE,     /* an attempt is ready to start, or has just finished */
     INTERNAL_REQUEST_RUNNING, /* an attempt is in progress */
-    INTERNAL_REQUEST_PAUSED,  /* waiting to retry, until the next internal_requests_tick */
+    INTERNAL_REQUEST_PAUSED,  /* waiting to retry at the next periodic check */
     INTERNAL_REQUEST_IDLE
 };
 
@@ -54,7 +54,7 @@ struct internal_request {
     enum internal_request_state state;
     struct rpc *rpc;         /* the RPC of the current attempt, or NULL */
     bool may_be_applied;     /* true if an earlier attempt may have been applied */
-    struct time_spent spent; /* the time that all finished attempts took */
+    struct time_spent spent; /* total time of all finished attempts */
     TAILQ_ENTRY(internal_request) link;
 };
 

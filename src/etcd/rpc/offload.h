@@ -8,8 +8,8 @@
 
 #include "etcd/rpc/rpc.h"
 
-/* Runs `step` in a pool thread. The step may respond or fail the RPC, but must not wait with
- * rpc_get, rpc_barrier or rpc_write. */
+/* Runs `step` in a pool thread. The step may respond or fail the RPC, but must not start a read or
+ * write that completes in the event loop (rpc_get, rpc_barrier or rpc_write). */
 void rpc_offload(struct rpc *r, rpc_step *step);
 /* Like rpc_offload, but uses the pool for membership and leadership changes, which block for
  * seconds. */
@@ -18,10 +18,11 @@ void rpc_offload_member_change(struct rpc *r, rpc_step *step);
  * pool. */
 void rpc_offload_backup(struct rpc *r, rpc_step *step);
 /* Offloads `step` once the client has received the responses so far. This lets a handler produce a
- * long response at the client's pace. Call it from an offloaded step or from a transport's `encode`
- * function. */
+ * long response at the client's pace. Call it from an offloaded step or from the function that
+ * encodes a response for the client (`encode` in transport.h). */
 void rpc_offload_when_sent(struct rpc *r, rpc_step *step);
-/* Makes the event loop run `step` next, with r->fetched empty. Call it from an offloaded step. */
+/* Makes the handler continue with `step` in the event loop, once the current offloaded step has
+ * returned. The data that was read into r->fetched is discarded. Call it from an offloaded step. */
 void rpc_continue_in_loop(struct rpc *r, rpc_step *step);
 
 /* ---- called by the event loop ---- */

@@ -12,8 +12,8 @@
 
 /* Starts a part for the request in stream->request_bytes. The stream's own RPC does not wait for
  * the part, and so can take its next request immediately. The pipeline stores its state in
- * stream->kept and stream->hooks, so nothing else may use those fields. rpc_advance calls this
- * function, in the event loop. */
+ * stream->kept and stream->hooks, so nothing else may use those fields. The event loop calls this
+ * function for each request on the stream, in place of the method's handler. */
 void pipeline_add(struct rpc *stream);
 
 #endif

@@ -13,7 +13,8 @@
  * thread instead of the event loop (offload.h). A step may begin the response, and then offload the
  * step that completes it.
  *
- * Only offloaded steps may block.
+ * Only offloaded steps may block. A "claim" is a reservation in the memory budget that large
+ * requests and responses share (front/memory.h).
  *
  * A "transport" delivers the requests and sends the responses, for example over gRPC (transport.h).
  * It takes output only when its client can receive it, so a slow client stalls its own RPCs and
@@ -74,36 +75,37 @@ enum rpc_shape {
     RPC_BOTH_WAYS      /* many requests and responses, for as long as the client wants */
 };
 
-/* A row of the table in methods.c. */
+/* One method of the etcd API, as listed in methods.c. */
 struct rpc_method {
     const char *grpc_path;
     const char *gateway_path; /* the path after /v3/, or NULL for a gRPC-only method */
     const struct pb_field *request, *response;
     rpc_step *handle;
     enum rpc_shape shape;
-    /* The kind of request. If may_wait_for_ever is set, /metrics reports the method as
-     * REQUEST_KIND_WAIT instead. */
+    /* The category of the method, such as read or write, for rate limits and metrics. If
+     * may_wait_for_ever is set, /metrics reports the method as REQUEST_KIND_WAIT instead. */
     enum request_kind kind;
-    /* Called instead of `handle` for a small write that exceeds a rate limit. If NULL, such a write
-     * is rejected. */
+    /* Called instead of `handle` for a small write that exceeds a rate limit. It may still admit
+     * the write, for example to release a lock. If NULL, such a write is rejected. */
     rpc_step *handle_beyond_limit;
     bool needs_no_token; /* true if callable without logging in */
     /* True for lease renewals, which are exempt from rate limits so that users keep their locks. */
     bool is_renewal;
     bool is_local; /* true if the method is never forwarded to the leader */
-    /* True if the handler rejects an unauthenticated client's requests in responses, and leaves the
-     * stream open (rpc_admits_unauthenticated). */
+    /* True if the stream of an unauthenticated client stays open. The handler then rejects each
+     * request with a response, instead of failing the RPC. */
     bool refuses_in_responses;
-    /* True if the method's responses are pieces ("chunks") of one result, as for RangeStream. The
-     * memory budget and the read timeout then treat them as one response. */
+    /* True if the method's responses are pieces ("chunks") of one result, as for RangeStream. They
+     * then count as one response for the memory budget, and for the timeout of a client that reads
+     * slowly. */
     bool is_chunked;
     /* True if the call may wait indefinitely, as for a lock. The gateway ends such a call when the
      * client closes its side of the connection. A stopping server does not wait for such a call. */
     bool may_wait_for_ever;
-    /* Set to pipeline_add if the requests of a stream may run concurrently, and otherwise NULL.
-     * Each request must then have one response, and be independent of the others. This step is
-     * called instead of `handle`, and starts a separate RPC for the request. `handle` then runs in
-     * that RPC (pipeline.h). */
+    /* NULL unless the requests on a stream of this method may run concurrently, as lease renewals
+     * do. In that case it is pipeline_add (pipeline.h), which starts a separate RPC for each
+     * request, and `handle` runs in that RPC. Each request must have one response, and be
+     * independent of the others. */
     rpc_step *pipeline;
 };
 
@@ -148,10 +150,11 @@ struct rpc_hooks {
     /* Returns whether the RPC stays open although its client will send no more requests. */
     bool (*goes_on)(const struct rpc *r);
     bool (*is_full)(const struct rpc *r); /* returns true if the next request must wait */
-    rpc_step *end;                        /* called once, when the RPC ends; frees r->kept */
+    /* Called once, when the RPC ends. It must free the handler's state, r->kept. */
+    rpc_step *end;
 };
 
-/* The sender of an RPC. The transport fills in this struct. */
+/* The caller of an RPC. The transport fills in this struct. */
 struct rpc_caller {
     const struct rpc_transport *transport;
     void *connection;        /* the transport's own state */
@@ -159,7 +162,7 @@ struct rpc_caller {
     uint64_t member;         /* the member that forwarded the RPC, or 0 */
     int64_t message_id;      /* the ID that the forwarding member gave the request */
     uint64_t deadline_us;    /* a clock_now_us time, or 0 if the client set no deadline */
-    struct user user;        /* set by request_begin */
+    struct user user;        /* the user, once the RPC has been admitted */
     char ip[ADDRESS_IP_MAX]; /* the client's IP, for the history; also set if forwarded */
     /* True if the client sent etcd's "hasleader" option, so the RPC fails while there is no
      * leader. */
@@ -167,8 +170,8 @@ struct rpc_caller {
 };
 
 enum rpc_state {
-    RPC_IDLE,      /* a step is running, or the RPC waits for input or for output space */
-    RPC_WAITING,   /* waiting for a service call, for the leader, or for the handler to resume */
+    RPC_IDLE,      /* a step is running, or the RPC waits for the client to send or read */
+    RPC_WAITING,   /* waiting for a read or write, the leader, or the handler's own event */
     RPC_OFFLOADED, /* a pool thread runs a step, and owns the "fields for handlers" below */
     RPC_ENDED      /* only the remaining output has to be sent */
 };
@@ -180,43 +183,47 @@ struct rpc_wait {
     rpc_step *cancel; /* called if the RPC ends during the wait, but never while it is offloaded */
 };
 
-/* The pools for offloaded steps. A read that is too long for one pool restarts in the next. */
+/* The thread pools for offloaded steps. A read starts in the short pool. If it needs too much work,
+ * it restarts in the medium pool, and then in the long pool. */
 enum rpc_pool { RPC_POOL_SHORT, RPC_POOL_MEDIUM, RPC_POOL_LONG, RPC_POOL_MEMBERS, RPC_POOL_BACKUPS };
 #define RPC_POOLS (RPC_POOL_BACKUPS + 1)
 
 /* The execution state of an RPC. rpc.c and the modules that make an RPC wait update it. */
 struct rpc_execution {
     enum rpc_state state;
-    const struct rpc_wait *wait;   /* valid in RPC_WAITING and RPC_OFFLOADED */
+    const struct rpc_wait *wait;   /* the current wait, in RPC_WAITING and RPC_OFFLOADED */
     rpc_step *next;                /* the step to run after the wait, or in the pool */
-    rpc_step *when_sent;           /* in RPC_IDLE, the step to run once there is output space */
+    rpc_step *when_sent;           /* the step to run once the client has read the output */
     rpc_step *next_in_loop;        /* the step to run after the offloaded step; usually NULL */
-    struct call *call;             /* NULL until the first read or write */
+    struct call *call;             /* the service call; NULL until the first read or write */
     struct inquiry *inquiry;       /* the inquiry that the RPC is waiting for, if any */
     struct password_job *hash_job; /* the password hash that the RPC is waiting for, if any */
-    uint64_t users_version;        /* the user table version that the permission checks used */
-    bool has_inquired;             /* true if the RPC has made an inquiry; only one is allowed */
+    /* The version of the users and permissions at the time when the handler started. */
+    uint64_t users_version;
+    bool has_inquired; /* true if the RPC has made an inquiry; only one is allowed */
     bool call_is_read, call_is_linearizable;
-    /* True if a linearizable read finished before users_version was set. The permission checks then
-     * used current users, and need no repeat. */
+    /* True if the handler was restarted after a linearizable read. Its permission checks then saw
+     * up-to-date users, so it is not restarted again if the users change. */
     bool has_current_users;
     struct memory_claim claim;
-    rpc_step *with_memory; /* the step to run once `claim` (front/memory.h) is granted */
+    rpc_step *with_memory; /* the step to run once `claim` is granted */
     size_t wanted_bytes;   /* if not 0, the offloaded step reruns with a claim of this size */
-    size_t read_bytes;     /* the memory that rpc_read_steps must claim for its output */
-    size_t output_bytes;   /* the output size that rpc_write_with_output has measured */
-    rpc_step *after_write; /* the `next` argument of rpc_write_with_output */
+    size_t read_bytes;     /* output size to claim for the next attempt at a read */
+    size_t output_bytes;   /* measured size of the records that a write will return */
+    rpc_step *after_write; /* the step to run after a write that returns records */
     struct job job;
     enum rpc_pool pool;   /* the pool of the current or next offloaded step */
     struct budget budget; /* the work limit for all reads of the offloaded step */
     bool outgrows_pool;   /* true if the offloaded step must run again, in the next pool */
-    LIST_ENTRY(rpc) link; /* in etcd.clientless */
+    LIST_ENTRY(rpc) link; /* link in the list of RPCs that have no client connection */
     uint64_t began_us;    /* when the current request began */
-    size_t held_bytes;    /* this RPC's share of etcd.held_bytes */
-    bool is_admitted;     /* true once request_begin has admitted the RPC */
+    size_t held_bytes;    /* the memory that this RPC adds to the total of all RPCs */
+    bool is_admitted;     /* true once the RPC has passed admission (request_begin) */
     bool has_request;     /* true once a request has reached the handler */
-    bool is_resumable;    /* true once the stream has had a watch; see rpc_end_for_login */
-    bool writes;          /* true if the request is a write, which must not be sent twice */
+    /* True once the stream has had a watch. If its credentials become invalid, it then ends with an
+     * error that makes the client log in again and resume its watches (rpc_end_for_login). */
+    bool is_resumable;
+    bool writes; /* true if the request is a write, which must not be sent twice */
     /* True once the transport has called rpc_close. The field is aligned to avoid a data race: a
      * compiler may read the flags above with one wide load, which must not include this field. */
     _Alignas(8) atomic_bool is_closed;
@@ -232,20 +239,23 @@ struct rpc_input {
     /* The size of a gateway request's body, or the maximum size if the body is chunked; 0 if
      * unknown. */
     size_t announced;
-    size_t marked;  /* bytes after `taken` that had arrived by the last rpc_mark_input */
-    bool is_marked; /* true if rpc_mark_input has marked the current request */
+    /* Bytes after `taken` that had already arrived at the last rpc_mark_input, just before a
+     * linearizable wait. The requests in these bytes are "marked", and need no such wait of their
+     * own. */
+    size_t marked;
+    bool is_marked; /* true if the current request is marked (rpc_mark_input) */
     bool has_ended; /* true if the client will send no more input */
 };
 
 /* The encoded responses. There are two buffers, so that the transport can send from one while an
  * offloaded step appends to the other. */
 struct rpc_output {
-    struct bytes queued;  /* rpc_send appends to this buffer */
+    struct bytes queued;  /* new responses are appended to this buffer */
     struct bytes sending; /* the transport has taken the first `sent` bytes of this buffer */
     size_t sent;
     uint64_t progress_ms; /* when the client last read output, or had little left to read */
-    /* The estimated time by which a slow client has read the output that has reached its machine
-     * (front/request.h). 0 if the RPC has no connection. */
+    /* The estimated time by which a slow client will have read the output that waits in its own
+     * socket buffer. 0 if the RPC has no connection. */
     uint64_t reading_until_ms;
 };
 
@@ -255,7 +265,7 @@ struct rpc_parts {
     uint64_t size;       /* the protobuf size of the whole response; 0 if it has no parts */
     uint64_t sent;       /* the total size of the parts or chunks sent so far */
     bool is_last;        /* true if r->response is the last part */
-    unsigned last_field; /* for the transport: the number of the last field sent so far */
+    unsigned last_field; /* the protobuf field number of the last field sent so far */
     /* If r->response is complete but long, the gateway converts it to JSON piece by piece with this
      * writer. Otherwise NULL. */
     struct json_writer *writer;
@@ -263,24 +273,25 @@ struct rpc_parts {
 
 /* The state of a request that is forwarded to the leader. forward.c owns this struct. */
 struct rpc_forwarding {
-    LIST_ENTRY(rpc) same_bucket; /* in etcd.awaiting_response, while awaiting the response */
+    LIST_ENTRY(rpc) same_bucket; /* link in the hash table of RPCs that wait for the leader */
     uint64_t id;                 /* identifies the message and its response */
     uint64_t allowed_ms;         /* time limit for all attempts; 0 if not forwarded */
     uint64_t leader;             /* the member that the message was sent to */
     uint64_t sent_ms;            /* when the message was last sent */
     uint64_t repeat_ms;          /* delay from sent_ms until a read-only request is resent */
     uint64_t leader_seen_ms;     /* when `leader` was last known to be the leader */
-    /* The step that forward_consult_leader runs afterwards. NULL after an ordinary forward_request,
-     * whose response goes straight to the client. */
+    /* The step that processes the leader's response (forward_consult_leader). NULL if the response
+     * goes straight to the client. */
     rpc_step *after_consulting;
     bool has_met_non_leader; /* true once a member has returned GRPC_NOT_LEADER for this request */
 };
 
 /* The state of checking the user's permission for a lease. lease_permissions.c owns this struct.
- * The ownership fields reflect the last read of the lease's record. */
+ * needs_key, is_own and owner are set from the last read of the lease's record. */
 struct rpc_lease_check {
     uint64_t id; /* the ID of the lease that is being checked */
-    /* True if the lease is another user's, so that only its keys can give the caller access. */
+    /* True if the lease belongs to another user. The caller may then use it only if it has at least
+     * one key, and the caller may write all of its keys. */
     bool needs_key;
     bool is_own;         /* true if the caller owns the lease */
     struct bytes owner;  /* the name of the lease's owner */
@@ -292,7 +303,8 @@ struct rpc_lease_check {
 struct rpc_stats {
     struct stopwatch stopwatch; /* while a step is offloaded, the pool thread owns this field */
     uint64_t bytes_in, bytes_out;
-    /* The status to count, even if the client has disconnected. */
+    /* The status under which the RPC is counted, even if the client disconnected before it was
+     * sent. */
     enum grpc_status status;
     bool is_decoded;       /* true if rpc.request is valid */
     bool is_response_sent; /* true once the transport has sent all output, and the status */
@@ -316,16 +328,17 @@ struct rpc {
     /* Fields for handlers. */
     union rpc_request request;
     struct bytes request_bytes;    /* the request in protobuf, as received */
-    bool is_rewritten;             /* true if rpc_rewrite has replaced the client's request */
+    bool is_rewritten;             /* true if the handler has replaced the client's request */
     struct service_result *result; /* the last wait's result; valid only in the following step */
     struct etcd_header header;     /* the response header, as of the last wait */
     uint64_t read_index;           /* the log index that the last wait's read reflects */
-    struct bytes txn_steps;        /* a buffer for the steps of a transaction (wire/txn.h) */
-    struct bytes fetched;          /* the value that rpc_get read, or a transaction's output */
+    struct bytes txn_steps;        /* the operations of a store transaction (wire/txn.h) */
+    struct bytes fetched;          /* the value or records that the last wait has read */
     struct bytes response;         /* the next response, in protobuf */
-    const struct rpc_hooks *hooks; /* rpc_keep sets `hooks` and `kept` */
+    const struct rpc_hooks *hooks; /* the callbacks for `kept`, the handler's own state */
     void *kept;
-    enum grpc_status status; /* rpc_fail sets `status` and `error` */
+    /* GRPC_OK, or the failure whose message is in `error`. */
+    enum grpc_status status;
     char error[RPC_ERROR_SIZE];
 
     /* Fields that handlers must not use. */
@@ -363,13 +376,15 @@ void rpc_keep(struct rpc *r, const struct rpc_hooks *hooks, void *state);
 /* Replaces the RPC's only request with `request`, which must be for the same method, and runs the
  * handler again. The new request may point into the old request and into r->fetched. */
 void rpc_rewrite(struct rpc *r, const void *request);
-/* Marks the stream's requests that have arrived in full but have not been handled yet. This lets
- * them share one linearizable rpc_barrier. A barrier that begins after this call is later than
- * every marked request, so a marked request needs no linearizable barrier of its own. */
+/* Lets the queued requests of a stream share one linearizable wait (rpc_barrier), in which the
+ * member confirms that its store is up to date. Call it just before such a wait. It marks the
+ * requests that have arrived in full but have not been handled yet. The wait begins after they
+ * arrived, so it also serves them. */
 void rpc_mark_input(struct rpc *r);
 bool rpc_request_is_marked(const struct rpc *r); /* true if the current request is marked */
-/* Lets the RPC proceed as far as it can. This happens automatically after a step. Call it after
- * sending responses or failing the RPC outside a step or hook. */
+/* Continues the RPC: passes its responses to the transport, and then handles its next request or
+ * ends it. This happens automatically after a step or a callback in struct rpc_hooks. Call it after
+ * sending responses or failing the RPC anywhere else. */
 void rpc_advance(struct rpc *r);
 /* Returns a number that this process has not returned before. The sequence starts at a random
  * value. */

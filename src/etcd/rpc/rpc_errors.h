@@ -11,9 +11,9 @@
  * handler must return. If only the leader can serve the request, the request has then been
  * forwarded to the leader. For any other code, the RPC has failed. */
 bool rpc_check_result(struct rpc *r);
-/* Returns whether this member is the leader. If it is not, the request is forwarded to the leader,
- * with the retry rules of a write. Call it after a read such as rpc_barrier, for a change that only
- * the leader makes. */
+/* Returns whether this member is the leader. If it is not, the request is forwarded to the leader.
+ * Like a write, it is not resent if it may have taken effect. Use it for a change that only the
+ * leader can make, and call it after the RPC has waited for a read. */
 bool rpc_check_lead(struct rpc *r);
 
 #endif

@@ -17,11 +17,11 @@
 void rpc_respond(struct rpc *r, const void *response);
 /* Sends r->response immediately, for a step that produces several responses. */
 void rpc_send(struct rpc *r);
-/* These send a large response in parts, if rpc_can_send_parts allows it. That requires a client's
- * call with a single response. Pass the response's total size to rpc_begin_parts. Each r->response
- * that is sent from then on is one part. Call rpc_end_parts when r->response is the last part. The
- * fields must be in the order of the message's table (messages.h). If the parts do not add up to
- * `size`, the RPC fails. */
+/* These send one large response in parts. rpc_can_send_parts returns whether that is possible: the
+ * RPC must come from a client, and its method must have a single response. Pass the response's
+ * total size to rpc_begin_parts. Each r->response that is sent from then on is one part. Call
+ * rpc_end_parts when r->response is the last part. The fields must be sent in the order in which
+ * messages.h lists them. If the parts do not add up to `size`, the RPC fails. */
 bool rpc_can_send_parts(const struct rpc *r);
 void rpc_begin_parts(struct rpc *r, uint64_t size);
 void rpc_end_parts(struct rpc *r);
@@ -30,8 +30,9 @@ void rpc_end_parts(struct rpc *r);
 
 /* Returns whether the client has read enough of the output to allow another response. */
 bool rpc_output_has_space(const struct rpc *r);
-/* Like rpc_output_has_space, but also requires that RPCs have not exhausted their memory. If the
- * result is false, check again in the RPC's `drained` or `tick` hook (struct rpc_hooks). */
+/* Like rpc_output_has_space, but also returns false while all RPCs together hold too much memory.
+ * After a false result, check again when the output has been sent, or periodically (the `drained`
+ * and `tick` callbacks of struct rpc_hooks). */
 bool rpc_may_send(const struct rpc *r);
 /* Begins a response of `size` bytes that the handler encodes itself, in protobuf or JSON as the
  * client requires. The handler appends the bytes to rpc_encoded_output in any number of parts, and

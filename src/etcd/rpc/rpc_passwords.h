@@ -10,16 +10,17 @@
 #include "base/bytes.h"
 #include "etcd/rpc/rpc.h"
 
-/* Starts an inquiry (see request_inquire) for an RPC that would otherwise be rejected, and runs
- * `next` afterwards. Returns false without waiting if the RPC has already made an inquiry, or if an
- * inquiry would not help. */
+/* Starts an inquiry for an RPC that would otherwise be rejected, and runs `next` afterwards.
+ * Returns false without waiting if the RPC has already made an inquiry, or if an inquiry would not
+ * help. */
 bool rpc_inquire(struct rpc *r, const struct new_request *request, rpc_step *next);
 
-/* Verifies a login. The password may also be a token of the named user. `next` finds the client's
- * new token in r->fetched, and the user in r->caller.user. r->fetched is empty if the name or the
- * password is wrong. */
+/* Verifies a user's name and password, and then calls `next`. `password` may also be one of that
+ * user's tokens. `next` finds the client's new token in r->fetched, and the user in r->caller.user.
+ * r->fetched is empty if the name or the password is wrong. */
 void rpc_log_in(struct rpc *r, struct view name, struct view password, rpc_step *next);
-/* Hashes a password that password_is_valid accepts. `next` finds the hash in r->fetched. */
+/* Hashes a password with bcrypt, and then calls `next`, which finds the hash in r->fetched. The
+ * caller must have validated the password with password_is_valid. */
 void rpc_hash_password(struct rpc *r, struct view password, rpc_step *next);
 
 #endif

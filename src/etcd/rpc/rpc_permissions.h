@@ -9,7 +9,8 @@
 #include "base/bytes.h"
 #include "etcd/rpc/rpc.h"
 
-/* Sent with GRPC_INVALID. Clients compare the whole message, and then log in. */
+/* The error message, sent with GRPC_INVALID, for a request without credentials. Clients compare the
+ * whole message, and then log in. */
 #define ETCD_NO_TOKEN "user name is empty"
 
 /* Returns whether the user has the permission for the key, or for the range if `range_end` is not
@@ -31,8 +32,8 @@ void rpc_log_refusal(const struct rpc *r);
 void rpc_deny(struct rpc *r);
 void rpc_refuse_unauthenticated(struct rpc *r);
 void rpc_refuse(struct rpc *r); /* calls whichever of those two functions applies */
-/* Fails the RPC with GRPC_UNAVAILABLE. Use it instead of rpc_refuse on a member that does not know
- * the stored users yet (service_auth_is_known). */
+/* Fails the RPC with GRPC_UNAVAILABLE. Use it instead of rpc_refuse while this member's users may
+ * be out of date, because it has lost its store or is still joining (service_auth_is_known). */
 void rpc_refuse_for_now(struct rpc *r);
 /* Returns whether the RPC has failed because of the client's certificate. Only a new connection can
  * present a different certificate. */
@@ -49,9 +50,11 @@ const char *rpc_refusal_reason(const struct rpc *r);
  * only after a permission check has failed.
  *
  * The stream fails with GRPC_UNAVAILABLE, which makes clients log in again and resume their
- * watches. If the watches were cancelled instead, clients would give them up. This applies only to
- * a stream that has had a watch. A client that has lost its access gets no watch on its next
- * stream, and therefore does not retry for ever. */
+ * watches. If the watches were cancelled instead, clients would give them up.
+ *
+ * Only a stream that has had a watch is ended in this way. This prevents endless retries: a client
+ * that has lost its access cannot create a watch on its next stream, so that stream does not
+ * qualify. */
 bool rpc_end_for_login(struct rpc *r);
 
 #endif

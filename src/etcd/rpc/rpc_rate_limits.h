@@ -9,8 +9,8 @@
 #include "etcd/rpc/rpc.h"
 
 /* Returns whether the rate limits admit the request in r->request_bytes, for a call with a single
- * request. If not, the caller must pass rpc_rate_limits_wait to rpc_begin_wait. That wait fails the
- * RPC at the event loop's next check of timeouts. */
+ * request. If not, the caller must call rpc_begin_wait(r, &rpc_rate_limits_wait). The RPC is then
+ * rejected after a short delay, when the event loop next checks timeouts. */
 bool rpc_rate_limits_admit(struct rpc *r);
 extern const struct rpc_wait rpc_rate_limits_wait;
 

@@ -11,11 +11,11 @@
 #include "etcd/rpc/rpc.h"
 #include "server/service/service.h"
 
-/* These read the store as of r->read_index or later, and set the revision in r->header. They return
- * false if the RPC has failed, if the read exceeds the work limit of its pool, or if it must wait
- * for memory. In the last two cases, the calling step is later run again from its start, so it must
- * change nothing before its read. */
-/* Runs r->txn_steps; the output goes to r->fetched. */
+/* The next four functions read the store as of the log index r->read_index or later, and set the
+ * revision in r->header. They return false if the RPC has failed, if the read is too long for its
+ * thread pool and must move to another, or if it must wait for memory. In the last two cases, the
+ * calling step is later run again from its start, so it must change nothing before its read. */
+/* Runs the read-only transaction in r->txn_steps, and puts the records it reads in r->fetched. */
 bool rpc_read_steps(struct rpc *r);
 bool rpc_read_leased(struct rpc *r, uint64_t lease); /* puts the lease's keys in r->fetched */
 bool rpc_read_hash(struct rpc *r, uint64_t *hash);

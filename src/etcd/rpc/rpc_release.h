@@ -4,9 +4,9 @@
 
 #include "etcd/rpc/rpc.h"
 
-/* Handles a write that exceeds its user's rate limit, as the handle_beyond_limit of struct
- * rpc_method. It reads the key or lease to find out whether the write releases a lock. If so, it
- * runs the method's normal handler. Otherwise it rejects the write as rate-limited. */
+/* Called in place of a method's handler for a write that exceeds its user's rate limit. It reads
+ * the key or lease to find out whether the write releases a lock. If so, it runs the method's
+ * normal handler. Otherwise it rejects the write as rate-limited. */
 void rpc_release_admit(struct rpc *r);
 
 #endif

@@ -1,5 +1,5 @@
-/* rpc_stats.h -- reports RPCs to api_common: to counts.h while they run, and to request_end.h when
- * they end.
+/* rpc_stats.h -- updates the request metrics while an RPC runs (api_common/counts.h), and counts
+ * and logs the RPC when it ends (api_common/request_end.h).
  *
  * Each RPC of a client is counted on the member that received it from the client. For a stream of
  * lease renewals (pipeline.h), each request is counted instead of the stream. */
@@ -8,10 +8,11 @@
 
 #include "etcd/rpc/rpc.h"
 
-/* These three require an RPC that has a client and a method. */
+/* The next three functions count the start of an RPC, a request and a response. The RPC must come
+ * from a client, and have a known method. */
 void rpc_stats_record_start(const struct rpc *r);
-void rpc_stats_record_request(const struct rpc *r); /* counts r->request_bytes */
-/* A handler may also call this function from a pool thread (offload.h). */
+void rpc_stats_record_request(const struct rpc *r); /* counts the request in r->request_bytes */
+/* Counts a response of `size` bytes. A handler may also call it from a pool thread. */
 void rpc_stats_record_response(const struct rpc *r, uint64_t size);
 
 /* Sets the status under which the RPC will be counted. Call it for every RPC when the RPC ends. */

@@ -2,7 +2,8 @@
  *
  * These functions do not block. They start the operation, and the event loop calls `next`, the
  * handler's next function, when the operation has finished. `next` finds the outcome in r->result,
- * r->header, r->read_index and r->fetched. It must begin with rpc_check_result (rpc_errors.h). */
+ * r->header, r->read_index and r->fetched. `next` must first check for errors, with
+ * rpc_check_result (rpc_errors.h). */
 #ifndef ETCD_RPC_RPC_WAITS_H
 #define ETCD_RPC_RPC_WAITS_H
 
@@ -28,7 +29,8 @@ void rpc_write_steps(struct rpc *r, rpc_step *next); /* writes the transaction i
  * that state. */
 void rpc_suspend(struct rpc *r);
 void rpc_resume(struct rpc *r);
-/* Returns whether rpc_get would probably wait for the disk, and so delay all clients (calls.h). */
+/* Returns whether recent reads of the store have had to wait for the disk. rpc_get reads in the
+ * event loop, so it would then probably delay all clients. */
 bool rpc_reads_are_cold(const struct rpc *r);
 
 #endif

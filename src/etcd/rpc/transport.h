@@ -22,18 +22,18 @@
 struct etcd {
     struct api_context *api;
     const struct method_table *methods;
-    struct pool pools[RPC_POOLS]; /* for rpc_offload */
-    /* The RPCs without a client connection, such as those that other members have forwarded. etcd.c
-     * checks their timeouts with rpc_tick. */
+    struct pool pools[RPC_POOLS]; /* the threads for slow handlers (offload.h) */
+    /* The RPCs without a client connection, such as those that other members have forwarded. They
+     * are listed so that their timeouts can be checked. */
     LIST_HEAD(rpc_list, rpc) clientless;
-    /* The forwarded RPCs, hashed by message ID. */
+    /* The RPCs that this member has forwarded to the leader, hashed by message ID. */
     struct rpc_list awaiting_response[FORWARD_BUCKETS];
     bool needs_flush;     /* true if forward.c has queued a message that is not sent yet */
     uint64_t last_number; /* the last result of rpc_unique_number */
     /* Memory of the RPCs that run the requests of streams concurrently (pipeline.h). */
     size_t pipelined_bytes;
-    /* Memory of the events that watches have collected for partly read revisions
-     * (range_watch.partial in watch_stream.h). */
+    /* Memory of the events that watches have collected but not sent, because they have not yet read
+     * the rest of the revision (watch_stream.h). */
     size_t partial_bytes;
     /* True if clients should use another server, for example because this one has not joined a
      * cluster yet. It is updated periodically, and for each new gRPC connection. */
@@ -41,24 +41,26 @@ struct etcd {
     /* When a periodic check first found that there is no leader; 0 while there is a leader. */
     uint64_t leaderless_since_ms;
     struct internal_requests internal_requests;
-    const struct request_type *request_types[REQUEST_TYPES_MAX]; /* one per row of `methods` */
-    const struct request_type *other_request_type;               /* for a path that has no method */
+    /* The metrics category of each method in `methods`. */
+    const struct request_type *request_types[REQUEST_TYPES_MAX];
+    /* The metrics category of requests for an unknown path. */
+    const struct request_type *other_request_type;
     /* Memory of all RPCs; pool threads also read it. */
     atomic_size_t held_bytes;
 };
 
 struct rpc_transport {
     /* Appends r->response to `out` in the client's encoding. Each response of a stream goes in its
-     * own gRPC frame. r->response may be only one part of a large response (r->parts). The callback
-     * may run in a pool thread, and may empty r->response.
+     * own gRPC frame. If a large response is sent in parts (r->parts), r->response holds only the
+     * next part. The callback may run in a pool thread, and may empty r->response.
      *
      * NULL if the RPC has no client. Such an RPC has a single response, which stays in
      * r->response. */
     void (*encode)(struct rpc *r, struct bytes *out);
     /* Called when the RPC has output or has ended. The callback may close the RPC. */
     rpc_step *wake;
-    /* Called when no complete request is queued, so that the client may send more. NULL if all
-     * input arrives at once. */
+    /* Called to let the client send more input, once every request that has fully arrived has been
+     * handled. NULL if all input arrives at once. */
     rpc_step *request_input;
     bool has_json; /* true if the client reads JSON instead of protobuf */
 };
@@ -90,18 +92,19 @@ void rpc_set_timeout(struct rpc *r, struct view text);
  * unless it is admitted. After the setters above, call either rpc_begin or rpc_submit exactly once,
  * even if the RPC has already failed. */
 void rpc_begin(struct rpc *r, struct view credentials, const struct certificate *certificate);
-/* Like rpc_begin, for an RPC without a client. Also adds the only request, and calls
- * rpc_advance. */
+/* Like rpc_begin, for an RPC without a client connection. Also adds the RPC's only request, and
+ * starts handling it. */
 void rpc_submit(struct rpc *r, const struct user *user, struct view request);
 
-/* ---- input: call rpc_advance afterwards ---- */
+/* ---- input; after adding input, call rpc_advance to have it handled ---- */
 
 size_t rpc_request_max(const struct etcd *e); /* the size limit of one protobuf request */
 /* Adds input that consists of requests in gRPC frames. */
 void rpc_add_input(struct rpc *r, struct view frames);
-/* Records the total number of bytes that the client has sent. rpc_add_input does this itself. */
+/* Records the total number of bytes that the client has sent, for the timeout of slow clients. A
+ * transport that uses rpc_add_input need not call it. */
 void rpc_record_received(struct rpc *r, uint64_t bytes);
-/* Adds one request, without a frame. */
+/* Adds one request in protobuf, without the prefix of a gRPC frame. */
 void rpc_add_request(struct rpc *r, struct view request);
 
 /* ---- output ---- */

@@ -17,7 +17,7 @@
 struct watch_event {
     enum etcd_event_type type;
     struct record record;
-    struct record previous; /* the record before the change, which may not exist */
+    struct record previous; /* the key's record before the change, if the key existed */
 };
 
 /* A request to append the bytes begin..end of an encoded event to `out`. */

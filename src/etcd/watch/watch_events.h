@@ -1,5 +1,5 @@
-/* watch_events.h -- reads a watch's changes from the feed (api_common/feed.h), and sends them to
- * the client as events.
+/* watch_events.h -- reads a watch's changes from the feed (api_common/feed.h), which distributes
+ * changes to all watches, and sends them to the client as events.
  *
  * A response is built only when the client has read the earlier ones, so a slow client uses no
  * memory. Its watch falls behind in the history, and is cancelled if the compact revision passes
@@ -21,8 +21,8 @@ bool watch_events_send(struct range_watch *w);
  * then lets the RPC send the output. */
 void watch_events_serve(struct watch *in_feed, uint64_t until_us);
 
-/* Tells the client that the watch has ended, and frees the watch. `why` may contain a
- * cancel_reason. */
+/* Tells the client that the watch has ended, and frees the watch. The message is based on `why`, in
+ * which the caller may set a cancel_reason. */
 void watch_events_cancel(struct range_watch *w, struct etcd_watch_response why);
 /* Cancels and frees a watch whose next change is no longer available. The client will read the keys
  * again and create a new watch. */

@@ -5,9 +5,9 @@
  * that it has received.
  *
  * Both gRPC and the JSON gateway send the size of a response before its contents. The watch
- * therefore reads the revision twice from the feed (api_common/feed.h). The first pass measures the
- * responses. In the second pass, the watch has exclusive use of its stream, and encodes the
- * responses as the client reads them.
+ * therefore reads the revision's changes twice from the feed (api_common/feed.h), which supplies
+ * the changes to all watches. The first pass measures the responses. In the second pass, the watch
+ * has exclusive use of its stream, and encodes the responses as the client reads them.
  *
  * Each pass runs in "turns", which are limited amounts of work between which the event loop serves
  * other clients. Only the event loop's thread may call these functions. */
@@ -25,10 +25,11 @@ enum large_result {
     LARGE_TOO_LARGE  /* the revision does not fit in one response; nothing was sent */
 };
 
-/* Creates w->large for the revision that the watch is reading. None of it may have been sent
- * yet. */
+/* Starts sending the revision that the watch is reading, and creates the state for that in
+ * w->large. No event of that revision may have been sent yet. */
 void watch_large_begin(struct range_watch *w);
-/* Runs one turn, if the RPC has output space. After the last byte, w->large is NULL. */
+/* Runs one turn, if the client has read enough of the earlier output. Once the revision's last byte
+ * has been produced, w->large is NULL. */
 enum large_result watch_large_continue(struct range_watch *w);
 /* Frees w->large, if it exists. Fails the RPC if a response has been sent only in part. */
 void watch_large_end(struct range_watch *w);

@@ -21,17 +21,20 @@
 struct large_revision;
 
 struct range_watch {
-    struct watch in_feed; /* in_feed.owner is this struct; in_feed.index is the watch's position */
+    /* The watch's entry in the feed. Its `owner` is this struct, and its `index` is the log index
+     * up to which the watch has read. */
+    struct watch in_feed;
     struct watch_stream *stream;
-    struct meter *meter; /* the user's rate limit meter (auth/throttle.h) */
+    struct meter *meter; /* counts the user's open watches (auth/throttle.h), or NULL */
     TAILQ_ENTRY(range_watch) link;
-    TAILQ_ENTRY(range_watch) queue_link; /* in watch_stream.queue, while is_queued is set */
+    TAILQ_ENTRY(range_watch) queue_link; /* link in watch_stream.queue, if is_queued is true */
     bool is_queued;
     uint64_t notify_at_ms; /* when a progress notification is due; UINT64_MAX means never */
 
-    /* The state of the "open" revision, which the watch has begun to read but has not finished. */
-    /* The position, among the revision's changes, of the first change that is an event for this
-     * watch. */
+    /* The next three fields describe the "open" revision: the one whose changes the watch has begun
+     * to read, but has not finished reading. */
+    /* The position, among the open revision's changes, of the first change that this watch
+     * reports. */
     uint64_t first_event;
     struct bytes partial; /* the events that earlier turns have collected */
     /* Set if the revision is too large to collect in memory (watch_large.h), and otherwise NULL. */
@@ -50,33 +53,40 @@ struct watch_stream {
     TAILQ_HEAD(range_watch_list, range_watch) watches;
     void *by_id;     /* the same watches, in a tsearch(3) tree */
     int64_t next_id; /* the next ID to try if a client lets the server choose */
-    /* The watches that are waiting for output space. When there is space, only the first watch is
-     * made due, and it wakes the next. A busy watch therefore cannot starve the other watches of a
-     * slow client, and the cost of a response does not depend on the length of the queue. */
+    /* The watches that are waiting until the client has read the earlier output. After that, only
+     * the first watch is marked as due, and after its turn it marks the next. A busy watch
+     * therefore cannot starve the other watches of a slow client, and the cost of a response does
+     * not depend on the length of the queue. */
     struct range_watch_list queue;
     /* The watch that is sending a large revision, or NULL. Other watches and requests wait for
      * it. */
     struct range_watch *sender;
-    /* Before it creates a watch or reports progress, the stream waits for a recent store with
-     * rpc_barrier. These fields describe the last such wait. Its log index is in rpc.read_index. */
-    uint64_t barrier_revision; /* the store's revision at the barrier */
-    uint64_t barrier_ms;       /* when the barrier finished */
+    /* Before it creates a watch or reports progress, the stream waits until the store is recent
+     * enough (rpc_barrier). These fields describe the last such wait, whose log index is in
+     * rpc.read_index. */
+    uint64_t barrier_revision; /* the store's revision after the wait */
+    uint64_t barrier_ms;       /* when the wait ended */
 };
 
-struct range_watch *watch_stream_find(const struct watch_stream *s, int64_t id); /* or NULL */
+/* Returns the watch with this ID, or NULL. */
+struct range_watch *watch_stream_find(const struct watch_stream *s, int64_t id);
 /* Adds a watch that starts after the entry `index`, and copies the range. The request's watch ID
  * must be unused, or 0 to let the server choose. */
 struct range_watch *watch_stream_add(struct watch_stream *s, const struct etcd_watch_create *q,
                                      const struct txn_step *range, raft_index index,
                                      void (*serve)(struct watch *w, uint64_t until_us));
-void watch_stream_remove(struct range_watch *w); /* frees the watch; call watch_large_end first */
-/* Returns whether the watch may send now, which requires that the RPC has output space and that no
- * other watch is sending a large revision. If not, the watch is queued, and is made due when it can
- * send. */
+/* Removes and frees the watch. First free w->large, with watch_large_end. */
+void watch_stream_remove(struct range_watch *w);
+/* Returns whether the watch may send now, which requires that the client has read enough of the
+ * earlier output, and that no other watch is sending a large revision. Otherwise the watch is
+ * queued, and is marked as due when it can send. */
 bool watch_stream_take_turn(struct range_watch *w);
-void watch_stream_claim(struct range_watch *w);   /* sets stream->sender to `w`; call in its turn */
-void watch_stream_release(struct range_watch *w); /* clears stream->sender if it is `w` */
-/* Marks s->sender as due. If there is no sender, marks the first watch in s->queue instead. */
+/* Gives `w` exclusive use of the stream, to send a large revision. Call it in the watch's turn. */
+void watch_stream_claim(struct range_watch *w);
+/* Ends the watch's exclusive use of the stream, if it has that. */
+void watch_stream_release(struct range_watch *w);
+/* Marks the watch that is sending a large revision as due. If there is none, marks the first queued
+ * watch instead. */
 void watch_stream_wake_next(struct watch_stream *s);
 /* Returns the number of bytes that a watch may produce in one turn. The limit is lower while all
  * RPCs together hold a lot of memory. */
@@ -94,8 +104,8 @@ void watch_stream_record_response(struct range_watch *w);
 /* Returns whether the stream's user may read the range. The result can change at any time. */
 bool watch_stream_may_read(const struct watch_stream *s, struct key_span range);
 struct feed *watch_stream_feed(const struct watch_stream *s);
-/* Sends a response with the events in the RPC's `response` buffer, and with `revision` in its
- * header. */
+/* Sends `response` to the client, with `revision` in its header. Any events that the caller has
+ * encoded in s->rpc->response are sent as part of it. */
 void watch_stream_respond(struct watch_stream *s, uint64_t revision, const struct etcd_watch_response *response);
 
 #endif
