@@ -4,12 +4,12 @@
  *
  * A pending connection costs a descriptor but no thread, so any number of clients may connect and
  * send nothing, or half a greeting. The receiver threads that have no connection take turns waiting
- * here. Each takes the first connection whose greeting is complete. If there are too many
- * connections, the oldest is closed. It is unlikely to be a member's, because a member sends its
- * greeting as soon as it connects.
+ * in accept_queue_next. Each takes the first connection whose greeting is complete. If too many
+ * connections are pending, the oldest is closed. That connection is unlikely to come from a member,
+ * because a member sends its greeting as soon as it connects.
  *
- * With peer TLS (peer_tls.h), the handshake also takes place here, without blocking, and only
- * connections with a valid peer certificate leave the queue. */
+ * With peer TLS (peer_tls.h), the TLS handshake also takes place in this queue, without blocking,
+ * and only connections with a valid peer certificate leave the queue. */
 #ifndef NET_ACCEPT_QUEUE_H
 #define NET_ACCEPT_QUEUE_H
 
@@ -33,7 +33,9 @@ struct pending_connection {
     struct socket_peer from;
     const char *rejection; /* why peer TLS failed, as a static string; otherwise NULL */
     bool speaks_http;
-    bool challenged; /* true if nonces were exchanged; the hello's MAC then depends on `nonces` */
+    /* True if nonces were exchanged. The MAC that authenticates the hello then depends on `nonces`
+     * (secret.h). */
+    bool challenged;
     struct nonces nonces;
 };
 /* Waits for the next connection whose greeting, or first HTTP line, has arrived. The data is left

@@ -24,7 +24,7 @@ struct certificate {
     char name[CERTIFICATE_NAME_SIZE];
     /* These fields are set only for a valid certificate. */
     int64_t end_s; /* the earliest expiry time in the chain, in seconds since 1970 */
-    X509 *ca;      /* the last certificate of the chain */
+    X509 *ca;      /* the CA's certificate, which is the last of the chain */
 };
 
 /* Verifies the certificate chain from a handshake, and returns the result. */
@@ -33,8 +33,8 @@ void certificate_free(struct certificate *c); /* `c` may be NULL */
 /* Returns whether the CA of a valid certificate is in `trusted`. */
 bool certificate_has_ca_in(const struct certificate *c, X509_STORE *trusted);
 
-/* Copies the common name, if there is one. Returns NULL on success, or an error message in the form
- * of certificate.error. */
+/* Copies the common name, if there is one. Returns NULL on success, or a static error message that
+ * continues a sentence beginning with "the certificate". */
 const char *certificate_read_name(const X509 *x, char name[CERTIFICATE_NAME_SIZE]);
 /* Returns the certificate's expiry time, in seconds since 1970. */
 int64_t certificate_end_of(const X509 *x);
@@ -45,6 +45,7 @@ struct formatted_name {
     char text[CERTIFICATE_FORMATTED_SIZE];
 };
 struct formatted_name certificate_format_name(const char *name);
-struct formatted_name certificate_format_subject(const X509 *x); /* the common name, or "-" */
+/* Formats the certificate's common name, or returns "-" if it has none. */
+struct formatted_name certificate_format_subject(const X509 *x);
 
 #endif

@@ -1,4 +1,5 @@
-/* dev_channel.h -- the socket on which the members of raftd dev report to their parent process.
+/* dev_channel.h -- the "channel", a socket on which the members of raftd dev report to their parent
+ * process.
  *
  * All members write to one socket, so the parent receives their packets in a single order. Only a
  * member that raftd dev has started is "attached", that is, connected to this socket. See
@@ -15,14 +16,14 @@ enum dev_packet_type {
     /* The payload records the Raft core's state or input (wire/recording.h). */
     DEV_PACKET_BLOCK,
     DEV_PACKET_CONNECTION, /* a new peer connection; the parent must copy between the two `fds` */
-    DEV_PACKET_ACTION      /* an event that the parent sends to itself (dev/observer.h) */
+    DEV_PACKET_ACTION      /* an event for the parent itself, such as a member's exit */
 };
 
 struct dev_packet {
     enum dev_packet_type type;
     unsigned member; /* 0 for a, 1 for b, and so on */
-    unsigned port;   /* for a connection: the peer port that the member has connected to */
-    int fds[2];      /* for a connection: the sockets towards the member and towards its peer */
+    unsigned port;   /* for DEV_PACKET_CONNECTION: the peer port that the member connected to */
+    int fds[2];      /* for DEV_PACKET_CONNECTION: the sockets to the member and to its peer */
 };
 
 /* ---- in raftd dev ---- */

@@ -41,13 +41,13 @@ enum http_header {
 #define HEADERS (HEADER_WWW_AUTHENTICATE + 1)
 
 enum http_rules {
-    /* For clients. A proxy in front of raftd may parse the same bytes. If the two disagreed about
-     * where a request ends, one client's body would become another client's request (request
-     * smuggling). Anything ambiguous is therefore rejected. */
+    /* The rules for clients' requests. A proxy in front of raftd may parse the same bytes. If the
+     * two disagreed about where a request ends, one client's body would become another client's
+     * request (request smuggling). Anything ambiguous is therefore rejected. */
     HTTP_STRICT,
-    /* For a connection that carries only one message. A line may end with a bare LF, Content-Length
-     * may be repeated, chunked encoding overrides Content-Length, and the number of lines is
-     * unlimited. */
+    /* The rules for a connection that carries only one message, as between members. A line may end
+     * with a bare LF, Content-Length may be repeated, chunked encoding overrides Content-Length,
+     * and the number of lines is unlimited. */
     HTTP_TOLERANT
 };
 

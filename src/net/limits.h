@@ -1,4 +1,7 @@
-/* limits.h -- limits and tuning of sockets, TLS, HTTP and the links between members. */
+/* limits.h -- limits and tuning of sockets, TLS, HTTP and the links between members.
+ *
+ * A "link" is a connection between two members, and a "frame" is one message on a link. The "head"
+ * of an HTTP message is its first line and its headers. */
 #ifndef NET_LIMITS_H
 #define NET_LIMITS_H
 
@@ -9,47 +12,65 @@
 
 /* ---- TCP ---- */
 
-/* Time without an acknowledgement after which the kernel closes a connection. */
+/* Maximum time for which sent data may stay unacknowledged before the kernel closes the
+ * connection. */
 #define SOCKET_UNACKED_MS 2000
-/* TCP keepalive: idle time before the first probe, probe interval, and number of probes. */
-#define SOCKET_KEEPALIVE_IDLE_S   10
+/* Idle time of a connection after which TCP sends the first keepalive probe. */
+#define SOCKET_KEEPALIVE_IDLE_S 10
+/* Interval between keepalive probes. */
 #define SOCKET_KEEPALIVE_PERIOD_S 2
-#define SOCKET_KEEPALIVE_PROBES   3
-/* Limits on the time and the bytes for which socket_drain discards input before a close. */
-#define SOCKET_DRAIN_MS    500
+/* Number of unanswered keepalive probes after which the kernel closes the connection. */
+#define SOCKET_KEEPALIVE_PROBES 3
+/* Maximum time for which unread input is read and discarded before a socket is closed
+ * (socket_drain). */
+#define SOCKET_DRAIN_MS 500
+/* Maximum bytes of input that are discarded before a socket is closed. */
 #define SOCKET_DRAIN_BYTES (1u << 20)
 
 /* ---- TLS and secrets ---- */
 
-/* Bytes read ahead on peer connections, because a large frame spans many TLS records. */
-#define TLS_READ_AHEAD_BYTES  65536
-#define TLS_RECORDS_PER_KEY   (1u << 24) /* records that AES-GCM can protect [RFC 8446, 5.5] */
-#define CERTIFICATE_NAME_SIZE 256        /* bytes of a common name in UTF-8, with a NUL */
+/* Maximum bytes that OpenSSL reads from a link's socket at a time. Reading ahead saves system
+ * calls, because a large frame spans many TLS records. */
+#define TLS_READ_AHEAD_BYTES 65536
+/* Maximum number of TLS records that are sent with one AES-GCM key, after which the key is updated
+ * [RFC 8446, 5.5]. */
+#define TLS_RECORDS_PER_KEY (1u << 24)
+/* Maximum bytes of a certificate's common name, in UTF-8 and including the NUL. */
+#define CERTIFICATE_NAME_SIZE 256
 
 _Static_assert(CERTIFICATE_NAME_SIZE - 1 <= ORIGIN_TEXT_MAX, "the history has the whole name of a certified user");
 
-#define SECRET_KEYS_MAX       4    /* secrets per file, for rotation without downtime */
-#define SECRET_TEXT_MIN       16   /* characters; a shorter secret can be guessed */
-#define SECRET_TEXT_MAX       256  /* characters */
-#define SECRET_FILE_MAX_BYTES 4096 /* file size at which the file is rejected */
+/* Maximum number of secrets in the file that -secret names. With several secrets, a cluster can
+ * change its secret without downtime. */
+#define SECRET_KEYS_MAX 4
+/* Minimum number of characters in a secret. A shorter secret could be guessed. */
+#define SECRET_TEXT_MIN 16
+/* Maximum number of characters in a secret. */
+#define SECRET_TEXT_MAX 256
+/* A file of secrets must be smaller than this many bytes. */
+#define SECRET_FILE_MAX_BYTES 4096
 
 _Static_assert((SECRET_TEXT_MAX + 2) * SECRET_KEYS_MAX < SECRET_FILE_MAX_BYTES, "a file holds the longest secrets");
 
 /* ---- links between members ---- */
 
-/* Connections to the peer port that have not yet sent their greeting, the "hello" frame. Beyond
- * this limit, the oldest is closed. */
-#define ACCEPT_QUEUE_MAX        256
-#define ACCEPT_QUEUE_TIMEOUT_MS 3000 /* timeout for the complete greeting */
+/* Maximum number of connections to the peer port that have not yet sent their greeting, the frame
+ * in which a member identifies itself. Beyond this limit, the oldest is closed. */
+#define ACCEPT_QUEUE_MAX 256
+/* Maximum time that a new connection may take to send its whole greeting. */
+#define ACCEPT_QUEUE_TIMEOUT_MS 3000
 
 _Static_assert(RAFT_PEERS_MAX <= ACCEPT_QUEUE_MAX, "all peers can connect at once");
 
-/* Time allowed for the rest of a frame once it has begun. The time to transfer the frame at
- * LINK_RATE_MIN is added. */
+/* Maximum time for receiving the rest of a frame once its first bytes have arrived. The time to
+ * transfer the frame at LINK_RATE_MIN is added. */
 #define LINK_FRAME_TIMEOUT_MS 10000
-#define LINK_RATE_MIN         32    /* bytes per millisecond; a slower connection counts as dead */
-#define LINK_BUFFER_BYTES     65536 /* minimum receive buffer at the accepting end */
-#define LINK_PARTS_MAX        600   /* buffers (iovecs) in the payload of one frame */
+/* Minimum transfer rate of a link, in bytes per millisecond. A slower link times out. */
+#define LINK_RATE_MIN 32
+/* Minimum size of the input buffer at the accepting end of a link, after the handshake. */
+#define LINK_BUFFER_BYTES 65536
+/* Maximum number of buffers (iovecs) from which the payload of one frame is sent. */
+#define LINK_PARTS_MAX 600
 
 _Static_assert(1 + RAFT_APPEND_MAX <= LINK_PARTS_MAX, "an append has a part for its fields and one for each entry");
 
@@ -58,21 +79,23 @@ _Static_assert(1 + RAFT_APPEND_MAX <= LINK_PARTS_MAX, "an append has a part for 
 /* Maximum size of a request head (request line and headers): two fully percent-encoded keys, plus
  * 16 KiB for the rest. */
 #define HTTP_HEAD_MAX_BYTES (2 * 3 * COMMAND_KEY_MAX + (16 << 10))
-/* Header lines in a client's request. Messages between members have no such limit. */
+/* Maximum number of header lines in a client's request. Messages between members have no such
+ * limit. */
 #define HTTP_HEADER_LINES_MAX 64
 /* Largest Content-Length, in bytes. It is low enough that sums do not overflow. */
 #define HTTP_CONTENT_LENGTH_MAX ((UINT64_C(1) << 53) - 1)
 
-/* Bytes of a request on the peer port, including its head. */
+/* Maximum bytes of an HTTP request on the peer port, including its head. */
 #define HTTP_REQUEST_MAX 4096
-/* Bytes of the body of another member's response. */
+/* Maximum bytes in the body of another member's HTTP response. */
 #define HTTP_RESPONSE_BODY_MAX 65536
-/* Bytes of another member's response on the wire, including interim responses and chunk sizes. */
+/* Maximum bytes of another member's HTTP response on the wire, including interim responses and
+ * chunk sizes. */
 #define HTTP_RESPONSE_RAW_MAX (4 * HTTP_HEAD_MAX_BYTES + 4 * HTTP_RESPONSE_BODY_MAX)
-/* Redirects that one call follows. */
+/* Maximum number of redirects that are followed for one HTTP request to another member. */
 #define HTTP_REDIRECTS_MAX 5
 
-/* Bytes for the name of a cipher suite; a longer name is unknown. */
+/* Size of the buffer for the name of a cipher suite. A longer name is rejected as unknown. */
 #define TLS_SUITE_NAME_SIZE 80
 
 #endif

@@ -27,28 +27,30 @@ bool link_is_open(const struct link *l);
 
 /* Copies the secret for use in later connections. A new link has no secret. */
 void link_set_secret(struct link *l, const struct secret *secret);
-/* Sets the description of the member that this end expects to reach. If the other end refuses with
- * REFUSAL_CLUSTER because it belongs to another cluster, link_open sends it the current contents of
- * *e. *e is not copied, and must outlive the link. */
+/* Sets a description of the member that this end expects to reach. If the other end belongs to
+ * another cluster, link_open sends it this description, so that it can detect that it has taken a
+ * member's address. *e is not copied, and must outlive the link. */
 void link_set_expectation(struct link *l, const struct expectation *e);
 
 /* Connects, sends the hello and waits for the welcome. Any error closes the link. On ERR_REFUSED,
  * *refusal gives the reason.
  *
- * If the link has a secret, the other end must prove that it has the secret too. An end that cannot
- * prove this can only refuse with REFUSAL_SECRET. After that refusal, the next call tries the
- * secret's next key, so the two ends need only one key in common. With peer TLS, a certificate that
- * either end rejects also yields REFUSAL_SECRET. */
+ * If the link has a secret, the other end must prove that it has the secret too. Without that
+ * proof, the only response that is accepted from it is the refusal REFUSAL_SECRET. After that
+ * refusal, the next call of link_open tries the secret's next key, so the two ends need only one
+ * key in common. With peer TLS, a certificate that either end rejects also yields
+ * REFUSAL_SECRET. */
 int link_open(struct link *l, const struct address *to, const struct hello *hello, int timeout_ms,
               struct refusal *refusal);
 /* Returns the welcome from the last successful link_open, or all zeros if there has been none. */
 const struct welcome *link_welcomed(const struct link *l);
-/* Returns socket_round_trip_us for the link's socket, or 0 if the link is closed. */
+/* Returns TCP's estimate of the link's round-trip time, or 0 if it is unknown or the link is
+ * closed. */
 uint32_t link_round_trip_us(const struct link *l);
-/* Sends one frame, whose payload has at most LINK_PARTS_MAX parts and FRAME_PAYLOAD_MAX bytes. The
- * time limit is timeout_ms, plus 1 ms for each LINK_RATE_MIN bytes in the frame or already queued
- * in the socket. Returns ERR_REFUSED and sets *refusal if the other end has sent a refusal in the
- * meantime. Any error closes the link. */
+/* Sends one frame, whose payload is in `parts`. It may have at most LINK_PARTS_MAX parts and
+ * FRAME_PAYLOAD_MAX bytes. The time limit is timeout_ms, plus 1 ms for each LINK_RATE_MIN bytes in
+ * the frame or already queued in the socket. Returns ERR_REFUSED and sets *refusal if the other end
+ * has sent a refusal in the meantime. Any error closes the link. */
 int link_send(struct link *l, enum frame_type type, struct iovec *parts, int count, int timeout_ms,
               struct refusal *refusal);
 /* These split link_send into two calls. link_send_now does not block, and returns LINK_UNSENT if
@@ -58,20 +60,21 @@ int link_send(struct link *l, enum frame_type type, struct iovec *parts, int cou
 int link_send_now(struct link *l, enum frame_type type, struct iovec *parts, int count, struct refusal *refusal);
 int link_send_rest(struct link *l, int timeout_ms, struct refusal *refusal);
 
-/* Takes ownership of an accepted descriptor, and reads the hello. `nonces` comes from the accept
- * queue (accept_queue.h), and is NULL if none were exchanged. Returns ERR_PERMISSION if the two
- * secrets have no key in common, or only one end has a secret. In that case *hello is not set, and
- * the other end has been notified. */
+/* Takes ownership of an accepted descriptor, and reads the hello. `nonces` holds the random values
+ * that the two ends have exchanged in order to prove that they have the secret (accept_queue.h), or
+ * is NULL if none were exchanged. Returns ERR_PERMISSION if the two secrets have no key in common,
+ * or only one end has a secret. In that case *hello is not set, and the other end has been
+ * notified. */
 int link_accept(struct link *l, int fd, const struct nonces *nonces, int timeout_ms, struct hello *hello);
 /* Like link_accept, for a connection with peer TLS. Takes ownership of `tls`. Returns
  * ERR_PERMISSION and sets *why if the certificate does not name the host in the hello. */
 int link_accept_tls(struct link *l, int fd, struct tls *tls, int timeout_ms, struct hello *hello, struct why *why);
 int link_welcome(struct link *l, const struct welcome *w, int timeout_ms);
-/* Also closes the link. */
+/* Responds to the hello with a refusal, and closes the link. */
 void link_refuse(struct link *l, const struct refusal *r, int timeout_ms);
-/* Refuses a member of another cluster with REFUSAL_CLUSTER, and closes the link. Before closing, it
- * reads into *out which member the other end expected to reach. *out is unchanged if the other end
- * does not say. */
+/* Refuses a member of another cluster with REFUSAL_CLUSTER, and closes the link. The other end may
+ * respond with a description of the member that it expected to reach, which is stored in *out.
+ * Otherwise *out is unchanged. */
 void link_refuse_cluster(struct link *l, const struct refusal *r, int timeout_ms, struct expectation *out);
 
 /* Receives the next frame. *payload is valid until the next call. timeout_ms limits the wait for
@@ -96,8 +99,9 @@ void link_interrupt(struct link *l);
 /* Returns a struct socket_wait (socket.h) that ends after timeout_ms, or as soon as link_interrupt
  * is called. */
 struct socket_wait link_wait(const struct link *l, int timeout_ms);
-/* Closes the link, and undoes link_interrupt. If link_new lacked a descriptor, it tries again to
- * create one. Only the owner may call it, and only while no other thread can interrupt the link. */
+/* Closes the link, and undoes link_interrupt. If link_new could not create the descriptor that
+ * link_interrupt needs, this function tries again. Only the link's own thread may call it, and only
+ * while no other thread can interrupt the link. */
 void link_reset(struct link *l);
 
 #endif

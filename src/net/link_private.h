@@ -1,4 +1,7 @@
-/* link_private.h -- the fields of a link, and the functions of link.c that its handshake uses. */
+/* link_private.h -- the fields of a link, and the functions of link.c that its handshake uses.
+ *
+ * A "link" is a connection between two members, and a "frame" is one message on it. In the
+ * handshake, the accepting end responds with a "welcome" or a "refusal" frame (link.h). */
 #ifndef NET_LINK_PRIVATE_H
 #define NET_LINK_PRIVATE_H
 
@@ -14,10 +17,11 @@
 #include "net/tls.h"
 #include "wire/frame.h"
 
-/* Only the owner's thread uses the fields, except `wake` and `interrupted`. link_interrupt runs in
- * another thread, and must not use the socket, which the owner may be closing or opening at the
- * same time. Instead, it sets `interrupted`, which makes later calls fail, and makes `wake`
- * permanently readable. Every wait polls `wake` together with the socket, so no lock is needed. */
+/* Only the thread that owns the link uses these fields, except `wake` and `interrupted`. Another
+ * thread may interrupt the link (link_interrupt). That thread must not use the socket, which the
+ * owner may be closing or opening at the same time. Instead, it sets `interrupted`, which makes
+ * later calls fail, and makes `wake` permanently readable. Every wait polls `wake` together with
+ * the socket, so no lock is needed. */
 struct link {
     int fd;   /* -1 if the link is closed */
     int wake; /* the descriptor that link_interrupt signals; -1 if none was available */
@@ -25,25 +29,29 @@ struct link {
 
     uint8_t *data; /* the unconsumed input is data[begin] .. data[end - 1] */
     size_t capacity, begin, end;
-    bool accepted; /* true once this end has sent its welcome, so messages may arrive */
-    bool drained;  /* true if the last read emptied the socket, so the next must wait */
+    bool accepted; /* true once this end has sent its welcome, and so expects more frames */
+    bool drained;  /* true if the last read emptied the socket, so a read must first wait */
 
-    struct link_progress progress; /* all zero if progress is not reported */
-    uint64_t progress_at;          /* when the current period of `progress` ends */
-    uint32_t segments;             /* TCP segments received by the end of the last period */
-    bool has_read;                 /* true if bytes were read in the current period */
+    /* The callback that is called periodically while a long frame keeps arriving. All zero if there
+     * is none. */
+    struct link_progress progress;
+    uint64_t progress_at; /* when the current period between two such calls ends */
+    uint32_t segments;    /* TCP segments received by the end of the last period */
+    bool has_read;        /* true if bytes were read in the current period */
 
-    const struct expectation *expectation; /* from link_set_expectation, or NULL */
+    /* A description of the member that this end expects to reach, or NULL. */
+    const struct expectation *expectation;
 
     struct welcome welcomed; /* the last welcome that this end received */
     struct checksum_stream *checksum;
     struct secret secret; /* the secret for the next connection */
-    /* The number of REFUSAL_SECRET refusals so far. Modulo the number of keys, it selects the key
-     * for the next connection. */
+    /* How often the other end has refused this end's key. A secret may have several keys, and this
+     * number, modulo the number of keys, selects the key for the next connection. */
     unsigned keys_refused;
     struct mac in_mac, out_mac;
-    bool authenticated;          /* true while frames carry MACs (in_mac, out_mac) */
-    struct tls_psk psk;          /* this connection's pre-shared key, if it is authenticated */
+    bool authenticated; /* true while frames are authenticated with in_mac and out_mac */
+    /* TLS pre-shared key of this connection, if there is a secret. */
+    struct tls_psk psk;
     struct tls_context *context; /* the TLS context for `psk`; NULL until it is needed */
     struct tls *tls;             /* NULL if the connection is not encrypted */
 

@@ -1,11 +1,11 @@
 /* peer_tls.h -- mutual TLS 1.3 on the peer port (-peer-cert, -peer-key, -peer-ca).
  *
  * A member presents the same certificate whether it connects or accepts. Both ends require a
- * certificate that is valid for servers. Otherwise a client could pose as a member, because one CA
- * often signs the certificates of both.
+ * certificate that is valid for servers. One CA often signs the certificates of both members and
+ * clients, so without this rule a client could pose as a member.
  *
- * The credentials belong to the process: once they are set, every link, accept queue and request to
- * a peer port uses them, and none falls back to plaintext. Any thread may call these functions. */
+ * The credentials are global to the process. Once they are set, every connection between members
+ * uses them, and none falls back to plaintext. Any thread may call these functions. */
 #ifndef NET_PEER_TLS_H
 #define NET_PEER_TLS_H
 
@@ -16,10 +16,11 @@
 /* The HTTP status with which a peer port that uses TLS rejects a plaintext request. */
 #define PEER_TLS_REQUIRED_STATUS 426
 
-/* Loads the files. It also checks that other members with the same settings would accept the
- * certificate for `peer`, which is this member's peer address. The validity period is not checked.
- * Instead, *dates receives the period in which the whole chain, including the CA, is valid. *o must
- * outlive all connections. On failure, sets *why and returns ERR_INVALID or ERR_PERMISSION. */
+/* Loads the certificate, key and CA files that *o names into a new context, *out. It also checks
+ * that other members with the same settings would accept the certificate for `peer`, which is this
+ * member's peer address. The validity period is not checked. Instead, *dates receives the period in
+ * which the whole chain, including the CA, is valid. *o must outlive all connections. On failure,
+ * sets *why and returns ERR_INVALID or ERR_PERMISSION. */
 int peer_tls_load(struct peer_tls_options *o, const char *peer, struct tls_context **out, struct validity *dates,
                   struct why *why);
 /* Makes new connections use `c`, and takes ownership of it. NULL disables peer TLS, which is
@@ -27,8 +28,9 @@ int peer_tls_load(struct peer_tls_options *o, const char *peer, struct tls_conte
 void peer_tls_use(struct tls_context *c);
 bool peer_tls_is_enabled(void);
 
-/* Like tls_connect and tls_accept. The accepting end learns the peer's host only from its first
- * message, and must then call peer_tls_check_address. */
+/* These start TLS on `fd` with the peer credentials, as the connecting or the accepting end. The
+ * accepting end learns the peer's host only from the peer's first message, and must then call
+ * peer_tls_check_address. */
 struct tls *peer_tls_connect(int fd, const char *host);
 struct tls *peer_tls_accept(int fd);
 /* Returns ERR_PERMISSION unless the other end's certificate names the host of `address`

@@ -24,7 +24,7 @@
  * therefore change its secret without downtime. */
 struct secret {
     unsigned count; /* the number of keys; 0 if there is no secret */
-    unsigned lines; /* the number of secrets in the file; excludes the extra key of secret_load */
+    unsigned lines; /* the number of secrets in the file, which may be one less than `count` */
     uint8_t keys[SECRET_KEYS_MAX + 1][SECRET_KEY_SIZE];
 };
 /* Reads a file with one secret per line. Lines end with LF, CR or both. It ignores empty lines,
@@ -35,8 +35,8 @@ struct secret {
  * without it. The form that is in the file gives the first key, and the other form gives an extra
  * last key.
  *
- * Returns ERR_PERMISSION if users other than the owner can read or write the file. The other errors
- * are ERR_NOT_FOUND, ERR_INVALID and ERR_IO. *why gives the remedy. */
+ * Returns ERR_PERMISSION if the file's group can write it, or if other users have any access to it.
+ * The other errors are ERR_NOT_FOUND, ERR_INVALID and ERR_IO. *why gives the remedy. */
 int secret_load(const char *path, struct secret *out, struct why *why);
 
 struct nonces {
@@ -54,8 +54,8 @@ struct mac {
     uint64_t number; /* the sequence number of the next frame */
 };
 void mac_begin(struct mac *m, const uint8_t key[SECRET_KEY_SIZE], const struct nonces *n, enum mac_side side);
-/* Call one of these for each frame, in order. The frame's bytes may be split into parts in any
- * way. */
+/* mac_make computes the MAC of the next frame, and mac_matches verifies it. Call one of them for
+ * each frame, in order. The frame's bytes may be split into parts in any way. */
 void mac_make(struct mac *m, const struct iovec *parts, int count, uint8_t out[MAC_SIZE]);
 bool mac_matches(struct mac *m, const struct iovec *parts, int count, const uint8_t mac[MAC_SIZE]);
 
@@ -72,7 +72,8 @@ struct authenticated_request {
 int request_mac_make(const struct secret *secret, struct view nonce, const struct authenticated_request *r,
                      char out[REQUEST_MAC_MAX]);
 /* Returns whether the MAC was computed with one of the secret's keys, and copies its nonce to
- * `nonce`. The caller must check that the nonce was issued and has not been used before. */
+ * `nonce`. The caller must check that this member issued the nonce, and that the nonce has not been
+ * used before. */
 bool request_mac_matches(const struct secret *secret, struct view mac, const struct authenticated_request *r,
                          uint8_t nonce[NONCE_SIZE]);
 

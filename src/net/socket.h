@@ -24,8 +24,10 @@ struct socket_wait {
     uint64_t until_ms;
     int wake;
 };
-#define SOCKET_FOREVER UINT64_MAX                             /* a value for until_ms */
-struct socket_wait socket_wait_for(int timeout_ms, int wake); /* no limit if timeout_ms < 0 */
+/* Until_ms of a wait without a time limit. */
+#define SOCKET_FOREVER UINT64_MAX
+/* Returns limits for a wait that ends after timeout_ms, or never if timeout_ms is negative. */
+struct socket_wait socket_wait_for(int timeout_ms, int wake);
 
 /* Listens on `host` and `port`, with SO_REUSEADDR. Port 0 selects any free port. The host "" or "*"
  * means all addresses, including IPv6 if available. For a host name, it uses the first IPv4 address
@@ -54,7 +56,8 @@ int socket_await(int fd, short events, struct socket_wait w);
  * IPv4 notation, even on an IPv6 socket. */
 struct socket_peer {
     char ip[ADDRESS_IP_MAX];
-    char address[ADDRESS_IP_MAX + sizeof "[]:65535"]; /* with the port */
+    /* IP:PORT. */
+    char address[ADDRESS_IP_MAX + sizeof "[]:65535"];
 };
 void socket_find_peer(int fd, struct socket_peer *out);
 /* Returns TCP's smoothed round-trip time, or 0 if it is unknown. */

@@ -20,10 +20,12 @@ struct tls_files {
     /* The CAs, root or intermediate, that tls_accept trusts for client certificates. It requests a
      * certificate from each client. If NULL, no client certificate is requested. */
     const char *client_ca;
-    struct tls_policy policy; /* for tls_accept */
+    /* The TLS versions, cipher suites and client certificate rules that tls_accept enforces. */
+    struct tls_policy policy;
 };
-/* Loads the files. Returns ERR_INVALID, or ERR_PERMISSION if other users can read the key, and *why
- * then gives the file and the reason. An expired certificate is not an error. */
+/* Loads the files that *f names into a new context, *out. Returns ERR_INVALID, or ERR_PERMISSION if
+ * other users can read the key, and *why then gives the file and the reason. An expired certificate
+ * is not an error. */
 int tls_context_new(const struct tls_files *f, struct tls_context **out, struct why *why);
 void tls_context_free(struct tls_context *c); /* `c` may be NULL */
 /* Returns the earliest expiry time in the certificate chain, in seconds since 1970, or 0 if there
@@ -66,9 +68,10 @@ struct tls *tls_accept(struct tls_context *c, int fd);
 struct tls *tls_connect(struct tls_context *c, int fd, const char *host);
 void tls_free(struct tls *t); /* `t` may be NULL */
 
-/* These functions do not block. They return the number of bytes (at least 1), or an error:
+/* tls_read, tls_peek and tls_write do not block. They return the number of bytes (at least 1), or
+ * an error:
  *
- * ERR_TIMEOUT   wait until the socket is ready for tls_awaits (POLLIN or POLLOUT). Then repeat a
+ * ERR_TIMEOUT wait until the socket is ready for tls_awaits (POLLIN or POLLOUT). Then repeat a
  *               write with the same bytes, which may have moved and may be followed by more
  * ERR_CLOSED    the other end has sent close_notify
  * ERR_IO        the connection ended without close_notify
@@ -87,16 +90,18 @@ int tls_handshake_all(struct tls *t, int fd, struct socket_wait w);
 /* Returns the client's certificate after the handshake, and the caller frees it. Returns NULL if
  * the client presented none, or if it has already been taken. */
 struct certificate *tls_take_certificate(struct tls *t);
+/* Returns the poll(2) event to wait for after ERR_TIMEOUT: POLLIN or POLLOUT. */
 short tls_awaits(const struct tls *t);
-/* Returns 0 if no input is buffered within OpenSSL. After a read, it is safe to wait for the socket
- * only in that case. */
+/* Returns nonzero if OpenSSL has buffered input. poll(2) does not report such input, so read it
+ * before waiting for the socket. */
 size_t tls_pending(const struct tls *t);
 /* Sends close_notify without blocking. The other end may still send. */
 void tls_finish(struct tls *t);
 const char *tls_error_text(const struct tls *t); /* a static error message, or NULL */
 
-/* Like socket_read_some and socket_write_now on `fd`, but with TLS unless `t` is NULL.
- * tls_write_all waits until everything is written, and modifies the iovecs. */
+/* These read and write `fd`, through TLS unless `t` is NULL. tls_read_some waits for at least one
+ * byte. tls_write_now does not block, and on ERR_TIMEOUT leaves the unwritten rest in *parts and
+ * *count. tls_write_all waits until everything is written, and modifies the iovecs. */
 int tls_read_some(struct tls *t, int fd, void *data, size_t size, struct socket_wait w, size_t *got);
 int tls_write_now(struct tls *t, int fd, struct iovec **parts, int *count);
 int tls_write_all(struct tls *t, int fd, struct iovec *parts, int count, struct socket_wait w);

@@ -12,14 +12,16 @@ struct tls {
     uint32_t written; /* the number of records written */
     const char *error;
     int reason;                      /* OpenSSL's SSL_R_* code for `error`, or 0 */
-    struct certificate *certificate; /* the client's, until tls_take_certificate */
+    struct certificate *certificate; /* the client's certificate, until tls_take_certificate */
 };
 
 SSL_CTX *tls_new_ssl_context(int lowest_version);
 /* Loads the certificate and its key. Error messages refer to the key file as `key_label`. */
 int tls_load_pair(SSL_CTX *ssl, const struct tls_files *f, const char *key_label, struct why *why);
 struct tls_ca_option {
-    const char *label, *how_to_revoke; /* for error messages */
+    /* For error messages: how they refer to the CA file, and their advice on revoking
+     * certificates. */
+    const char *label, *how_to_revoke;
 };
 /* Loads a CA file. Returns ERR_INVALID if the file is unusable or contains a revocation list. */
 int tls_load_ca(SSL_CTX *ssl, const char *path, struct tls_ca_option option, struct why *why);
