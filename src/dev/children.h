@@ -2,8 +2,8 @@
  * a, b, c and so on have the numbers 0, 1, 2. Their files are node.N, node.N.log and node.N.pid,
  * where N is that number plus 1, as in scripts/members.sh.
  *
- * Any thread may call these functions. A function that fails returns ERR_INVALID, and *why then
- * continues a sentence that begins with the member's name. */
+ * Any thread may call these functions. A function that fails returns ERR_INVALID, and sets *why to
+ * a message that is meant to be printed after the member's name. */
 #ifndef DEV_CHILDREN_H
 #define DEV_CHILDREN_H
 
@@ -24,22 +24,24 @@ struct child {
     unsigned number;
     enum child_state state;
     pid_t pid;          /* valid while the member is running or paused */
-    long printed_bytes; /* the bytes of its log that have been printed */
+    long printed_bytes; /* bytes of the member's log file that have been printed */
 };
 
 struct children {
     const char *dir;
     uint16_t first_port;
-    bool terminal;             /* true if the output has colours and a prompt */
-    struct observer *observer; /* NULL if the members outlive this process (-detach) */
+    bool terminal; /* true if the output has colours and a prompt */
+    /* The thread that observes the members. NULL if they outlive this process (-detach). */
+    struct observer *observer;
 
-    pthread_mutex_t lock; /* guards the list */
+    pthread_mutex_t lock; /* guards `list` */
     struct child list[DEV_MEMBERS_MAX];
 };
 
 /* Starts a, b and c, and the members that an earlier run has added. Exits if a port is in use. */
 void children_start_all(struct children *all);
-void children_await_ports(struct children *all); /* exits if a member has exited */
+/* Waits until the members have opened their ports. Exits if a member has exited. */
+void children_await_ports(struct children *all);
 /* Prints the new lines of each log, and reports the processes that have exited. */
 void children_show_logs(struct children *all);
 void children_say(const struct children *all, unsigned member, const char *line);

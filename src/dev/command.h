@@ -12,7 +12,7 @@
 
 struct dev_result {
     unsigned member;
-    struct why why; /* continues a sentence that begins with the member's name; may be empty */
+    struct why why; /* a message to print after the member's name; may be empty */
 };
 
 /* Runs a command. Returns ERR_MALFORMED if the line is not a command, or ERR_INVALID if the command

@@ -7,39 +7,58 @@
 
 #include "cmd/limits.h"
 
-#define DEV_MEMBERS_INITIAL  3    /* a, b and c */
-#define DEV_MEMBERS_MAX      5    /* members d and e can be added */
-#define DEV_CALL_MS          7000 /* timeout for a request to a member, which responds within 5 s */
-#define DEV_CONNECT_MS       1000 /* timeout for testing whether a port is open */
-#define DEV_LISTEN_POLL_MS   10   /* poll interval until a member listens */
-#define DEV_LISTEN_POLLS_MAX 1000 /* maximum number of polls until a member listens */
-#define DEV_TURN_MS          50   /* poll interval for the logs */
-/* The number of log polls after which the help is printed, so that it follows the startup logs. */
+/* Number of members in a new cluster: a, b and c. */
+#define DEV_MEMBERS_INITIAL 3
+/* Maximum number of members. The user can add d and e. */
+#define DEV_MEMBERS_MAX 5
+/* Maximum time to wait for a member's response. A running member responds within 5 s. */
+#define DEV_CALL_MS 7000
+/* Maximum time for a connection attempt that tests whether a port is open. */
+#define DEV_CONNECT_MS 1000
+/* Interval at which raftd dev checks whether a starting member has opened its port. */
+#define DEV_LISTEN_POLL_MS 10
+/* Maximum number of checks for a starting member's port. */
+#define DEV_LISTEN_POLLS_MAX 1000
+/* Interval at which the members' logs are checked for new lines. */
+#define DEV_TURN_MS 50
+/* The help is printed after this many checks of the logs, so that it appears below the members'
+ * startup messages. */
 #define DEV_HELP_TURN 30
-/* The members' reports (net/dev_channel.h) that are read before their connections are served
- * again. */
+/* Members report the inputs of their Raft cores to raftd dev (net/dev_channel.h). This is the
+ * maximum number of reports that raftd dev reads before it resumes copying data between members. */
 #define DEV_PACKETS_A_TURN 64
-#define DEV_LINE_MAX       200 /* bytes of a command */
+/* Maximum bytes of a command from the prompt or the lesson, including the NUL. */
+#define DEV_LINE_MAX 200
 
-#define NETWORK_CONNECTIONS_MAX 128         /* member connections; further ones are closed */
-#define NETWORK_READ_BYTES      (64u << 10) /* bytes per read */
-#define NETWORK_QUEUE_BYTES     (8u << 20)  /* per direction; a full queue blocks the sender */
+/* Maximum number of connections between members. Further connections are closed. */
+#define NETWORK_CONNECTIONS_MAX 128
+/* Maximum bytes that are read from a connection between members at a time. */
+#define NETWORK_READ_BYTES (64u << 10)
+/* Maximum bytes that raftd dev queues for one direction of a connection between members. While the
+ * queue is full, it stops reading from the sender. */
+#define NETWORK_QUEUE_BYTES (8u << 20)
 
-#define LESSON_PORT_OFFSET   20000      /* added to the first client port */
-#define LESSON_VIEWERS_MAX   4          /* open pages; a browser allows six connections to a port */
-#define LESSON_THREADS       "16"       /* threads for the viewers and their commands */
-#define LESSON_BACKLOG_BYTES (8u << 20) /* unsent steps at which a viewer must reconnect */
-#define LESSON_SEND_MS       40         /* interval at which a viewer is sent the new steps */
+/* The lesson's port is the first member's client port plus this number. */
+#define LESSON_PORT_OFFSET 20000
+/* Maximum number of viewers. A browser allows only six connections to one port. */
+#define LESSON_VIEWERS_MAX 4
+/* Number of HTTP server threads for the viewers and their commands. */
+#define LESSON_THREADS "16"
+/* Maximum bytes of steps that may wait to be sent to one viewer. A viewer that falls further behind
+ * must reconnect. */
+#define LESSON_BACKLOG_BYTES (8u << 20)
+/* Interval at which the new steps are sent to a viewer. */
+#define LESSON_SEND_MS 40
 /* A step shows the terms of this many of a member's last log entries. It must match COLUMNS in
  * lesson/logs.js. */
 #define LESSON_LOG_ENTRIES 12
-/* While the lesson is open, each message is delayed by the election timeout divided by this number.
- * Messages are then slow enough to see, and a round trip is still shorter than the heartbeat
- * interval. */
+/* While the lesson is open, each message between members is delayed by the election timeout divided
+ * by this number. Messages are then slow enough to see, and a round trip is still shorter than the
+ * heartbeat interval. */
 #define LESSON_LATENCY_PART 8
 /* When a member's connection closes, its peer learns of that only after this many message delays,
- * which is three election timeouts. The lesson therefore shows elections that begin with a timeout,
- * as in the Raft paper. */
+ * which is three election timeouts. When a leader crashes, the followers therefore time out before
+ * they notice the closed connection. The lesson then shows an election as in the Raft paper. */
 #define LESSON_CLOSE_LATENCIES (3 * LESSON_LATENCY_PART)
 
 _Static_assert(START_LEAD_MS < DEV_LISTEN_POLLS_MAX * DEV_LISTEN_POLL_MS, "the first member has time to elect itself");

@@ -1,6 +1,6 @@
 /* network.h -- the network between the members of raftd dev. It copies and delays the bytes of
- * their connections, and discards the bytes on a link that is cut. Only one thread at a time may
- * use it. */
+ * their connections, and discards the bytes between two members that the user has cut off from each
+ * other. Only one thread at a time may use it. */
 #ifndef DEV_NETWORK_H
 #define DEV_NETWORK_H
 
@@ -27,10 +27,11 @@ struct network_route {
 /* Adds a connection, and takes ownership of its non-blocking descriptors. fds[0] leads to the
  * connecting member. */
 void network_add(struct network *n, struct network_route route, const int fds[2]);
-/* Fills 2 * n->count elements of `out`, and returns the timeout for poll(2). */
+/* Prepares a call of poll(2). Fills in two elements of `out` for each connection, and returns the
+ * timeout. */
 int network_prepare_poll(const struct network *n, uint64_t now, struct pollfd *out);
-/* Moves the data after poll(2) has returned. network_add must not be called between
- * network_prepare_poll and this call. */
+/* Reads and writes the connections that poll(2) has reported as ready in `polled`. network_add must
+ * not be called between network_prepare_poll and this call. */
 void network_advance(struct network *n, uint64_t now, const struct pollfd *polled);
 void network_clear(struct network *n);
 

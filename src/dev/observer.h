@@ -28,10 +28,11 @@ struct action {
 
 struct observer *observer_open(uint16_t first_port); /* exits on failure */
 void observer_close(struct observer *o);             /* call after all viewers have been removed */
-int observer_channel(const struct observer *o);      /* returns the end that members write to */
+/* Returns the descriptor of the channel to which the members write. */
+int observer_channel(const struct observer *o);
 /* Reports an action to the thread. The report goes through the channel, so viewers see it in the
  * correct order relative to the members' inputs. For ACTION_CUT and ACTION_RESTORE, the thread also
- * performs the action. */
+ * cuts or restores the link between the two members. */
 void observer_announce(const struct observer *o, struct action action);
 
 /* Adds a viewer, whose first step describes the cluster's current state. Returns NULL if there are
