@@ -60,8 +60,8 @@ int run_init_remove(struct ctl *ctl);   /* init.c */
 int run_init_client(struct ctl *ctl);   /* init.c */
 int run_init_renew(struct ctl *ctl);    /* init.c */
 
-/* Like client_request_or_exit, for a path that lists the members. A server that is waiting to join
- * knows no members, so in that case the other servers are tried. */
+/* Requests `path`, which must be a route that lists the members, and exits on failure. A server
+ * that is waiting to join knows no members, so in that case the other servers are tried. */
 void members_request_or_exit(struct client *client, const char *path);
 
 #endif

@@ -17,48 +17,56 @@
 
 /* ---- servers ---- */
 
-/* Server addresses that raftctl accepts. */
+/* Maximum number of server addresses that raftctl accepts. */
 #define CLIENT_SERVERS_MAX 32
-/* The timeout for one quick request is at most -timeout divided by this number. That many
- * unresponsive members can therefore be tried within -timeout. */
+/* Some requests, such as a status query, need no waiting on the member. The timeout for such a
+ * request is at most -timeout divided by this number. That many unresponsive members can therefore
+ * be tried within -timeout. */
 #define CLIENT_PROBES_PER_TIMEOUT 4
-/* Pause after the last server before the first is tried again. */
+/* Pause after raftctl has tried all servers without success, before it tries them again. */
 #define CLIENT_ROUND_PAUSE_US 100000
-/* Poll interval until a member is ready, or has advanced its compact revision. */
+/* Interval between requests while raftctl waits for a member to become ready, or to advance its
+ * compact revision. */
 #define CLIENT_POLL_PAUSE_US 100000
-/* The largest -cert file that raftctl reads itself. libcurl is given the path of a larger file. */
+/* Maximum size of a -cert file that raftctl reads into memory. For a larger file, it passes the
+ * path to libcurl. */
 #define CLIENT_CERT_FILE_MAX_BYTES (1 << 20)
 /* After a token is rejected, raftctl rereads the token file. If the file is being replaced just
- * then, raftctl waits this long for the new token. */
+ * then, raftctl waits at most this long for the new token. */
 #define CLIENT_TOKEN_FILE_WAIT_MS 10000
-/* Cap on Retry-After, so that raftctl notices when the rate limit is raised. */
+/* Maximum time that raftctl waits before it retries a rate-limited request, even if Retry-After
+ * asks for more. It then notices soon if the rate limit is raised. */
 #define CLIENT_RETRY_AFTER_MAX_S 60
 
 _Static_assert(RAFT_MEMBERS_MAX <= CLIENT_SERVERS_MAX, "all members of a cluster can be named");
 
 /* ---- response timeouts ---- */
 
-/* Time within which a running member always responds. The member itself gives up waiting for a
- * majority after SERVICE_DEADLINE_MS. */
+/* Maximum time that a running member takes to respond to an ordinary request. The member itself
+ * gives up waiting for a majority after SERVICE_DEADLINE_MS. */
 #define CLIENT_RESPONSE_MS (SERVICE_DEADLINE_MS + 2000)
-/* Idle timeout of a listing. A member that finds no key to send may stay silent until its own time
- * limit for the read, SERVICE_READ_MS. */
+/* Maximum time without any data while raftctl receives a list of keys. A member that finds no key
+ * to send may stay silent until its own time limit for the read, SERVICE_READ_MS. */
 #define LISTING_SILENCE_MS (SERVICE_READ_MS + 5000)
-/* Timeout of a prefix deletion. The leader counts or deletes the keys before it responds, which is
- * slow for millions of keys. */
+/* Maximum time to wait for the response to the deletion of a prefix. The leader counts or deletes
+ * the keys before it responds, which is slow for millions of keys. */
 #define DELETION_RESPONSE_MS 600000
-/* Timeout of an undo, which the leader applies before it responds. */
+/* Maximum time to wait for the response to an undo, which the leader applies before it responds. */
 #define UNDO_RESPONSE_MS 600000
-/* Timeout of a large transaction, which the leader applies before it responds. */
+/* Maximum time to wait for the response to a large transaction, which the leader applies before it
+ * responds. */
 #define LARGE_TXN_RESPONSE_MS 600000
-/* Timeout of the dry run that verifies an undo before raftctl suggests it. */
+/* After a change, raftctl prints the command that would undo it, and first tests that command with
+ * a dry run. This is the maximum time to wait for the dry run. */
 #define UNDO_OFFER_MS (SERVICE_DEADLINE_MS + SERVICE_READ_MS)
-/* Minimum idle timeout of a backup. A member sends nothing until the backup is on its own disk. */
+/* Minimum time that raftctl waits for data while it downloads a backup. A member sends nothing
+ * until it has written the whole backup to its own disk. */
 #define BACKUP_SILENCE_MIN_MS (10 * 60 * 1000)
-/* The timeout of a restore is RESTORE_RESPONSE_MIN_MS, plus 1 ms for each
- * RESTORE_SLOWEST_BYTES_A_MS bytes of the backup, that is, 2 s per MB. The leader responds only
- * when it has replicated the whole backup. */
-#define RESTORE_RESPONSE_MIN_MS    600000
+/* Minimum time that raftctl waits for the response to a restore. The leader responds only when it
+ * has replicated the whole backup. */
+#define RESTORE_RESPONSE_MIN_MS 600000
+/* The wait for a restore is extended by 1 ms for every RESTORE_SLOWEST_BYTES_A_MS bytes of the
+ * backup, that is, by 2 s per MB. */
 #define RESTORE_SLOWEST_BYTES_A_MS 500
 
 _Static_assert(SERVICE_SURVEY_MS < CLIENT_RESPONSE_MS, "a member that waits for a survey does not count as hung");
@@ -70,86 +78,98 @@ _Static_assert(SERVICE_DEADLINE_MS + NODE_APPLIER_WAIT_MAX_MS < UNDO_RESPONSE_MS
 /* ---- input ---- */
 
 /* Maximum number of bytes that raftctl reads for a value. Longer input is truncated. A truncated
- * value is never stored, because it still exceeds every possible -max-value-size. */
+ * value is never stored, because members reject it: it still exceeds every possible
+ * -max-value-size. */
 #define INPUT_MAX_BYTES (OPTIONS_VALUE_SIZE_MAX + (1u << 20))
 /* The longest TTL that a server accepts. */
 #define INPUT_TIME_MAX_S (RECORD_TTL_MAX_MS / 1000)
-/* Characters of a user's name. */
+/* Maximum number of characters in a user's name. */
 #define USER_NAME_MAX (USER_NAME_SIZE - 1)
-/* Minimum length of a word for "did you mean". Shorter words are a prefix of too many names, or one
- * typo away from too many. */
+/* Minimum number of letters in a mistyped word for which raftctl suggests a correction. Shorter
+ * words are a prefix of too many names, or one typo away from too many. */
 #define SUGGEST_LETTERS_MIN 3
-/* Limit on the input that is kept in memory if no temporary file can be written. The limit matters
- * because raftctl may run in a member's container, and share its memory limit. */
+/* Maximum input, in MiB, that raftctl keeps in memory if no temporary file can be written. The
+ * limit matters because raftctl may run in a member's container, and share its memory limit. */
 #define SPOOL_MEMORY_MAX_MIB 256
-/* Maximum size of a membership request. */
+/* Maximum bytes in the body of a request that changes the membership. */
 #define MEMBERS_BODY_MAX_BYTES 1000
 
 _Static_assert(MEMBER_NAME_MAX + 2 * ADDRESS_MAX < MEMBERS_BODY_MAX_BYTES,
                "a request has space for a name and its addresses");
 _Static_assert(MEMBERS_BODY_MAX_BYTES <= JSON_BODY_MAX_BYTES, "a member takes each such request");
 
-/* raftctl import sends its input in parts of this size, which is as much as a leader replicates at
- * a time. A part ends with the line that exceeds this size. */
+/* raftctl import sends its input as a series of requests, called "parts". Whole lines are added to
+ * a part until it exceeds this many bytes, which is as much as a leader replicates at a time. */
 #define IMPORT_PART_BYTES (BULK_BATCHES * BULK_BATCH_BYTES)
-/* Response timeout for one part. */
+/* Maximum time to wait for the response to one part of an import. */
 #define IMPORT_PART_RESPONSE_MS 120000
 
 _Static_assert(HTTP_BODY_MS + IMPORT_PART_BYTES / HTTP_BYTES_A_MS + SERVICE_DEADLINE_MS < IMPORT_PART_RESPONSE_MS,
                "raftctl waits longer than a member allows for the body of a part and its last batch");
 
-/* Write buffer for the temporary file of a large transaction. */
+/* A large transaction is collected in a temporary file. This many bytes are buffered before each
+ * write to that file. */
 #define LARGE_TXN_PENDING_BYTES 65536
-/* Directory depth for export and apply. Each level holds a descriptor while it is listed. */
-#define DIRECTORY_DEPTH_MAX  256
-#define DIRECTORY_READ_BYTES 65536 /* bytes read from a file at a time */
+/* Maximum nesting depth of directories for raftctl export and apply. Each level needs a file
+ * descriptor while it is listed. */
+#define DIRECTORY_DEPTH_MAX 256
+/* Maximum bytes that export and apply read from a file at a time. */
+#define DIRECTORY_READ_BYTES 65536
 
 /* ---- pages and output ---- */
 
-/* Limits of a preview without -diff. The first is the number of keys listed for each kind of
- * change. The changed lines of a key are shown only if its old and new values together fit in the
- * second. */
-#define PREVIEW_KEYS_MAX       20
+/* Before it changes many keys, raftctl prints a preview. Without -diff, the preview lists at most
+ * this many keys for each kind of change, such as created or deleted. */
+#define PREVIEW_KEYS_MAX 20
+/* Maximum size of a key's old and new values together for which a preview without -diff shows the
+ * changed lines. */
 #define PREVIEW_DIFF_MAX_BYTES 65536
 
-/* Keys per request when a past revision is listed. The number is large because each request makes
- * the member read all changes since that revision. */
+/* Maximum number of keys that one request fetches when raftctl lists the keys of a past revision.
+ * The number is large because each request makes the member read all changes since that
+ * revision. */
 #define PAST_PAGE_KEYS 100000
-/* Rows per history page. A page is held in memory, with two values per row. */
+/* Maximum number of changes that raftctl history fetches in one request. They are held in memory,
+ * each with an old and a new value. */
 #define HISTORY_PAGE_ROWS 100
-/* Changes that raftctl history prints without -limit. */
+/* Maximum number of changes that raftctl history prints without -limit. */
 #define HISTORY_DEFAULT_ROWS 20
-/* Characters of a value shown in the table. */
+/* Maximum number of characters of a value that raftctl history shows in its table. */
 #define HISTORY_VALUE_CHARACTERS_MAX 40
 /* Largest number of removed and added lines for which a minimal diff is computed. The memory needed
  * grows with the square of this number. Beyond the limit, all lines from the first difference to
  * the last are printed as replaced. */
 #define DIFF_EDITS_MAX 1000
-/* Context lines before and after a difference. */
+/* Number of unchanged lines that a diff shows before and after each difference. */
 #define DIFF_CONTEXT_LINES 2
-/* Keys printed for each group of keys that an undo changes. */
+/* Maximum number of keys that a message names, for one kind of change in an undo, or for a
+ * conflict. */
 #define UNDO_PRINTED_KEYS_MAX 5
 
 _Static_assert(UNDO_PRINTED_KEYS_MAX <= UNDO_NAMED_MAX, "the response names the keys that are printed");
 
-#define PROGRESS_REFRESH_MS 100  /* refresh interval of the progress line on a terminal */
-#define TOP_REFRESH_MS      2000 /* refresh interval of top */
-#define TOP_PRINTED_ROWS    10   /* rows per table when printed once, without -limit */
+/* Minimum interval between updates of the progress line on a terminal. */
+#define PROGRESS_REFRESH_MS 100
+/* Interval at which raftctl top refreshes its screen. */
+#define TOP_REFRESH_MS 2000
+/* Maximum number of rows in each table if raftctl top prints its output once, without -limit. */
+#define TOP_PRINTED_ROWS 10
 
-/* ---- watch, lock and their commands ---- */
+/* ---- raftctl watch and lock, and the user's commands that they run ---- */
 
-/* A watch that has received nothing for WATCH_SILENCE_MAX_MS reconnects. It pauses for
- * WATCH_RESUME_PAUSE_US before each reconnection. */
-#define WATCH_SILENCE_MAX_MS  15000
+/* Maximum time for which a watch may receive nothing before raftctl reconnects. */
+#define WATCH_SILENCE_MAX_MS 15000
+/* Pause before each reconnection of a watch. */
 #define WATCH_RESUME_PAUSE_US 100000
 /* If a signal ends raftctl watch, the user's command gets this long to exit before SIGKILL. */
 #define WATCH_GRACE_MS 3000
-/* Default -ttl of a lock. The times at which the lock is renewed or given up are fractions of the
- * TTL (lock.c). */
+/* Default -ttl of raftctl lock. raftctl renews the lock, or gives it up if renewals fail, at fixed
+ * fractions of the TTL (lock.c). */
 #define LOCK_DEFAULT_TTL_MS 30000
-/* Timeout and poll interval for a command's processes to exit after SIGKILL. */
+/* Maximum time to wait for the processes of the user's command to exit after SIGKILL. */
 #define PROCESS_TREE_KILL_LIMIT_MS 5000
-#define PROCESS_TREE_POLL_US       10000
+/* Interval at which raftctl checks whether the processes of the user's command have exited. */
+#define PROCESS_TREE_POLL_US 10000
 
 _Static_assert(API_WATCH_PROGRESS_MS < WATCH_SILENCE_MAX_MS,
                "a member repeats the revision before the watch gives it up");
@@ -157,37 +177,44 @@ _Static_assert(RECORD_TTL_MIN_MS <= LOCK_DEFAULT_TTL_MS, "a member takes the def
 
 /* ---- run and export -follow ---- */
 
-/* Delay between a change of keys and the resulting restart or export, so that a burst of writes
- * causes only one. */
+/* Delay from a change of keys until raftctl run restarts its program, or raftctl export rewrites
+ * its files. A burst of writes then causes only one restart or export. */
 #define FOLLOW_BATCH_MS 100
-/* Exponential backoff after a failure to read or export the keys. A change of keys ends the
- * wait. */
+/* Minimum delay before a retry, after a failure to read or export the keys. The delay doubles with
+ * each failure. A change of keys ends the wait early. */
 #define FOLLOW_RETRY_MIN_MS 1000
+/* Maximum delay before a retry, after repeated failures to read or export the keys. */
 #define FOLLOW_RETRY_MAX_MS 30000
-/* Grace period of a restart, between SIGTERM and SIGKILL; the same as in Docker. */
+/* Maximum time that a program gets to exit after SIGTERM when raftctl run restarts it, before it
+ * gets SIGKILL. Docker allows the same time. */
 #define RUN_GRACE_MS 10000
-/* Linux's size limits. The first is for one NAME=VALUE string, on a system with 4 KiB pages. The
- * second is for the whole environment, and applies however large the stack limit is. */
-#define RUN_VARIABLE_MAX_BYTES    (128 << 10)
+/* Maximum size of one NAME=VALUE string in a program's environment. This is Linux's limit on a
+ * system with 4 KiB pages. */
+#define RUN_VARIABLE_MAX_BYTES (128 << 10)
+/* Maximum size of a program's whole environment. Linux allows no more, however large the stack
+ * limit is. */
 #define RUN_ENVIRONMENT_MAX_BYTES (6u << 20)
-/* Part of the environment limit that is reserved for the paths of the program and its
- * interpreter. */
+/* Bytes that raftctl leaves unused in the environment, because Linux also counts the paths of the
+ * program and its interpreter against that limit. */
 #define RUN_EXEC_RESERVE_BYTES 16384
 
 /* ---- raftctl init ---- */
 
-/* Default -ttl of a certificate. */
+/* Default lifetime (-ttl) of the certificates that raftctl init creates. */
 #define INIT_DEFAULT_TTL_S ((time_t)365 * 24 * 60 * 60)
-/* Validity of the CA. It is long because a new CA must be distributed to every client. */
+/* Lifetime of the CA that raftctl init creates. It is long because a new CA must be distributed to
+ * every client. */
 #define INIT_CA_DAYS (30 * 365)
-/* Backdating of certificates, for machines whose clocks are behind. */
+/* A certificate is valid from this long before its creation, so that machines whose clocks are
+ * behind accept it. */
 #define INIT_BACKDATED_S (24L * 60 * 60)
-/* Additional host names (-alias) for the members. */
+/* Maximum number of additional host names (-alias) in the members' certificates. */
 #define INIT_ALIASES_MAX 32
-/* Names and addresses in one member's certificate, including the aliases. init.c asserts that the
- * number suffices. */
+/* Maximum number of names and addresses in one member's certificate, including the aliases. init.c
+ * asserts that the number suffices. */
 #define INIT_SERVER_HOSTS_MAX 36
-/* Directories that nftw(3) may keep open while it removes the temporary directory. */
+/* Maximum number of directories that nftw(3) keeps open while raftctl init removes its temporary
+ * directory. */
 #define INIT_OPEN_DIRECTORIES_MAX 8
 
 _Static_assert(INIT_DEFAULT_TTL_S < (time_t)INIT_CA_DAYS * 24 * 60 * 60, "a new CA outlasts its certificates");

@@ -10,7 +10,7 @@
 #include "ctl/args/when.h"
 #include "ctl/client/client.h"
 
-#define ARGUMENT_BEFORE_SIZE 48 /* two 64-bit numbers, a full stop and a NUL */
+#define ARGUMENT_BEFORE_SIZE 48 /* size of a -before value: two 64-bit numbers, a dot and a NUL */
 
 /* The value of a numeric option for which 0 is a valid value, and so cannot mean "not given". */
 struct amount {
@@ -18,14 +18,15 @@ struct amount {
     uint64_t value;
 };
 
-/* The parsed arguments. The strings point into argv. */
+/* The parsed arguments. Most fields hold the value of the option with the same name, which
+ * raftctl(1) describes. The strings point into argv. */
 struct arguments {
     const char *name; /* the subcommand's name, as in the table in raftctl.c */
     char **operands;  /* the words after the name; NULL-terminated */
     int operand_count;
     char **command; /* the NULL-terminated words after "--", or NULL if there is no command */
     bool json, stale, if_absent, yes, force, all, diff, dry_run, lines, once;
-    const char *out;         /* the -out file; NULL if not given */
+    const char *out;         /* the file to write a new token to (-out), or NULL */
     const char *dir, *alias; /* NULL if not given */
     const char *sort;        /* NULL if not given */
     uint64_t if_etag;        /* 0 if not given */
@@ -36,9 +37,9 @@ struct arguments {
     const char *user, *by;    /* NULL if not given */
     const char *kind;         /* NULL if not given */
     struct when since, until; /* "" if not given */
-    const char *before;       /* REVISION or REVISION.NUMBER; NULL if not given */
-    /* The value of -before for a subcommand with the flag BEFORE_IS_WHEN (subcommand.h), which does
-     * not use `before`; "" if not given. */
+    const char *before;       /* a history position, REVISION[.NUMBER]; NULL if not given */
+    /* The value of -before, for a subcommand in which it is a revision or a time (BEFORE_IS_WHEN in
+     * subcommand.h). `before` is then unused. "" if not given. */
     struct when before_when;
     uint64_t limit, revision; /* 0 if not given */
     const char *from;         /* NULL if not given */

@@ -25,10 +25,10 @@ struct operand operand_parse_prefix(const struct arguments *args);
 /* Returns whether the prefix ends in the middle of a word, and so probably lacks a trailing
  * slash. */
 bool operand_ends_within_word(const struct operand *prefix);
-/* Adds a prefix= parameter to the request's path for each -prefix option. If there are several,
- * none may be empty. */
+/* Adds a prefix= parameter to the request's path for each -prefix option. If -prefix is given
+ * several times, none of its values may be empty. */
 void operand_add_prefixes(const struct arguments *args, struct http_request *r);
-/* Adds the parameter NAME=TEXT, unless the text is NULL or empty. */
+/* Adds the query parameter NAME=TEXT to the request's path, unless the text is NULL or empty. */
 void operand_add_parameter(struct http_request *r, const char *name, const char *text);
 /* Appends "-prefix PREFIX", quoted for a shell, or "-all". */
 void operand_quote_prefix(struct bytes *out, const struct operand *prefix);

@@ -99,8 +99,9 @@ struct user_input {
     /* Parsing stops at an invalid option. `error` is the error, and `wrong` is the option. */
     enum option_error error;
     const char *wrong;
-    /* The last invalid or abbreviated option, if no non-option word follows it. Otherwise NULL. The
-     * user may have meant it as an operand that begins with a dash, such as a value for put. */
+    /* An argument that was read as an option, but that the user may have meant as an operand
+     * beginning with a dash, such as a value for put. It is the last invalid or abbreviated option,
+     * provided that only options come after it. Otherwise NULL. */
     const char *possible_operand;
 };
 

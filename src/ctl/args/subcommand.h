@@ -8,8 +8,9 @@
 
 #include "ctl/args/options.h"
 
-#define SUBCOMMAND_NAME_SIZE   64 /* longer than any subcommand's name */
-#define SUBCOMMAND_OPTIONS_MAX 16 /* the compiler reports a longer list */
+#define SUBCOMMAND_NAME_SIZE 64 /* longer than any subcommand's name */
+/* Maximum number of options of one subcommand. The compiler reports a longer list. */
+#define SUBCOMMAND_OPTIONS_MAX 16
 
 struct ctl;
 
@@ -23,8 +24,9 @@ enum trait {
     READS_INPUT = 1 << 4,          /* reads the value from standard input if it is omitted */
     NEEDS_PREFIX = 1 << 5,         /* requires -prefix or -all */
     NAMES_SERVERS = 1 << 6,        /* the operands, if there are any, replace -servers */
-    BEFORE_IS_WHEN = 1 << 7,       /* -before takes the same values as -at */
-    REPEATS_PREFIX = 1 << 8        /* -prefix may be given several times */
+    /* -before takes a revision or a time, as -at does. */
+    BEFORE_IS_WHEN = 1 << 7,
+    REPEATS_PREFIX = 1 << 8 /* -prefix may be given several times */
 };
 
 /* A row without a name ends the table. Rows with the same name are adjacent, and differ in their
@@ -34,8 +36,8 @@ struct subcommand {
     const char *name;  /* one word, or two: "members add" */
     int (*run)(struct ctl *ctl);
     int min_operands, max_operands;
-    /* The options accepted besides the global ones. Unused elements are 0. That is the ID of a
-     * global option, so they have no effect. */
+    /* The options that the subcommand accepts besides the global ones. Unused elements are 0, which
+     * is harmless: 0 is the ID of a global option, and those are accepted anyway. */
     enum option_id options[SUBCOMMAND_OPTIONS_MAX];
     unsigned traits;     /* a set of enum trait flags */
     const char *usage;   /* the synopsis that follows the name, or NULL */

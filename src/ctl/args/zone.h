@@ -21,8 +21,8 @@ bool zone_is_found(void);
 struct view zone_find_word(const char *text);
 
 /* zone_wall_time_of converts a reading in the zone `word` to a wall time, and zone_reading_of does
- * the reverse. An empty `word` means this machine's zone. On ERR_INVALID, *why continues a sentence
- * that begins with the option's name. */
+ * the reverse. An empty `word` means this machine's zone. On ERR_INVALID, *why is a message to
+ * print after the name of the option that gave the time. */
 int zone_wall_time_of(struct view word, uint64_t reading_ms, uint64_t *wall_ms, struct why *why);
 uint64_t zone_reading_of(struct view word, uint64_t wall_ms);
 

@@ -1,5 +1,5 @@
-/* backup_file.h -- reads the keys from a backup file, which is a dump, JSON Lines or an etcd
- * snapshot. */
+/* backup_file.h -- reads the keys from a backup file, which may be in raftd's binary format, in
+ * JSON Lines, or an etcd snapshot. */
 #ifndef CTL_BACKUP_BACKUP_FILE_H
 #define CTL_BACKUP_BACKUP_FILE_H
 
@@ -13,7 +13,9 @@
 
 struct backup_file {
     struct spool spool;
-    uint64_t cluster, revision; /* 0 in a backup from another tool, which lacks these values */
+    /* The ID of the cluster and the revision at which the backup was made. Both are 0 in a backup
+     * from another tool, which lacks these values. */
+    uint64_t cluster, revision;
     uint64_t keys, keys_of_prefix;
     /* True if the backup has users, roles or rate limits, or enables authentication. */
     bool has_users;

@@ -9,11 +9,11 @@
 #include "ctl/args/command_line.h"
 #include "ctl/args/operand.h"
 
-/* Both print shell commands to standard error. The commands of the first function restore the
- * prefixes as they were at the time or revision in -to. An empty prefix means all keys. The second
- * function is for the undo of one revision. The keys that the revision changed are no longer known,
- * so its commands leave the prefix for the user to fill in. */
+/* Prints shell commands to standard error that restore the prefixes from a backup, as they were at
+ * the time or revision in -to. An empty prefix means all keys. */
 void restore_hint_print_for_prefixes(const struct arguments *args, const struct operand *prefixes, size_t count);
+/* Prints shell commands to standard error that reverse one revision by restoring from a backup. The
+ * keys that the revision changed are no longer known, so the user must fill in their prefix. */
 void restore_hint_print_for_revision(const struct arguments *args, uint64_t revision);
 
 #endif

@@ -23,34 +23,40 @@ struct client_options {
     const char *cert_file, *key_file; /* the client certificate and its key, or NULL */
     char token[TOKEN_SIZE];           /* "" if there is no token */
     const char *token_file;           /* read again when a member rejects the token */
-    const char *invocation;           /* the start of suggested commands (args/command_line.h) */
+    /* The text that replaces "raftctl" in commands that are suggested to the user, so that they
+     * reach this cluster. */
+    const char *invocation;
     uint64_t timeout_ms;
     bool suggests_stale; /* true to suggest -stale if a read finds no majority */
 };
 
 struct client {
     struct client_options options;
-    unsigned current; /* the server for the next request; unchanged while that server responds */
+    /* Index of the server for the next request. It stays the same as long as that server
+     * responds. */
+    unsigned current;
     bool has_reported_rate_limit;
-    /* The result of the last request, until the next one. */
+    /* The response to the last request, and its body. They are valid until the next request. */
     struct http_response response;
     struct bytes body;
 };
 
 struct request {
-    struct http_request http; /* http.limit_ms applies to each attempt */
+    struct http_request http; /* its timeout, http.limit_ms, applies to each attempt */
     /* If true, there is no retry once the request may have been applied. */
     bool at_most_once;
     /* True for an idempotent write, which is retried even if it may have been applied. */
     bool is_repeatable_write;
-    /* True if the request reads a past revision. A response without the Raftd-At header is then not
-     * accepted. */
+    /* True if the request reads a past revision. The response is then accepted only if its Raftd-At
+     * header confirms that the member has read a past revision. */
     bool reads_past;
-    /* True if the request is one of several that belong together. After a rate limit error, it then
-     * waits and retries, even beyond -timeout. */
+    /* True if the request is one of a series that should not stop halfway, such as the pieces of an
+     * import. After a rate limit error, raftctl then waits and retries, even beyond -timeout. */
     bool is_part;
-    uint64_t response_ms; /* minimum time for an attempt, even beyond the deadline */
-    uint64_t deadline_ms; /* clock_now_ms deadline for all attempts; 0 means -timeout */
+    /* Minimum time that each attempt waits for its response, even beyond the deadline. */
+    uint64_t response_ms;
+    /* The clock_now_ms time at which retries end. If it is 0, they end after -timeout. */
+    uint64_t deadline_ms;
 };
 
 enum outcome {

@@ -68,7 +68,8 @@ struct http_request {
     void *context;
 };
 
-/* How far a request got, ordered from the least to the most informative. */
+/* How far a request got. The values are ordered by how much they tell the user about a failure,
+ * from least to most. */
 enum contact {
     CONTACT_NOT_SENT, /* the request was not sent, so it had no effect */
     CONTACT_UNUSABLE, /* not sent, because the server is untrusted or lacks raftd's API */
@@ -84,18 +85,22 @@ struct http_response {
     /* The remaining fields are zero unless `contact` is CONTACT_RESPONDED. */
     long status;
     uint64_t etag;
-    uint64_t index;            /* Raftd-Index: the revision of a listing of the current keys */
-    uint64_t at;               /* Raftd-At: the revision of a historical read */
-    uint64_t lines_written;    /* Raftd-Written: the lines that a bulk write has written */
-    uint64_t retry_after_s;    /* Retry-After */
-    uint64_t max_value_size;   /* Raftd-Max-Value-Size, which is sent with a listing */
+    /* Raftd-Index: the revision at which the keys were listed. */
+    uint64_t index;
+    uint64_t at; /* Raftd-At: the revision of a historical read */
+    /* Raftd-Written: how many input lines a bulk write has stored. */
+    uint64_t lines_written;
+    uint64_t retry_after_s; /* Retry-After */
+    /* Raftd-Max-Value-Size: the member's limit, sent with a listing. */
+    uint64_t max_value_size;
     bool leaves_out_users;     /* true if Raftd-Users says that a backup omits the users */
     bool has_broken_off;       /* true if a stream ended before its last byte */
     char code[HTTP_CODE_MAX];  /* the error code, such as "no_leader" */
     char cause[HTTP_CODE_MAX]; /* Raftd-Cause: a more specific code, or "" */
     struct why reason;         /* Raftd-Reason: which voters cannot be reached */
-    bool offers_secret;        /* true if a 401 says that the cluster secret is accepted too */
-    char leader[ADDRESS_MAX];  /* the HOST:PORT to which a 307 response redirects */
+    /* True if a 401 response says that the cluster secret would also be accepted as credentials. */
+    bool offers_secret;
+    char leader[ADDRESS_MAX]; /* the HOST:PORT to which a 307 response redirects */
     bool leader_speaks_tls;
 };
 

@@ -10,7 +10,7 @@
 
 struct token {
     char text[TOKEN_SIZE];
-    char hash[TOKEN_HASH_SIZE]; /* the form that goes in the users file */
+    char hash[TOKEN_HASH_SIZE]; /* the token's hash, which goes in the users file */
 };
 
 struct token token_new(void);
@@ -29,8 +29,9 @@ enum token_change {
 /* Replaces `token` if the file now has a different one. */
 enum token_change token_reread(const char *path, char token[TOKEN_SIZE]);
 
-/* token_file_create creates the -out file, accessible only to its owner. token_file_fill writes the
- * token and closes the file. Both exit on failure. */
+/* token_file_create creates a new file for a token, accessible only to its owner, and returns its
+ * descriptor. token_file_fill writes the token to that descriptor, and closes it. Both exit on
+ * failure. */
 int token_file_create(const char *path);
 void token_file_fill(const char *path, int fd, const char *token);
 

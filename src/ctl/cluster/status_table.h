@@ -1,5 +1,6 @@
-/* status_table.h -- prints the table of raftctl status. Each member is an object from /cluster, to
- * which status.c has added the member's "status", or an "error" if the member did not respond. */
+/* status_table.h -- prints the table of raftctl status. Each member is a JSON object from the
+ * response to GET /cluster, with one added field. That is "status", the member's response to GET
+ * /status, or "error" if the member did not respond. */
 #ifndef CTL_CLUSTER_STATUS_TABLE_H
 #define CTL_CLUSTER_STATUS_TABLE_H
 

@@ -42,8 +42,8 @@ struct directory {
     struct bytes last_written;   /* the name of the file that was written last */
 };
 
-/* Returns the prefix from the command line. A prefix that ends in the middle of a word probably
- * lacks a trailing slash, and is rejected unless -force is given. */
+/* Returns the key prefix that the user gave for the directory. A prefix that ends in the middle of
+ * a word probably lacks a trailing slash, and is rejected unless -force is given. */
 struct operand directory_parse_prefix(const struct arguments *args);
 /* Returns the reason why no file can have this name, or NULL if the name is valid. */
 const char *directory_name_error(struct view name);
@@ -55,8 +55,8 @@ void directory_close(struct directory *f);
 /* Returns the file's full path, escaped for a terminal. The result is valid until the next call. */
 const char *directory_format_path(struct directory *f, struct view name);
 
-/* Replaces *value with the file's contents. `name` must be valid, here and in all functions
- * below. */
+/* Replaces *value with the file's contents. In this function and all those below, `name` must be
+ * valid. */
 void directory_read(struct directory *f, struct view name, struct bytes *value);
 /* Returns whether directory_write would leave the file unchanged. */
 bool directory_has_value(struct directory *f, struct view name, struct view value);
@@ -78,9 +78,10 @@ enum directory_change directory_write(struct directory *f, struct view name, str
 /* Removes a file, and any directories that become empty. `entries` does not change. */
 void directory_remove(struct directory *f, struct view name);
 
-/* These read and write the manifest with this ID, a file that lists the files of earlier exports
- * (manifest.h). Its file name is reserved, so no key can overwrite it. Reading returns false if the
- * file does not exist. */
+/* These read and write a "manifest": a file in which raftctl export lists the files that it has
+ * written (manifest.h). Each exported prefix has its own manifest, which `id` identifies. A
+ * manifest's file name is reserved, so no key can overwrite it. Reading returns false if the file
+ * does not exist. */
 bool directory_read_manifest(struct directory *f, uint64_t id, struct bytes *text);
 void directory_write_manifest(struct directory *f, uint64_t id, struct view text);
 

@@ -23,7 +23,8 @@ struct history_table {
 
 /* Prints an array of rows. The headings are printed before the table's first row. */
 void history_table_print(struct history_table *table, const json_t *rows);
-/* Prints a planned change, from the "diff" field of an undo's dry run. */
+/* Prints one change that an undo would make. `change` comes from the "diff" field in the response
+ * to the undo's dry run. */
 void history_table_print_planned(const struct arguments *args, const json_t *change);
 
 #endif

@@ -1,12 +1,13 @@
 /* init_draft.h -- writes either all the files of one raftctl init run, or none of them.
  *
- * A draft collects the files in memory. draft_commit writes them to a temporary directory, and then
- * renames each into place. If a rename fails, it reverts the earlier ones. It blocks signals, so
- * only SIGKILL or a crash can leave the work half done.
+ * A "draft" collects the files in memory. draft_commit writes them to a temporary directory, and
+ * then renames each into place. If a rename fails, it reverts the earlier ones. It blocks signals,
+ * so only SIGKILL or a crash can leave the work half done.
  *
- * To allow for that case, existing files are replaced first, and new directories appear last. The
- * user can then run the same command again, which would be refused if a new directory already
- * existed. On error, these functions exit with EXIT_LOCAL_ERROR. */
+ * The user can finish interrupted work by running the same command again. raftctl init refuses to
+ * run if a directory that it should create already exists. draft_commit therefore replaces existing
+ * files first, and creates new directories last. On error, these functions exit with
+ * EXIT_LOCAL_ERROR. */
 #ifndef CTL_INIT_INIT_DRAFT_H
 #define CTL_INIT_INIT_DRAFT_H
 
@@ -32,15 +33,15 @@ struct draft *draft_new(const char *dir);
 struct draft *draft_open(const char *dir);
 void draft_free(struct draft *d);
 
-/* All names are relative to the draft's directory. These two functions read the disk, and ignore
- * changes in the draft. */
+/* All names are relative to the draft's directory. draft_finds returns whether a file exists, and
+ * draft_read reads it. Both use the disk, and ignore changes in the draft. */
 bool draft_finds(const struct draft *d, const char *name);
 void draft_read(const struct draft *d, const char *name, struct bytes *out); /* appends to `out` */
 
 /* Adds a subdirectory, which must not exist yet, to a draft from draft_open. */
 void draft_add_directory(struct draft *d, const char *name);
-/* Makes draft_commit move an existing directory into DRAFT_REPLACED. The same draft must also call
- * draft_replace_file at least once. */
+/* Makes draft_commit move an existing directory out of the way, into the directory DRAFT_REPLACED.
+ * The same draft must also call draft_replace_file at least once. */
 void draft_retire_directory(struct draft *d, const char *name);
 /* Each of these returns an empty buffer, which the caller fills with the file's contents. A file
  * from draft_add_file must be in a directory that this draft creates, and is accessible only to its

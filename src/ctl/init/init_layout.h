@@ -11,7 +11,9 @@
 #include "ctl/init/init_machines.h"
 
 #define LAYOUT_DEFAULT_DIR "raftd-cluster"
-#define LAYOUT_ON_MACHINE  "/etc/raftd" /* raftd.service reads LAYOUT_OPTIONS there */
+/* Where a machine's subdirectory is installed on that machine. raftd.service reads its options file
+ * from there. */
+#define LAYOUT_ON_MACHINE "/etc/raftd"
 
 /* Names in the top directory. */
 #define LAYOUT_CA_KEY  "ca.key"
@@ -30,12 +32,13 @@
 #define LAYOUT_ENV   "env"
 #define LAYOUT_TOKEN "token" /* only in the administrator's directory */
 
-#define LAYOUT_CLUSTER_IS "RAFTD_CLUSTER=" /* begins the list of members in LAYOUT_OPTIONS */
+/* The text that precedes the list of members in a machine's options file (LAYOUT_OPTIONS). */
+#define LAYOUT_CLUSTER_IS "RAFTD_CLUSTER="
 
 /* Returns whether the name is reserved in the top directory. */
 bool layout_reserves(const char *name);
 
-/* Each of these appends the contents of one file. */
+/* These append the contents of the files LAYOUT_OPTIONS, LAYOUT_SERVERS and LAYOUT_ENV to *out. */
 void layout_write_options(const struct machine *m, const struct machines *cluster, struct bytes *out);
 void layout_write_servers(const struct machines *cluster, struct bytes *out);
 void layout_write_env(const char *absolute_directory, struct bytes *out);

@@ -15,8 +15,8 @@
 
 struct machine {
     struct address address; /* the address of the client port */
-    /* The name of the machine's directory. It is the host as ssh accepts it or, for a member on a
-     * loopback address, the member's name. */
+    /* The name of the directory in which raftctl init writes this machine's files. It is the host
+     * as ssh accepts it or, for a member on a loopback address, the member's name. */
     char directory[ADDRESS_MAX];
     char name[MEMBER_NAME_MAX]; /* the member's name */
 };
@@ -43,7 +43,7 @@ bool machines_remove(struct machines *list, const struct machine *m);
  * members run in the directories that raftctl init writes, without the Debian package. A list never
  * mixes local and remote members. */
 bool machines_are_local(const struct machines *list);
-/* Appends "https://HOST:PORT,...". */
+/* Appends the machines' client URLs to *out, as "https://HOST:PORT,...". */
 void machines_format(const struct machines *list, struct bytes *out);
 
 #endif

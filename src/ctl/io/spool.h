@@ -1,7 +1,7 @@
-/* spool.h -- presents data of any size as one view. A regular file is mapped into memory. A stream,
- * such as a pipe, is first copied to an unnamed file in TMPDIR. raftctl can thus validate all the
- * data before acting on it, and can resend it to another member. On failure, these functions exit
- * with EXIT_LOCAL_ERROR. */
+/* spool.h -- a "spool" presents data of any size as one contiguous range of memory. A regular file
+ * is mapped into memory. A stream, such as a pipe, is first copied to an unnamed file in TMPDIR.
+ * raftctl can thus validate all the data before acting on it, and can resend it to another member.
+ * On failure, these functions exit with EXIT_LOCAL_ERROR. */
 #ifndef CTL_IO_SPOOL_H
 #define CTL_IO_SPOOL_H
 
@@ -11,10 +11,11 @@
 struct spool {
     const char *name; /* the name to use in messages */
     int fd;
-    int stream;          /* the descriptor that is still to be copied to `fd`, or -1 */
-    uint64_t appended;   /* bytes appended so far */
-    bool is_in_memory;   /* true if `fd` is a file in memory, for lack of a directory */
-    struct view content; /* set on opening for a regular file, otherwise by spool_map */
+    int stream;        /* the descriptor that is still to be copied to `fd`, or -1 */
+    uint64_t appended; /* bytes appended so far */
+    bool is_in_memory; /* true if `fd` is in memory because no temporary file was possible */
+    /* All the data. It is set when a regular file is opened, and otherwise by spool_map. */
+    struct view content;
 };
 
 /* Opens the user's file, or standard input for "-". */
@@ -24,7 +25,8 @@ void spool_open_file(struct spool *s, const char *path);
  * ends. */
 struct reader *spool_reader(struct spool *s);
 
-/* Opens an empty spool. spool_append can serve as the `take` callback of struct http_request. */
+/* Opens an empty spool. spool_append adds data to it, and can be the callback that receives a
+ * streamed HTTP response (client/http.h). */
 void spool_open(struct spool *s);
 void spool_append(void *spool, struct view piece);
 

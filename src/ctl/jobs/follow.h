@@ -1,10 +1,10 @@
 /* follow.h -- runs the caller's `update` callback whenever keys under some prefixes may have
  * changed. raftctl run -restart and raftctl export -follow use it.
  *
- * An update runs in a child process, so it may block, and may exit on an error like any subcommand.
- * If the first update fails, raftctl exits with its status. Later failures are reported once and
- * retried. An update may also run although no key has changed, so the caller must detect changes by
- * comparing the results. */
+ * An "update" is one call of that callback. It runs in a child process, so it may block, and may
+ * exit on an error like any subcommand. If the first update fails, raftctl exits with its status.
+ * Later failures are reported once and retried. An update may also run although no key has changed,
+ * so the caller must detect changes by comparing the results. */
 #ifndef CTL_JOBS_FOLLOW_H
 #define CTL_JOBS_FOLLOW_H
 
@@ -22,10 +22,13 @@ struct follow {
     const char *const *prefixes; /* as the user entered them */
     int prefix_count;
     void (*update)(struct follow *f);
-    sigset_t signals; /* signals to report as events; they remain blocked after follow_close */
+    /* Signals that follow_next must report to the caller. They remain blocked after
+     * follow_close. */
+    sigset_t signals;
 
-    bool has_succeeded;  /* true once an update has succeeded */
-    struct bytes output; /* the data from follow_output in the last update, even a failed one */
+    bool has_succeeded; /* true once an update has succeeded */
+    /* The data that the last update passed to follow_output, even if that update failed. */
+    struct bytes output;
 
     pid_t *watchers; /* for each prefix, the process that watches it, or 0 */
     pid_t updater;   /* the process that runs the update; 0 if none is running */

@@ -22,7 +22,8 @@ pid_t job_start(char **command, char **variables, enum job_session session);
 /* Sends `signal` to the job and its descendants, and waits for them to exit. Any that remain after
  * `grace_ms` get SIGKILL, and the result is then false. */
 bool job_stop(pid_t job, int signal, uint64_t grace_ms);
-int job_exit_status(int wait_status); /* converts the status as a shell does */
+/* Converts a status from waitpid(2) to an exit status, as a shell does. */
+int job_exit_status(int wait_status);
 
 /* Returns the set of SIGCHLD and the termination signals. A signal that raftctl is set to ignore,
  * such as SIGHUP under nohup, is left out. */
@@ -31,9 +32,8 @@ sigset_t job_signals(void);
  * must have blocked the signals from job_signals. If raftctl receives a termination signal, this
  * function stops the job and returns 0. The signal is left pending for the caller. */
 int job_run(char **command);
-/* Terminates raftctl by `signal`, which must be one of job_signals. A shell loop that runs raftctl
- * then stops too, and a service manager sees a clean stop. An exit status would have neither
- * effect. */
+/* Terminates raftctl by `signal`, which must be one of job_signals. Unlike a normal exit, this also
+ * stops a shell loop that runs raftctl, and a service manager regards it as a clean stop. */
 _Noreturn void job_exit_by_signal(int signal);
 
 #endif

@@ -3,7 +3,7 @@
  * changes as one transaction.
  *
  * A key is skipped and reported if it has a TTL or a lease, either in the cluster or in the source.
- * raftctl undo does the same. */
+ * raftctl undo skips such keys too. */
 #ifndef CTL_KEYS_DIFFERENCE_H
 #define CTL_KEYS_DIFFERENCE_H
 
@@ -27,8 +27,9 @@ struct wanted_keys {
     enum txn_conditions conditions;
     bool only_missing; /* if true, only keys that are missing from the cluster are written */
     bool prunes;       /* if true, the prefix's keys that the source lacks are deleted */
-    /* Returns the reason why the source cannot contain this key, or NULL if it can. A key that the
-     * source cannot contain is not deleted. The callback itself may be NULL. */
+    /* Returns NULL if the source could contain this key. Otherwise returns the reason, for example
+     * that the key is not a valid file name, and the key is then never deleted. The callback itself
+     * may be NULL. */
     const char *(*cannot_have)(void *context, struct view key);
     /* If true, deleting keys requires -force when the source and the cluster have no key in common.
      * The user has then probably named the wrong source. */
@@ -38,8 +39,8 @@ struct wanted_keys {
     bool has_only_placeholders;
 };
 
-/* Applies the difference, honouring -diff, -json, -yes, -dry-run, -check, -force and -in-parts.
- * Returns if the keys end up as wanted, and otherwise exits. */
+/* Compares the keys and writes the changes, honouring -diff, -json, -yes, -dry-run, -check, -force
+ * and -in-parts. Returns if the cluster then has the wanted keys, and otherwise exits. */
 void difference_apply(struct ctl *ctl, const struct wanted_keys *wanted);
 
 #endif

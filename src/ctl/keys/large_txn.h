@@ -25,13 +25,16 @@ struct txn_size {
 struct txn_lines {
     struct spool spool;
     struct bytes pending; /* data that has not been written to the spool yet */
-    struct txn_size size; /* the size of the last part */
+    struct txn_size size; /* the size of the part that is being filled */
 };
 
 enum txn_conditions {
+    /* Each change applies only if its key still has the expected revision. */
     TXN_CONDITIONAL,
-    TXN_FORCEABLE, /* likewise, but the message for a conflict suggests -force and -missing */
-    TXN_FORCED     /* no condition is sent */
+    /* Like TXN_CONDITIONAL, but the error message for a conflict suggests -force and -missing. */
+    TXN_FORCEABLE,
+    /* The changes apply whatever the keys' revisions are. */
+    TXN_FORCED
 };
 
 struct large_txn {
@@ -49,9 +52,10 @@ void large_txn_delete(struct large_txn *t, const struct record *r);
 /* Requires that a key still has the record's revision, without changing the key. Such conditions
  * are sent only if they and all the changes fit in one transaction. */
 void large_txn_check(struct large_txn *t, const struct record *r);
-/* Returns whether the changes so far exceed one transaction. */
+/* Returns whether the changes so far exceed the limits of one transaction. */
 bool large_txn_needs_parts(const struct large_txn *t);
-/* Reports the longest value, if there is one, on standard error. */
+/* Prints the key and size of the longest value among the changes to standard error, if there is
+ * such a value. */
 void large_txn_report_longest(const struct large_txn *t);
 /* Finishes the transaction after the last key. Returns the number of parts, or 0 if nothing
  * changes. */

@@ -17,7 +17,8 @@ struct listing {
 
 /* Fetches the whole listing, honouring -at and -stale. */
 void listing_open(struct listing *l, struct ctl *ctl, const struct operand *prefix);
-/* Like listing_open, but uses `at` instead of -at. The listing is open only after OUTCOME_DONE. */
+/* Like listing_open, but reads the keys as of the revision or time `at`, and returns a failure
+ * instead of exiting. The listing is open only if the result is OUTCOME_DONE. */
 enum outcome listing_open_at(struct listing *l, struct ctl *ctl, const struct operand *prefix, const struct when *at);
 /* Sets *out to the next key, in key order, or returns false at the end. The record is valid until
  * the next call. For a key with a lease, ttl_ms is the lease's TTL. */
@@ -25,7 +26,7 @@ bool listing_next(struct listing *l, struct record *out);
 void listing_rewind(struct listing *l);
 void listing_close(struct listing *l);
 
-/* Prints a line with the encoded key, and the whole value in quotes. */
+/* Prints a line with the percent-encoded key, and the whole value in quotes. */
 void listing_print_pair(const struct record *pair);
 /* Reports that no key has the prefix, and exits with EXIT_UNMET. */
 _Noreturn void listing_exit_without_keys(const struct operand *prefix);

@@ -14,20 +14,24 @@
 #define PREVIEW_HAS_TIME "it has a TTL or a lease"
 #define PREVIEW_MASKED   "the value is masked; -show-secrets prints it"
 
+/* The kind of change that is planned for a key. */
 enum fate {
     FATE_CREATED,
     FATE_CHANGED,
     FATE_DELETED,
     FATE_SKIPPED,
-    FATE_UNCHANGED, /* such keys are only counted, not listed; the same goes for FATE_KEPT */
-    FATE_KEPT,      /* the key stays, but -prune would delete it */
+    /* The key is already as wanted. Such keys are counted, but not listed. */
+    FATE_UNCHANGED,
+    /* The key stays, although -prune would delete it. Such keys are counted, but not listed. */
+    FATE_KEPT,
     FATES
 };
 
 struct preview {
     const struct arguments *args;
     uint64_t counts[FATES];
-    /* For -json: the JSON array items that name the keys, for each enum fate that is listed. */
+    /* For -json: the listed keys as the items of a JSON array, one buffer for each kind of
+     * change. */
     struct bytes named[FATE_UNCHANGED];
     struct bytes key; /* a buffer for the percent-encoded key */
 };

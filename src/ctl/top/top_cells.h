@@ -20,6 +20,8 @@ cell_writer cell_name, cell_key, cell_count, cell_rate, cell_bytes, cell_time_us
 cell_writer cell_member, cell_member_note, cell_mean_time, cell_keys, cell_leased_key, cell_holder, cell_longest_wait;
 cell_writer cell_failures;
 
-long load_failures(const json_t *load); /* returns the failed or rejected requests in `load` */
+/* Returns the number of failed or rejected requests in `load`, an object with the request counts
+ * from the GET /activity response. */
+long load_failures(const json_t *load);
 
 #endif

@@ -20,7 +20,8 @@ void screen_open(void);
 void screen_close(void);
 
 struct screen_size screen_size(void);
-void screen_draw(struct view lines); /* draws as many lines as fit; none may be too wide */
+/* Draws as many of the lines as fit on the screen. No line may be wider than the screen. */
+void screen_draw(struct view lines);
 /* Waits for a key press and returns the key. Returns SCREEN_NO_KEY when clock_now_ms reaches
  * `until_ms`, or when the screen must be redrawn. */
 int screen_await_key(uint64_t until_ms);

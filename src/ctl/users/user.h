@@ -7,8 +7,8 @@
 #include "ctl/args/command_line.h"
 #include "ctl/client/client.h"
 
-/* Like client_request, for /users and the paths below it. If the member is too old to have these
- * paths, the error message says so. */
+/* Sends a request for /users or a path below it, with the usual retries (client_request). If the
+ * member is too old to have these paths, the error message says so. */
 enum outcome user_send_request(struct client *client, const struct request *request);
 /* Prints a warning with the command that enables authentication, unless the member's response says
  * that authentication is enabled. */
