@@ -19,13 +19,15 @@
 struct apis_options {
     const char *bind; /* "" means all addresses */
     uint16_t port;
-    const struct endpoint *endpoints; /* if there are any, they replace `bind` and `port` */
+    /* The addresses to listen on if raftd is started as etcd. If there are any, they replace `bind`
+     * and `port`. */
+    const struct endpoint *endpoints;
     unsigned endpoint_count;
-    /* The API that the client port serves (base/profile.h). Only PROFILE_RAFTD includes the etcd
-     * API. */
+    /* Selects the API on the client port: raftd's own, or an imitation of another server's
+     * (base/profile.h). The etcd API is served only together with raftd's own, PROFILE_RAFTD. */
     enum profile profile;
     const char *admin_bind;
-    uint16_t admin_port; /* serves only the administrative routes; 0 for none */
+    uint16_t admin_port; /* a port for only the administrative routes; 0 for none */
     /* The -metrics address. The host "" means all addresses, and port 0 disables the metrics
      * port. */
     struct address metrics;
@@ -41,7 +43,8 @@ struct apis_options {
 };
 
 struct apis {
-    struct http *http; /* for http_retire, http_drain and http_set_tls */
+    /* The HTTP server; the caller uses it to shut down and to replace certificates. */
+    struct http *http;
     struct api_context *context;
     struct etcd *etcd;
     struct activity_responder *responder;

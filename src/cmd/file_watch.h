@@ -1,6 +1,6 @@
 /* file_watch.h -- detects that files have been rewritten, replaced, or swapped through a symbolic
- * link, as Kubernetes and certbot do. It compares stat(2) results, because inotify follows neither
- * a link swap nor a network file system. A file_watch is for use by one thread. */
+ * link, as Kubernetes and certbot do. It compares stat(2) results, because inotify reports neither
+ * a swapped link nor changes on a network file system. A file_watch is for use by one thread. */
 #ifndef CMD_FILE_WATCH_H
 #define CMD_FILE_WATCH_H
 
@@ -9,7 +9,7 @@
 
 #include "cmd/limits.h"
 
-/* Files that are read together. */
+/* A group of files that are reloaded together, such as a certificate and its key. */
 struct file_watch {
     const char *paths[FILE_WATCH_PATHS]; /* unused elements are NULL */
     /* A fingerprint of the files' stat(2) results when they were last read. */

@@ -10,31 +10,36 @@
 #include "raft/limits.h"
 #include "server/join/limits.h"
 
-/* ---- defaults that several options, or API profiles, share ---- */
+/* ---- defaults and bounds that are used by several options, or in several places ---- */
 
-/* Default of -join-timeout. */
+/* Default of -join-timeout: the maximum time for joining or forming a cluster. */
 #define JOIN_TIMEOUT_MS 30000
-/* Cap on the default heartbeat interval. Heartbeats are nearly all the work of idle members. */
+/* Maximum of the default heartbeat interval, which is derived from the election timeout. Heartbeats
+ * are nearly all the work of idle members. */
 #define HEARTBEAT_DEFAULT_MAX_MS 100
-/* Cap on the default of -history-size. */
+/* Maximum of the default -history-size, which is derived from -max-db-size. */
 #define HISTORY_DEFAULT_MAX_BYTES ((uint64_t)1 << 30)
-/* Maximum -history-size, as a fraction (1/N) of -max-db-size. */
+/* -history-size may be at most -max-db-size divided by this number. */
 #define HISTORY_PART 4
-/* Default of -log-max-entries. */
+/* Default of -log-max-entries: the number of log entries at which the older half is compacted. */
 #define LOG_MAX_ENTRIES 200000
-/* Defaults of -backup-every and -backup-keep. */
+/* Default interval between scheduled backups (-backup-every). */
 #define BACKUP_EVERY_MS 3600000
-#define BACKUP_KEEP     24
-/* Defaults of -backup-keep-daily and -backup-keep-weekly. If -backup-keep is given, both default to
- * 0 instead. Old backups are kept because data loss may be noticed only after a holiday. */
-#define BACKUP_KEEP_DAILY  7
+/* Default number of the newest backups that are kept (-backup-keep). */
+#define BACKUP_KEEP 24
+/* Default number of days for which one backup per day is also kept (-backup-keep-daily). Old
+ * backups are kept because data loss may be noticed only after a holiday. If -backup-keep is given,
+ * the default is 0 instead. */
+#define BACKUP_KEEP_DAILY 7
+/* Default number of weeks for which one backup per week is also kept (-backup-keep-weekly). If
+ * -backup-keep is given, the default is 0 instead. */
 #define BACKUP_KEEP_WEEKLY 4
-/* Maximum for -backup-keep, and for the daily and weekly counts. The limit exists because each new
- * backup, and each GET /backups, reads the whole backup directory. */
+/* Maximum value of -backup-keep, -backup-keep-daily and -backup-keep-weekly. The limit exists
+ * because each new backup, and each GET /backups, reads the whole backup directory. */
 #define BACKUP_KEEP_MAX 10000
-/* etcd's sample program raftexample takes a snapshot after this many entries, and keeps as many
- * entries afterwards. In the profile that imitates it, -log-max-entries defaults to twice this
- * number. */
+/* Number of entries after which raftexample, the sample key-value server of etcd's Raft library,
+ * takes a snapshot. It keeps as many entries afterwards. raftd can imitate that program
+ * (base/profile.h), and -log-max-entries then defaults to twice this number. */
 #define RAFTEXAMPLE_SNAPSHOT_ENTRIES 10000
 
 _Static_assert(JOIN_ATTEMPT_MS < JOIN_TIMEOUT_MS, "a join that times out is tried again");
@@ -42,43 +47,50 @@ _Static_assert(OPTIONS_JOIN_MAX > RAFT_MEMBERS_MAX * ADDRESS_MAX, "a list has sp
 
 /* ---- startup ---- */
 
-/* Time that the only voter of a cluster waits to become leader before it opens its client port.
- * Clients can then write as soon as the port is open. */
+/* Maximum time that the only voter of a cluster waits to become leader before it opens its client
+ * port. Clients can then write as soon as the port is open. */
 #define START_LEAD_MS 2000
 /* Time for which a new single-member cluster waits before it serves clients: five default heartbeat
- * intervals. Meanwhile, an older cluster that expects its own member at this address can make
- * itself known. A member that is started as etcd waits for an election timeout instead. */
+ * intervals. The address may still belong to a member of an older cluster, whose data was lost. The
+ * wait lets that cluster's leader make contact before clients write to the wrong cluster. A member
+ * that is started as etcd waits for an election timeout instead. */
 #define START_LISTEN_MS 500
-/* A leader can invite an empty server to join its cluster. The server then shuts down its own
- * member, and joins. This delay lets it respond to the invitation first. */
+/* A leader can ask a newly started server that has no data to join its cluster. That server then
+ * closes the single-member cluster that it has created, and joins. It pauses for this long before
+ * closing, so that its response can reach the leader. */
 #define START_INVITED_MS 50
-/* Maximum size of the -env-file, and of a variable name in it. */
+/* Maximum size of the file of environment variables that -env-file names. */
 #define ENV_FILE_MAX_BYTES (1 << 20)
-#define ENV_FILE_NAME_MAX  255
+/* Maximum number of characters in the name of a variable in the -env-file. */
+#define ENV_FILE_NAME_MAX 255
 
 _Static_assert(2 * (RAFT_MEMBERS_MAX - 1) < HTTP_OTHER_FILES,
                "clients leave descriptors for two links to each other member");
 
-/* ---- shutdown ---- */
+/* ---- shutdown ----
+ *
+ * A member that shuts down first "drains", in three steps:
+ * - it transfers its leadership;
+ * - it waits until requests stop arriving;
+ * - it waits for the requests in progress. */
 
-/* Longest shutdown, as guaranteed by raftd(8). */
+/* Maximum duration of a shutdown, as guaranteed by raftd(8). */
 #define STOP_MS 5000
-/* Total time for the first three steps of a shutdown:
- * - transferring leadership;
- * - waiting until no request has arrived for STOP_QUIET_MS;
- * - waiting for the requests in progress. */
+/* Maximum time for all three steps of draining together. */
 #define STOP_DRAIN_MS 3000
-/* Timeouts of the first step (the leadership transfer) and the second step (the wait for requests
- * to stop arriving). */
+/* Maximum time for the leadership transfer. */
 #define STOP_TRANSFER_MS 1200
-#define STOP_RETIRE_MS   1000
-/* Time without a new request that ends the second step. The wait is needed because other members
- * briefly keep redirecting clients to a leader that has stepped down. */
+/* Maximum time to wait until requests stop arriving. */
+#define STOP_RETIRE_MS 1000
+/* Time without a new request after which requests count as having stopped. Requests still arrive
+ * after the transfer, because other members briefly keep redirecting clients to the old leader. */
 #define STOP_QUIET_MS 300
-/* Time after the first three steps for the responses to reach their clients. */
+/* Maximum time, after draining, for the last responses to reach their clients. */
 #define STOP_LAST_RESPONSES_MS 1000
-/* Time after which an unfinished shutdown is attributed to a hung disk (stop_guard.h). */
-#define STOP_GIVE_UP_MS        30000
+/* Time after which a shutdown that has not finished is assumed to be blocked on a hung disk. A
+ * guard thread then ends the process (stop_guard.h). */
+#define STOP_GIVE_UP_MS 30000
+/* Stack size of the thread that ends a blocked shutdown. */
 #define STOP_GUARD_STACK_BYTES (192u << 10)
 
 _Static_assert(STOP_TRANSFER_MS + STOP_RETIRE_MS < STOP_DRAIN_MS, "time is left for the requests that the node has");
@@ -87,63 +99,72 @@ _Static_assert(STOP_DRAIN_MS + STOP_LAST_RESPONSES_MS < STOP_MS, "time is left t
 
 /* ---- files of a running member ---- */
 
-/* Interval between checks for missing or changed files. */
+/* Interval at which a member checks whether its files, such as certificates, have changed or
+ * disappeared. */
 #define FILES_POLL_MS 250
-/* Time for which files must be unchanged before a reload, so that no file is read half written and
- * a certificate is not read before its key. */
+/* Minimum time for which changed files must stay unchanged before they are reloaded. This avoids
+ * reading a half-written file, or a new certificate with its old key. */
 #define FILE_WATCH_SETTLE_MS 1000
-/* Files that are reloaded together. */
+/* Maximum number of files in a group that is reloaded together, such as a certificate and its
+ * key. */
 #define FILE_WATCH_PATHS 4
-/* Warning period before a certificate expires. */
+/* A member warns about a certificate from this long before it expires. */
 #define CERTIFICATE_WARNING_S (14 * 86400)
 
 _Static_assert(FILES_POLL_MS < 1000 && START_INVITED_MS < 1000, "they are given as tv_nsec");
 
 /* ---- the heap ---- */
 
-/* The size from which malloc uses mmap (M_MMAP_THRESHOLD), during startup. LMDB allocates blocks of
- * several megabytes but touches little of them, so they cost little memory if they are mapped. By
- * default, glibc would raise the threshold when the first such block is freed. It would then take
- * later blocks from the heap and clear them, which touches every page. */
+/* Minimum size of a block that malloc maps separately (M_MMAP_THRESHOLD), during startup. LMDB
+ * allocates blocks of several megabytes but touches little of them, so they cost little memory if
+ * they are mapped. By default, glibc would raise the threshold when the first such block is freed.
+ * glibc would then take later blocks from the heap and clear them, which touches every page. */
 #define MMAP_THRESHOLD_BYTES (128 << 10)
-/* The mmap threshold once the log and the store are open. It is higher, so that large values come
- * from the heap. A value of a megabyte is allocated a dozen times on its way through the members.
- * With the lower threshold, mapping, clearing and unmapping those blocks took more than half of the
- * time of a PUT. */
+/* Minimum size of a block that malloc maps separately, once the log and the store are open. It is
+ * higher than at startup, so that large values come from the heap. A value of a megabyte is
+ * allocated a dozen times on its way through the members. With the lower threshold, mapping,
+ * clearing and unmapping those blocks took more than half of the time of a PUT. */
 #define MMAP_OPEN_BYTES (8 << 20)
-/* Free heap that is kept before memory is returned to the kernel. Keeping 16 MB instead did not
- * speed up requests with values of a megabyte. */
+/* Maximum free memory that malloc keeps in the heap, instead of returning it to the kernel. Keeping
+ * 16 MB instead did not speed up requests with values of a megabyte. */
 #define HEAP_KEPT_FREE_BYTES (6 << 20)
 
 _Static_assert(OPTIONS_VALUE_SIZE_DEFAULT < MMAP_OPEN_BYTES, "usual values come from the heap");
 
 /* ---- restore, recover and verify ---- */
 
-/* Size of LMDB's memory map for the log and for the store. A file that is already larger is mapped
- * in full. */
+/* Size of LMDB's memory map when an offline command opens the log or the store. A file that is
+ * already larger is mapped in full. */
 #define OFFLINE_MAX_SIZE ((uint64_t)256 << 30)
-/* Concurrent readers of the store. */
+/* Maximum number of concurrent LMDB read transactions on the store in an offline command. */
 #define OFFLINE_READERS 8
-/* Entries that are applied in one transaction, and their bytes. */
+/* Maximum number of log entries that an offline command applies to the store in one transaction. */
 #define RECOVER_BATCH_ENTRIES 128u
-#define RECOVER_BATCH_BYTES   (4u << 20)
+/* Maximum bytes of log entries that an offline command applies in one transaction. */
+#define RECOVER_BATCH_BYTES (4u << 20)
 
-#define CONVERT_PIECE_BYTES (1u << 20) /* bytes that raftd convert writes at a time */
-/* File size below which an import or export is too brief to show progress. */
+/* Maximum bytes that raftd convert writes to its output file at a time. */
+#define CONVERT_PIECE_BYTES (1u << 20)
+/* Minimum size of a file for which progress is shown while it is imported or exported. */
 #define PROGRESS_QUIET_BYTES (8u << 20)
-/* If stderr is not a terminal, a progress line is printed after every this many percent. On a
- * terminal, a single line is updated instead. */
+/* If stderr is not a terminal, a line is printed each time progress advances by this many percent.
+ * On a terminal, a single line is updated instead. */
 #define PROGRESS_PERCENT_PER_LINE 10u
-/* If records in an etcd snapshot exceed a limit of raftd, this many of them are listed. The second
- * constant is the number of bytes shown of each key. */
+/* Maximum number of keys that are listed if an etcd snapshot has keys or values that are too large
+ * for raftd. */
 #define ETCD_FILE_OVER_LIMIT_LISTED 20u
-#define ETCD_FILE_KEY_QUOTED_BYTES  100u
+/* Maximum bytes that are shown of each key that is listed as too large. */
+#define ETCD_FILE_KEY_QUOTED_BYTES 100u
 
 /* ---- started as etcd ---- */
 
-#define ETCD_ELECTION_MS    1000 /* the default of etcd's --election-timeout */
-#define ETCD_FLAG_NAME_SIZE 80   /* bytes for the name of a flag; a longer name is unknown */
-/* The interval at which a member measures the data that was set aside, with a few stat calls. */
+/* Default of etcd's flag --election-timeout. */
+#define ETCD_ELECTION_MS 1000
+/* Size of the buffer for the name of an etcd flag. A longer name counts as an unknown flag. */
+#define ETCD_FLAG_NAME_SIZE 80
+/* When an installer resets a member, raftd keeps the old data in a separate directory
+ * (as_etcd/member_dir.h). This is the interval at which the member measures such directories, in
+ * order to report their size. A measurement takes a few stat calls. */
 #define ETCD_OLD_DATA_POLL_MS 2000
 
 #endif

@@ -14,7 +14,8 @@ bool run_server(struct options *o, struct why *why);
 /* Runs raftd -check, which changes nothing. Prints a line to stderr for each error, or a line to
  * stdout that says what a start would do. Returns the exit status. */
 int start_check(struct options *o);
-/* Returns ERR_INVALID if the member was removed from its cluster and is not going to rejoin. */
+/* Returns ERR_INVALID if the data directory's identity `i` shows that the member was removed from
+ * its cluster, and the options do not make it join again. */
 int start_check_identity(const struct options *o, const struct identity *i, struct why *why);
 /* Logs a warning if the -tls-cert certificate does not name -host. This is not an error, because
  * clients may connect through a proxy or use another name. */

@@ -30,10 +30,12 @@ struct security_files {
     struct options *options;
     struct secret secret;
     struct users *users;
-    /* Why the last reload of the users file failed, or "". It is stored here so that it survives
-     * when the node is reopened. */
+    /* Why the last reload of the users file failed, or "". It is stored here, outside the node, so
+     * that it can be reported again after the node is reopened. */
     struct why users_refusal;
-    struct tls_context *tls; /* owned here until the HTTP server takes it; NULL without TLS */
+    /* The TLS context for clients, or NULL without TLS. This struct owns it until the HTTP server
+     * takes it. */
+    struct tls_context *tls;
     struct tls_info tls_info;
     struct file_watch secret_file, users_file;
     struct certificate_files client, peer;
@@ -46,7 +48,7 @@ void security_files_clear(struct security_files *f);
  * accepted even if it has expired or is not valid yet, because the member may be needed for a
  * quorum or for a backup. */
 int security_files_load(struct security_files *f, struct why *why);
-/* For raftd -check: loads every file as a start would, and reports each error to `v`. */
+/* For raftd -check: loads every file as a start would, and adds each error to the report `v`. */
 void security_files_check(struct options *o, struct verify *v);
 /* Raises the conditions that concern these files, such as an expiring certificate, on a node that
  * has just been opened. */

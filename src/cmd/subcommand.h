@@ -25,14 +25,16 @@ struct suboption {
     const char *name;
     const char *argument; /* the argument's name in -help; NULL for a flag */
     const char *text;
-    bool *flag;            /* where to store a flag */
+    bool *flag;            /* set to true if the flag is given */
     const char **text_out; /* where to store an option's argument */
 };
 
 struct subcommand {
-    const char *name;                                     /* "recover" */
-    const char *usage;                                    /* "[options] DATADIR" */
-    const char *about;                                    /* one or two sentences */
+    /* The command's name, such as "recover". */
+    const char *name;
+    /* The synopsis, such as "[options] DATADIR". */
+    const char *usage;
+    const char *about;                                    /* a short description for -help */
     struct suboption options[SUBCOMMAND_OPTIONS_MAX + 1]; /* ends with an option that has no name */
     const char *operands[SUBCOMMAND_ARGUMENTS_MAX + 1];   /* the operands' names; NULL-terminated */
 };
@@ -44,8 +46,8 @@ struct subcommand {
 int subcommand_parse(const struct subcommand *c, int argc, char **argv, const char **arguments);
 
 /* Returns ERR_INVALID if the word given as DATADIR looks like a command, and no data directory has
- * that name. This covers the commands of etcdctl, consul and systemctl, and raftd's own with at
- * most one wrong letter. *why then has a suggestion. */
+ * that name. *why then has a suggestion. A word looks like a command if it is a command of etcdctl,
+ * consul or systemctl, or differs from one of raftd's commands by at most one letter. */
 int subcommand_check_datadir(const char *word, struct why *why);
 
 #endif

@@ -1,5 +1,6 @@
 /* tls_info.h -- the validity periods and names of the certificates in use, and the conditions that
- * result from them as time passes. Only the main thread may call these functions. */
+ * a member reports about them, such as an approaching expiry. Only the main thread may call these
+ * functions. */
 #ifndef CMD_TLS_INFO_H
 #define CMD_TLS_INFO_H
 
@@ -24,7 +25,8 @@ struct tls_info {
 struct tls_info tls_info_of(const struct options *o, struct tls_context *server, const struct tls_context *trust);
 /* Raises or clears the node's conditions about these certificates. */
 void tls_info_report(const struct tls_info *f, const struct options *o, int64_t now_s, struct node *n);
-/* Like tls_info_report, for -peer-cert. `dates` also covers the certificate's CA. */
+/* Raises or clears the conditions about the -peer-cert certificate. `dates` is the period in which
+ * both the certificate and its CA are valid. */
 void tls_info_report_peer(struct validity dates, const char *path, int64_t now_s, struct node *n);
 
 static inline struct timestamp tls_info_time(int64_t time_s)

@@ -1,7 +1,8 @@
 /* as_etcd.h -- starts raftd with etcd's command line, environment or configuration file.
  *
- * The flags are translated into the options of an ordinary server. Its data directory is a
- * subdirectory of etcd's, which may be a mount point and may still contain etcd's own files. */
+ * The flags are translated into the options of an ordinary server. raftd keeps its data in a
+ * subdirectory of etcd's --data-dir, because --data-dir may be a mount point, and may still contain
+ * etcd's own files. */
 #ifndef CMD_AS_ETCD_AS_ETCD_H
 #define CMD_AS_ETCD_AS_ETCD_H
 
@@ -12,19 +13,21 @@
 #include "cmd/as_etcd/member_dir.h"
 #include "store/disk/file.h"
 
-/* The options point into this struct, so it must outlive the server. */
+/* The state of a start as etcd. The server's struct options points into this struct, so this struct
+ * must outlive the server. */
 struct as_etcd {
     struct flags flags;
     char etcd_dir[PATH_MAX];
     struct member_dir dir;
-    int dir_err; /* the result of member_dir_inspect */
+    /* 0, or the error from examining --data-dir, which dir_why explains. */
+    int dir_err;
     struct why dir_why;
     struct endpoint endpoints[OPTIONS_ENDPOINTS_MAX];
     struct address client, peer, peer_listen;
     char peer_url[sizeof "https://" + ADDRESS_MAX];
     char members[OPTIONS_JOIN_MAX];
     bool has_http_peer_url, has_https_peer_url;
-    bool is_restored;     /* raftd restore created the member */
+    bool is_restored;     /* true if raftd restore created the member's data */
     struct bytes ignored; /* the flags that have no effect, each preceded by a space */
 };
 
@@ -32,20 +35,28 @@ struct as_etcd {
 char **as_etcd_arguments(int argc, char **argv);
 struct as_etcd *as_etcd_new(void);
 void as_etcd_free(struct as_etcd *e);
-/* Like options_parse, for etcd's arguments. Changes no files. */
+/* Parses etcd's arguments `words`, and translates them into the server's options, *o. Changes no
+ * files. */
 int as_etcd_parse(struct as_etcd *e, char *const *words, struct options *o, struct why *why);
 void as_etcd_print_help(void);
 void as_etcd_print_version(void);
-/* Logs the settings that have no effect. It then sets stale data aside, takes over etcd's data,
- * creates the marker and carries out --force-new-cluster. If o->check is set, it only verifies
- * that etcd's files do not conflict with raftd's data. */
+/* Logs the settings that have no effect, and then prepares --data-dir for the start:
+ * - If the member has been reset, it moves raftd's old data aside (member_dir.h).
+ * - It imports etcd's own data, if there is any (etcd_takeover.h).
+ * - It creates the file by which later starts detect a reset.
+ * - It carries out --force-new-cluster.
+ *
+ * If o->check is set, it changes nothing, and only verifies that etcd's files do not conflict with
+ * raftd's data. */
 int as_etcd_prepare(const struct as_etcd *e, const struct options *o, struct why *why);
 
-/* The steps of as_etcd_parse, in translate.c and urls.c. */
+/* These translate the parsed flags into *o, for as_etcd_parse. The second handles the URL flags. */
 int as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why);
 int as_etcd_translate_urls(struct as_etcd *e, struct options *o, struct why *why);
 
-/* Like member_dir_find_data, but prints the warning on stderr. The offline commands use this. */
+/* Returns raftd's data directory within `path` if `path` is etcd's --data-dir, and otherwise
+ * `path`. Warns on stderr if a start would not serve that data, because the member has been reset.
+ * The offline commands use this function. */
 struct path as_etcd_find_datadir(const char *path);
 
 #endif

@@ -7,22 +7,26 @@
 
 #include "base/err.h"
 
-/* The file in an imported data directory that holds the checksum of etcd's files. */
+/* The file in raftd's data directory that holds a checksum of etcd's files as they were
+ * imported. */
 #define ETCD_TAKEOVER_FILE "/etcd-checksum"
 
 struct etcd_takeover {
-    const char *etcd_dir; /* --data-dir */
-    const char *wal_dir;  /* --wal-dir, or NULL for the default */
+    const char *etcd_dir; /* etcd's data directory (--data-dir) */
+    const char *wal_dir;  /* etcd's log directory (--wal-dir), or NULL for the default */
     const char *datadir;  /* raftd's data directory */
     const char *name;     /* the member's name */
-    bool ignores_members; /* --force-new-cluster: etcd's cluster may have other members */
+    /* True to import even if etcd's cluster has other members (--force-new-cluster). */
+    bool ignores_members;
 };
 
-/* Imports or verifies etcd's files, if there are any, and never changes them. Call it at every
- * start, before opening `datadir`. After success, etcd's database stays locked until the process
- * exits. */
+/* Imports etcd's files at the first start. At later starts, verifies that they have not changed
+ * since the import. Does nothing if there are no such files, and never changes them. Call it at
+ * every start, before opening `datadir`. After success, etcd's database stays locked until the
+ * process exits. */
 int etcd_takeover(const struct etcd_takeover *t, struct why *why);
-/* Only verifies etcd's files, if both they and `datadir` exist. */
+/* Verifies that etcd's files have not changed since the import, but never imports them. Does
+ * nothing unless both those files and `datadir` exist. */
 int etcd_takeover_check(const struct etcd_takeover *t, struct why *why);
 
 #endif

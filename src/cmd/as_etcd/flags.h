@@ -8,15 +8,18 @@
 
 enum flag_use {
     FLAG_OPTION,  /* the value is passed to a raftd option */
-    FLAG_DERIVED, /* translate.c or urls.c interprets the value */
-    FLAG_IGNORED, /* the flag only tunes etcd */
-    FLAG_REFUSED  /* ignoring the flag would weaken security or change the cluster */
+    FLAG_DERIVED, /* raftd's options are computed from the value (translate.c, urls.c) */
+    FLAG_IGNORED, /* the flag is ignored, because it only tunes etcd's internals */
+    /* An error, because ignoring the flag would weaken security or change the cluster. */
+    FLAG_REFUSED
 };
 
 struct flag {
     enum flag_use use;
     const char *name;
-    const char *text;    /* the raftd option (FLAG_OPTION), or the alternative (FLAG_REFUSED) */
+    /* For FLAG_OPTION, the name of raftd's option. For FLAG_REFUSED, advice on what to do
+     * instead. */
+    const char *text;
     const char *neutral; /* a value that means the same as omitting the flag, or NULL */
     bool is_boolean;
 };
@@ -24,15 +27,20 @@ struct flag {
 extern const struct flag flags_table[]; /* ends with a row that has no name */
 
 struct flags {
-    char **values;        /* one per table row; NULL if omitted, empty, neutral or false */
-    struct bytes unknown; /* unknown variables and configuration keys, each preceded by a space */
+    /* The value of each flag in flags_table. NULL if the flag is omitted, empty or false, or has
+     * its `neutral` value. */
+    char **values;
+    /* The names of unknown environment variables and configuration keys, each preceded by a
+     * space. */
+    struct bytes unknown;
 };
 
 void flags_init(struct flags *f);
 void flags_clear(struct flags *f);
 /* Returns the flag with this name, with or without the prefix "experimental-", or NULL. */
 const struct flag *flags_find(struct view name);
-const char *flags_get(const struct flags *f, const char *name); /* the name must be in the table */
+/* Returns the value of a flag, or NULL. The name must be in flags_table. */
+const char *flags_get(const struct flags *f, const char *name);
 void flags_record_unknown(struct flags *f, struct view name);
 
 /* These set flag values, and a later value replaces an earlier one. On error, they return
@@ -40,6 +48,6 @@ void flags_record_unknown(struct flags *f, struct view name);
 int flags_set(struct flags *f, const struct flag *flag, struct view value, struct why *why);
 int flags_read_command_line(struct flags *f, char *const *words, struct why *why);
 int flags_read_environment(struct flags *f, struct why *why);
-int flags_read_file(struct flags *f, const char *path, struct why *why); /* config_file.c */
+int flags_read_file(struct flags *f, const char *path, struct why *why); /* the file is YAML */
 
 #endif

@@ -1,5 +1,11 @@
-/* member_dir.h -- ties raftd's data to the directory `member` of --data-dir, which installers test
- * for, delete to reset a member, or replace with a restored one.
+/* member_dir.h -- makes raftd react like etcd when an installer changes the subdirectory `member`
+ * of --data-dir.
+ *
+ * etcd keeps all its data in `member`. Installers test whether that directory exists, delete it to
+ * reset a member, or replace it with a restored copy. raftd keeps its data elsewhere, so it puts a
+ * file with a random ID, the "marker", into `member`, and stores the same ID with its data. If the
+ * marker disappears or changes, the data is "stale", and the next start "sets it aside" by renaming
+ * it.
  *
  *     member/snap/raftd-marker        the marker, which contains a random ID
  *     member/snap/.touch/             the guard, an empty directory that keeps etcd from starting
@@ -7,9 +13,10 @@
  *     raftd-data/scratch.etcd-marker  the ID of the marker that this data belongs to
  *     raftd-data.old-ID/              data that was set aside because its marker was gone
  *
- * etcd tests whether member/snap is writable by writing the file .touch, so it exits on the guard
- * before it changes anything. Data without an ID does not depend on `member`, as in release 0.5.0.
- * After `raftd restore`, raftd's files may be in --data-dir itself instead of in raftd-data. */
+ * At startup, etcd tests whether member/snap is writable by writing a file named .touch. The guard
+ * directory makes that write fail, so etcd exits before it changes anything. Data without an ID,
+ * such as that of release 0.5.0, never becomes stale. After `raftd restore`, raftd's files may be
+ * in --data-dir itself instead of in raftd-data. */
 #ifndef CMD_AS_ETCD_MEMBER_DIR_H
 #define CMD_AS_ETCD_MEMBER_DIR_H
 
@@ -18,36 +25,42 @@
 #include "store/disk/file.h"
 
 #define MEMBER_DIR_DATA "/raftd-data"
-/* If raftd's data directory contains this file, --force-new-cluster has no effect: the last start
- * had that flag, or the data has been set aside since then. */
+/* While this file exists in raftd's data directory, --force-new-cluster has no effect. A start with
+ * that flag creates the file, so that the flag acts only once. The file is also added to data that
+ * is set aside. */
 #define MEMBER_DIR_FORCED "/etcd-forced"
 
 /* The state of a --data-dir, and what a start does with it. */
 struct member_dir {
-    struct path top;     /* --data-dir */
+    struct path top;     /* etcd's --data-dir */
     struct path current; /* the location of raftd's files before the start */
-    struct path datadir; /* and after it */
-    /* The location, before the start, of the data that will be served; "": there is none. */
+    struct path datadir; /* the location of raftd's files after the start */
+    /* Where the data that the member will serve is before the start, or "" if there is no such
+     * data. */
     struct path source;
-    uint64_t marker_id, data_id; /* 0: none */
-    bool is_stale;               /* the data in `current` has lost its marker */
-    bool brings_back;            /* `source` was set aside, and its marker is back */
+    uint64_t marker_id, data_id; /* the IDs in the marker and with the data; 0 if missing */
+    bool is_stale;               /* true if the data in `current` has lost its marker */
+    /* True if `source` was set aside earlier, and is served again because its marker is back. */
+    bool brings_back;
 };
 
-/* Fills *m even on failure, which means that raftd must not start. Changes nothing. */
+/* Examines the --data-dir `top`, and describes it in *m. Changes no files. After an error, raftd
+ * must not start, but *m is still filled in. */
 int member_dir_inspect(struct member_dir *m, const char *top, struct why *why);
 /* Sets stale data aside, and moves `source` to `datadir`. Returns ERR_LOCKED if a member is running
- * on the stale data. The next start completes an interrupted call. */
+ * on the stale data. If a crash interrupts the function, the next start completes its work. */
 int member_dir_arrange(const struct member_dir *m, struct why *why);
-/* Creates the marker for data that no member has served yet, and ties data without an ID to an
- * existing marker. Creates the guard if a marker lacks it. Creates `datadir` if it is missing, so
- * call it after any import. */
+/* Stores a marker's ID with data that has none. It uses the existing marker, or creates one if no
+ * member has served the data yet. It also creates the guard if the marker exists. It creates
+ * `datadir` if that is missing, so call it after any import of etcd's data. */
 int member_dir_mark(const struct member_dir *m, struct why *why);
 
 /* Returns raftd's data directory if `path` is a --data-dir that contains one, and otherwise `path`.
- * If that data has lost its marker, describes the repair in *warning, which may be NULL. */
+ * If that data is stale, sets *warning to a message that says how to restore the marker. `warning`
+ * may be NULL. */
 struct path member_dir_find_data(const char *path, struct why *warning);
-/* Returns the marker that must stay in place while `datadir` is served, or "". */
+/* Returns the path of the marker, which must not disappear while a member serves `datadir`. Returns
+ * "" if the data has no ID, and so needs no marker. */
 struct path member_dir_required_marker(const char *top, const char *datadir);
 /* Describes the data that was set aside, for the operator. The text is empty if there is none. */
 struct why member_dir_describe_old(const char *top);

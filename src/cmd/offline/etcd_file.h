@@ -11,14 +11,15 @@ struct etcd_file_source {
     const char *name; /* the name to use in messages */
     FILE *stream;
     struct reader *peeked; /* a reader of `stream` that has not consumed anything yet */
-    const char *scratch;   /* the location to pass to file_create_nameless */
+    const char *scratch;   /* the path prefix for temporary files */
 };
 
 struct etcd_file;
 
-/* Opens the snapshot as a dump, and reads up to the dump's header. Errors are reported through
- * etcd_file_reader. Progress, and any keys that exceed raftd's limits, are printed to stderr. The
- * caller still owns the source. */
+/* Starts converting the snapshot to raftd's own backup format, a "dump". etcd_file_reader returns a
+ * reader for that dump, whose header has already been read. The reader also holds any error.
+ * Progress, and any keys that exceed raftd's limits, are printed to stderr. The caller still owns
+ * the source. */
 struct etcd_file *etcd_file_open(const struct etcd_file_source *source);
 void etcd_file_close(struct etcd_file *f); /* `f` may be NULL */
 struct reader *etcd_file_reader(struct etcd_file *f);
@@ -26,9 +27,11 @@ struct reader *etcd_file_reader(struct etcd_file *f);
 /* Returns a summary of the import. Call it when reading has ended, before printing anything
  * else. */
 const struct import_info *etcd_file_finish(struct etcd_file *f);
-/* Prints a warning if the file has no checksum, or if its extra bucket is stale. */
+/* Prints a warning if the file has no checksum. Also warns if raftd once exported the data and etcd
+ * has changed it since, because the exported tokens, rate limits and lease owners are then not
+ * restored. */
 void etcd_file_print_warnings(const struct import_info *info);
-/* Prints what a restore leaves out and what it imports, followed by the warnings above. */
+/* Prints what a restore leaves out and what it imports, and then calls etcd_file_print_warnings. */
 void etcd_file_print_notes(const struct import_info *info);
 
 /* Returns whether `path` is an etcd data directory. If so, prints a line to stderr that names the

@@ -10,11 +10,11 @@
 
 #define NEW_CLUSTER_ABOVE_HELP "bump the revision far above this value, if the data end below it"
 
-/* Parses the argument of -above, and treats NULL as 0. On error, prints a line to stderr and
- * returns false. */
+/* Parses the argument of -above, a revision that the new cluster's revisions must exceed. NULL
+ * counts as 0. On error, prints a line to stderr and returns false. */
 bool new_cluster_parse_above(const char *text, raft_index *above);
-/* Returns the index of the new cluster's first entry, for data that end at the index `last`. The
- * result depends on the machine's clock. */
+/* Returns the index of the new cluster's first entry, which is far above both `above` and `last`,
+ * the last index of the old data. The result depends on the machine's clock. */
 raft_index new_cluster_first_index(raft_index last, raft_index above);
 /* Creates an empty log for a store whose last applied entry is `base`. */
 int new_cluster_write_log(const char *path, struct raft_pos base, struct why *why);

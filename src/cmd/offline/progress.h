@@ -5,15 +5,16 @@
 
 #include <stdbool.h>
 
-/* Initialize it with zeros. */
+/* The state of the progress output. Initialize it with zeros. */
 struct progress_line {
-    const char *step; /* the step that was printed last */
+    const char *step; /* the activity that was printed last */
     unsigned percent;
     bool is_open; /* true if the terminal shows the line */
     bool on_terminal;
 };
 
-/* `step` is a string constant, such as "reading the revisions". */
+/* Reports that the activity `step` is `percent` complete. `step` must be a string constant, such as
+ * "reading the revisions". */
 void progress_line_update(struct progress_line *p, const char *step, unsigned percent);
 /* Erases the line from a terminal. Call it before printing anything else. */
 void progress_line_erase(struct progress_line *p);

@@ -6,8 +6,8 @@
 
 #include "base/err.h"
 
-/* Does the same as "raftd recover -force-new-cluster DATADIR", but logs the result instead of
- * printing it. It can be repeated after a crash. */
+/* Makes a stopped member the only member of a new cluster, like "raftd recover -force-new-cluster
+ * DATADIR", but logs the result instead of printing it. The call can be repeated after a crash. */
 int recover_force_new_cluster(const char *datadir, struct why *why);
 /* Returns whether a restore created this stopped member, and no other member has ever been added.
  * Returns false if the files cannot be read. Changes nothing. */

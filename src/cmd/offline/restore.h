@@ -5,8 +5,10 @@
 #include "store/datadir.h"
 #include "wire/reader.h"
 
-/* Fills a directory from datadir_create with a new single-member cluster. The dump's header must
- * have been read. `name` may be NULL. *why describes all errors except the reader's. */
+/* Restores a backup into a new, empty data directory (datadir_create), as a new single-member
+ * cluster. The backup's header must already have been read from `dump`. `name` is the member's
+ * name, and may be NULL. If reading the backup fails, the error is in `dump`. *why describes all
+ * other errors. */
 int restore_dump(struct reader *dump, struct datadir *datadir, const char *name, struct why *why);
 
 #endif

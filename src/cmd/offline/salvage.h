@@ -1,5 +1,6 @@
-/* salvage.h -- for raftd recover -salvage: reports what a salvaged store has lost, and which of the
- * log's remaining entries may therefore have a different result than their clients saw. */
+/* salvage.h -- reports the losses of raftd recover -salvage, which copies the readable records of a
+ * corrupt store to a new store, and then applies the rest of the log. An entry that depends on a
+ * lost record may now have a different result than its client saw, and is also reported. */
 #ifndef CMD_OFFLINE_SALVAGE_H
 #define CMD_OFFLINE_SALVAGE_H
 
@@ -9,12 +10,14 @@
 
 struct salvage_report {
     struct bytes text;
-    /* Records in the format of record_append. Each is a lost key, or a lost range with its end as
-     * the value. */
+    /* The lost keys, as encoded records (record_append). For a lost range of keys, the record's key
+     * is the start of the range, and its value is the end. */
     struct bytes lost_keys;
     struct bytes uncertain; /* the entries whose result may differ, as an array of raft_index */
-    unsigned kinds;         /* one bit for each enum kv_loss_kind that has occurred */
-    bool must_enable_auth;  /* an entry that enabled authentication may have failed */
+    unsigned kinds;         /* the kinds of data that were lost, one bit per enum kv_loss_kind */
+    /* True if an entry that enabled authentication may have failed because of lost users. The new
+     * store then gets authentication enabled anyway. */
+    bool must_enable_auth;
 };
 void salvage_report_init(struct salvage_report *r);
 void salvage_report_clear(struct salvage_report *r);

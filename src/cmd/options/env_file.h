@@ -1,8 +1,8 @@
 /* env_file.h -- reads the -env-file as systemd reads an EnvironmentFile (systemd.exec(5)).
  *
  * The syntax differs from the shell's: nothing is expanded, there is no "export", and a "#" after a
- * value is part of the value. A line that systemd would skip is an error here, because a silently
- * lost option may start a single-member cluster. */
+ * value is part of the value. A line that systemd would skip is an error here, because a server
+ * that silently lost an option such as -cluster could start as a separate single-member cluster. */
 #ifndef CMD_OPTIONS_ENV_FILE_H
 #define CMD_OPTIONS_ENV_FILE_H
 

@@ -6,23 +6,27 @@
 #include "base/err.h"
 #include "base/options.h"
 
-/* Selects the profile (the client API, see base/profile.h) and parses the options of that profile.
+/* Parses a server's options into *out. The available options depend on the "profile", which is the
+ * API that the server offers: raftd's own, or an imitation of another server's (base/profile.h).
  * The command line (`-x v`, `-x=v`, `--x v`, `--x=v`) overrides the environment
  * (RAFTD_PEER_PORT=... for -peer-port), which overrides the defaults. The strings point into argv,
  * the environment and *out itself, so *out must not be moved. On ERR_INVALID, *why is the line to
  * print before exiting with status 64. */
 int options_parse(int argc, char **argv, struct options *out, struct why *why);
-/* Validates the options and sets the derived ones. This is the last step of options_parse. */
+/* Validates the options, and computes the values that depend on other options. options_parse calls
+ * this function last. */
 int options_complete(struct options *o, struct why *why);
 void options_help(const struct options *o); /* prints the help for o->profile to stdout */
 
 /* ---- for options that are translated from etcd's flags ---- */
 
-/* Sets the defaults and reads the RAFTD_* variables, but does not call options_complete. */
+/* Fills *out with the defaults and the RAFTD_* variables. The caller must call options_complete
+ * after setting further options. */
 int options_from_environment(struct options *out, struct why *why);
 /* Sets the option `name`, which must exist. Error messages refer to the option as `from`. */
 int options_set(struct options *out, const char *name, const char *from, const char *value, struct why *why);
-/* Sets a numeric option to the nearest value that it allows. */
+/* Sets the numeric option `name` to `value`, or to its minimum or maximum if `value` is out of
+ * range. */
 void options_set_nearest(struct options *out, const char *name, uint64_t value);
 int options_parse_boolean(bool *out, const char *from, const char *value, struct why *why);
 

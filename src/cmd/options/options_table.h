@@ -1,5 +1,6 @@
 /* options_table.h -- the table of options, for the parser and for -help. The set of options depends
- * on the profile, which is the client API that the server offers (base/profile.h). */
+ * on the profile, which is the API that the server offers: raftd's own, or an imitation of another
+ * server's (base/profile.h). */
 #ifndef CMD_OPTIONS_OPTIONS_TABLE_H
 #define CMD_OPTIONS_OPTIONS_TABLE_H
 
@@ -11,13 +12,13 @@
 #define MIB ((uint64_t)1 << 20)
 #define GIB ((uint64_t)1 << 30)
 
-/* An option's field in struct options is a const char * for KIND_TEXT, a bool for KIND_FLAG, and
- * otherwise a uint64_t. */
-/* For KIND_TIME, a number without a unit is in milliseconds. KIND_LONG_TIME requires a unit. */
+/* The type of an option's value. Its field in struct options is a const char * for KIND_TEXT, a
+ * bool for KIND_FLAG, and otherwise a uint64_t. For KIND_TIME, a number without a unit is in
+ * milliseconds. KIND_LONG_TIME requires a unit. */
 enum option_kind { KIND_TEXT, KIND_NUMBER, KIND_SIZE, KIND_TIME, KIND_LONG_TIME, KIND_FLAG };
 
-/* The initial value of a numeric option for which 0 is a valid value, and so cannot mean "not
- * given". options_complete replaces it with the real default. */
+/* Marks a numeric option as not given, if 0 cannot do so because it is a valid value. After
+ * parsing, options_complete replaces it with the real default. */
 #define OPTION_UNSET UINT64_MAX
 
 struct option {
