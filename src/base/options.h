@@ -34,8 +34,8 @@ struct etcd_conventions {
     bool uses_only_peer_urls;
     /* A server joins only after MemberAdd, or if --initial-cluster lists it (join_policy.h). */
     bool requires_member_add;
-    /* If the server that this one is to join still runs etcd, that is not an error. The other
-     * server only counts as unreachable. */
+    /* A joining server treats a peer that still runs etcd as unreachable, instead of reporting an
+     * error. */
     bool waits_for_etcd_peers;
     /* The member logs etcd's line "ready to serve client requests". */
     bool logs_ready;
@@ -99,11 +99,11 @@ struct options {
     const char *env_file;        /* NULL: none */
     bool version, help, check;
     const char *datadir;
-    /* -cluster lists the `cluster_size` initial members, and `join` then lists all of them except
-     * this one. Their order depends on `profile`, which selects raftd's own API or emulates another
-     * server (profile.h). When emulating etcd's raftexample, the members keep the given order, and
-     * `id` is this member's position. With raftd's own API they are sorted, and the first member
-     * bootstraps the cluster. */
+    /* `cluster_size` is the number of initial members that -cluster lists. With -cluster, `join`
+     * lists the same members, except this one. The order of the members depends on the API
+     * (`profile`, see profile.h). With raftd's own API they are sorted, and the first member
+     * bootstraps the cluster. When the server emulates etcd's raftexample, they keep the given
+     * order, and `id` is this member's position in the list. */
     uint64_t id, cluster_size;
     const char *cluster; /* -cluster; with raftd's own API it is normalized and sorted */
     bool joins;
@@ -119,7 +119,7 @@ struct options {
     bool is_imported;                 /* true if the data came from etcd's own directory */
     const char *etcd_dir;             /* --data-dir */
     bool has_force_flag;              /* true if --force-new-cluster is set */
-    bool forces_new_cluster;          /* true if that flag takes effect at this start */
+    bool forces_new_cluster;          /* true if --force-new-cluster takes effect at this start */
     const char *initial_peers;        /* from --initial-cluster: HOST:PORT[,...] */
     const struct endpoint *endpoints; /* the addresses to listen on, instead of `port` */
     unsigned endpoint_count;
@@ -132,7 +132,7 @@ struct options {
     const char *listen;                          /* `bind`, or its default */
     /* True if this member joins again as a new member after it has been removed. */
     bool joins_after_removal;
-    const char *forming; /* `cluster` with raftd's own API, else NULL */
+    const char *forming; /* the -cluster list; NULL if the server emulates another API */
     /* How long a newly created cluster of one member waits at startup before it serves clients. In
      * this time it may learn that its server still belongs to an older cluster
      * (server/state/split_brain.h). */

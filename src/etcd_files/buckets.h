@@ -71,7 +71,8 @@ extern const struct pb_field extra_lease_fields[];
 
 /* Returns the hash of one key-value pair. The fingerprint is the sum of these hashes over two sets
  * of pairs. One is every pair of the three auth buckets. The other is every change in the bucket
- * "key", with an empty value, except for deletions up to the exported revision. */
+ * "key", except for the deletions up to the exported revision. A change is hashed as if its value
+ * were empty. */
 uint64_t extra_fingerprint(const char *bucket, struct view key, struct view value);
 
 #endif

@@ -31,14 +31,16 @@ struct redo {
     /* Private: */
     struct bytes full_members; /* the IDs (uint64_t) of the members with a NOSPACE alarm */
     bool has_corrupt_alarm;
-    uint64_t unknown_entry;    /* the index of an entry whose effect is unknown; 0: none */
-    struct redo_caller caller; /* this and the following fields describe the current request */
+    uint64_t unknown_entry; /* the index of an entry whose effect is unknown; 0: none */
+    /* `caller`, `writes` and `has_changed_keys` describe the request that is being applied. */
+    struct redo_caller caller;
     /* A struct pb_item for each Put or DeleteRange that the request executes. */
     struct bytes writes;
     bool has_changed_keys;
 };
 
-/* `scratch` is the path prefix for a temporary file (file_create_nameless). */
+/* Creates the state for applying the WAL entries in `source`. `scratch` is the path prefix for a
+ * temporary file (file_create_nameless). */
 struct redo *redo_new(const struct redo_source *source, const char *scratch);
 void redo_free(struct redo *r); /* `r` may be NULL */
 /* Loads the users and alarms from etcd's database `file`. On failure it sets file->err. The caller

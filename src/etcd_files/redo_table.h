@@ -18,7 +18,8 @@ struct redo_name {
 struct redo_row {
     struct redo_name name;
     bool exists;
-    struct view value; /* this and the next four fields apply to keys */
+    /* `value`, `created`, `revision`, `version` and `lease` are used only in the row of a key. */
+    struct view value;
     uint64_t created, revision, version, lease;
     uint64_t ttl_ms; /* applies to leases */
     /* Each lease and its keys form a doubly linked list, which begins at the lease's row. */

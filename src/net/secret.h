@@ -24,7 +24,9 @@
  * therefore change its secret without downtime. */
 struct secret {
     unsigned count; /* the number of keys; 0 if there is no secret */
-    unsigned lines; /* the number of secrets in the file, which may be one less than `count` */
+    /* The number of secrets in the file. It is one less than `count` if the first secret yields two
+     * keys (see secret_load). */
+    unsigned lines;
     uint8_t keys[SECRET_KEYS_MAX + 1][SECRET_KEY_SIZE];
 };
 /* Reads a file with one secret per line. Lines end with LF, CR or both. It ignores empty lines,

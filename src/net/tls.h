@@ -71,8 +71,9 @@ void tls_free(struct tls *t); /* `t` may be NULL */
 /* tls_read, tls_peek and tls_write do not block. They return the number of bytes (at least 1), or
  * an error:
  *
- * ERR_TIMEOUT wait until the socket is ready for tls_awaits (POLLIN or POLLOUT). Then repeat a
- *               write with the same bytes, which may have moved and may be followed by more
+ * ERR_TIMEOUT   the call would block. Wait for the event that tls_awaits returns (POLLIN or
+ *               POLLOUT), and call again. A write must be repeated with the same bytes, but they
+ *               may be at another address, and more bytes may follow them
  * ERR_CLOSED    the other end has sent close_notify
  * ERR_IO        the connection ended without close_notify
  * ERR_MALFORMED the other end does not use TLS

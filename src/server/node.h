@@ -65,8 +65,8 @@ struct receiver {
     bool duplicate_logged;
     bool non_member; /* true if the connection is from a non-member */
     /* The memory for the connection's state. It is allocated when the node opens, and not when the
-     * thread starts. The allocation needs a file descriptor, and those may have run out by the time
-     * the thread starts. */
+     * thread starts. The reason is that a link contains an eventfd, and file descriptors may have
+     * run out by the time the thread starts. */
     struct link *own_link;
     /* Equals `own_link` while the receiver has a connection, and is otherwise NULL. Other threads
      * may use this pointer only to interrupt the connection, and must hold the mutex to do so. */
@@ -137,8 +137,8 @@ struct node {
     raft_index last_published;
     /* Wakes the event loop, which waits for many requests at once. It is used without the mutex. */
     struct notifier notifier;
-    /* After the event loop has found that there is no leader, its requests assume the same until
-     * this time, in microseconds, and do not check again. */
+    /* The clock_now_us time until which the event loop's requests assume that there is no leader,
+     * without checking again. It is set when one request has found no leader. */
     uint64_t leaderless_until;
     /* True if the main thread has been sent NODE_SIGNAL, and has not called node_news yet. */
     bool main_signalled;

@@ -35,8 +35,9 @@
  * notice when an installer resets that directory (cmd/as_etcd/member_dir.h). DATADIR_MARKER_ID is
  * the file in DATADIR that holds a copy of that ID.
  *
- * The name is chosen so that release 0.5.0 removes the copy when it starts. That release does not
- * maintain the marker, and its manual advises deleting the directory that contains the marker. */
+ * Release 0.5.0 must not keep this copy, because that release does not maintain the marker, and its
+ * manual advises deleting the directory that contains the marker. The file is therefore named like
+ * a temporary file, which release 0.5.0 removes when it starts. */
 #define DATADIR_MARKER_ID "scratch.etcd-marker"
 
 struct identity {

@@ -98,8 +98,8 @@ void changes_find_value(struct key_change *change, const struct entry *e);
 
 /* A contiguous range of keys, such as all keys with a prefix. */
 struct key_interval {
-    /* The start of the interval, such as the prefix. `has` must be true for all keys from this
-     * bound up to the end of the interval. */
+    /* The start of the interval, such as the prefix. The interval must have no gaps: `has` must
+     * return true for every key between this bound and the interval's end. */
     struct view lower_bound;
     /* Returns whether `key` is in the interval. */
     bool (*has)(const void *context, struct view key);

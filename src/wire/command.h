@@ -42,10 +42,10 @@ enum command_op {
 
     /* The following commands need FORMAT_HISTORY, and always carry the time and other fields that
      * the leader adds (struct envelope, below). */
-    /* The leader raises the compact revision to `compact_revision`, at most to the store's revision
-     * plus 1. That maximum drops even the changes of the store's current revision. This entry's
-     * index then becomes the store's revision, although no key changes. Otherwise a read would
-     * return a compacted revision, at which no watch could begin. */
+    /* The leader raises the compact revision to `compact_revision`. The maximum is the store's
+     * revision plus 1, which drops the whole history, including the changes of the current
+     * revision. In that case this entry's index becomes the store's revision, although no key
+     * changes. Otherwise reads would report a compacted revision, at which no watch could begin. */
     COMMAND_AUTO_COMPACT = 12,
     /* A client raises the compact revision. The outcome is ABSENT if `compact_revision` is above
      * the store's revision, or is not above the revision of an earlier COMPACT. */
@@ -71,9 +71,9 @@ enum command_op {
 };
 #define COMMAND_OP_LAST COMMAND_AUTH
 
-/* The fields that the leader adds to each command. Commands that earlier releases have left in the
- * log may have no envelope, even after the upgrade to FORMAT_HISTORY. The format upgrade of a new
- * cluster has none either. */
+/* The fields that the leader adds to each command. Two kinds of command may lack an envelope. One
+ * is a command that an earlier release has left in the log, even after the upgrade to
+ * FORMAT_HISTORY. The other is the COMMAND_FORMAT of a new cluster, which never has one. */
 struct envelope {
     struct origin origin;
     /* The history size limit, in bytes. If the entry's changes would make the history
@@ -141,8 +141,8 @@ enum command_outcome {
     COMMAND_REPLACED,
     COMMAND_DELETED,
     COMMAND_ABSENT, /* a required key or lease does not exist; nothing changed */
-    /* A condition failed, and nothing changed. A transaction is the exception: the steps that its
-     * failed comparison did not skip have still taken effect. */
+    /* A condition failed, and nothing changed. A transaction is the exception: a failed comparison
+     * skips only some of its steps, and the other steps take effect. */
     COMMAND_FAILED_CONDITION,
     COMMAND_STAGED,    /* RESTORE_BEGIN, RESTORE_PART */
     COMMAND_RESTORED,  /* RESTORE_END: the staged records have replaced the store */

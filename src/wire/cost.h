@@ -20,8 +20,7 @@ struct cost {
      * towards -max-db-size. */
     uint64_t stored;
     /* The space that the records take if their pages are only half full, as after a split. It is 0
-     * if the entry adds no record. An entry with 0 may use the space that is reserved for
-     * deletes. */
+     * if the entry adds no record. Such an entry may use the space that is reserved for deletes. */
     uint64_t written;
     /* The size of the existing pages that the store copies or splits. Only the store can compute
      * this part (kv_cost.h). The store frees the original pages after its LMDB commit. */

@@ -48,8 +48,8 @@ enum frame_type {
     FRAME_HASH = 7,          /* the hash of the sender's store (integrity.h) */
     FRAME_HASH_MISMATCH = 8, /* the receiver's store differs from the majority's */
     FRAME_CHALLENGE = 9,     /* a nonce for proving the secret; precedes the HELLO */
-    /* Refuses a connection instead of WELCOME, always with the reason REFUSAL_SECRET. It has no
-     * MAC, so a server can send it even if it does not know the secret. */
+    /* A refusal that is sent in place of WELCOME, always with the reason REFUSAL_SECRET. The frame
+     * has no MAC, so a server can send it even if it does not know the secret. */
     FRAME_UNAUTHENTICATED = 10,
     FRAME_ABOUT = 11, /* the sender's software and settings; follows the WELCOME */
     /* A forwarded request or its response: any number of FRAME_FORWARD_PART, then FRAME_FORWARD

@@ -80,8 +80,9 @@ struct service_preview {
     bool reconfigures; /* false if the configuration is already as requested */
     unsigned voters, learners;
     unsigned reachable; /* the voters that currently respond */
-    /* `quorum` is the number of voters that form a majority. `can_lose` is how many reachable
-     * voters with free space may fail without loss of the quorum. */
+    /* `quorum` is the number of voters that form a majority. `can_lose` is the number of further
+     * voters that may fail before the quorum is lost. Only voters that are reachable and have free
+     * space count towards it. */
     unsigned quorum, can_lose;
 };
 
@@ -102,12 +103,12 @@ struct service_result {
     uint64_t revision;
     uint64_t store_revision; /* the store's revision that the read saw, or after the write */
     uint64_t at;             /* the revision as of which a historical read was made */
-    /* The format, revisions and other metadata of the store, as a read of several keys saw them. */
+    /* The store's format, revisions and other metadata at the time of a read of several keys. */
     struct metadata metadata;
     uint64_t compact_revision; /* the compact revision that the read saw */
-    /* This field is set with NOT_FOUND, for a server that has asked to join as a member that was
-     * added beforehand (service_reconfig.claims). It is true if the server must wait until an
-     * administrator adds it, and false if the server may add itself. */
+    /* True if a joining server must wait until an administrator adds it, and false if the server
+     * may add itself. The field is set with NOT_FOUND, when the leader rejects a join because it
+     * does not expect a server at that peer address (state/join_policy.h). */
     bool must_be_added;
     bool created; /* true if the key is new, or this call added the member */
     /* The record that was read; its revision is 0 if there is none. */
@@ -386,9 +387,9 @@ struct service_scheduled {
 };
 void service_scheduled_list(struct node *n, struct service_scheduled *out, struct service_result *r);
 /* Returns whether the named backup is newer than this member's store, and comes from a cluster that
- * requires credentials. Another member has then written the backup to a shared directory. This
- * member lacks some of the backup's entries, and those may have changed the users. Its check of the
- * client's permission may therefore be outdated. */
+ * requires credentials. Such a backup comes from another member that shares the backup directory.
+ * It contains entries that this member lacks, and those entries may have changed the users. This
+ * member's check of the client's permission may therefore be outdated. */
 bool service_scheduled_is_ahead(struct node *n, const struct backup_name *name);
 /* Opens a backup from -backup-dir for reading, like service_backup_open. The code is NOT_FOUND if
  * there is no backup of that name. */
@@ -437,8 +438,8 @@ struct service_member {
     bool tracked;
     uint64_t match, lag;
     int64_t last_contact_ms; /* -1 if there has been no contact */
-    /* If the member has not responded since the previous leader was last heard, this is the time
-     * for which the member has been silent. Otherwise it is 0. */
+    /* The minimum time for which a missing member has been silent. It is set only if the member has
+     * not responded since the last contact with the previous leader, and is otherwise 0. */
     uint64_t unheard_ms;
     bool active;
     /* True if the member lacks space. It then does not count towards the majority that must have
@@ -488,8 +489,8 @@ enum reconfig_kind {
     RECONFIG_UPDATE, /* Changes a role or addresses. For UPDATE and REMOVE, `name` may be an ID. */
     RECONFIG_REMOVE,
     /* Turns the member in `replaces` into an expected learner with the ID `id`, so that a new
-     * server can later join as that member. The service uses this kind in place of RECONFIG_ADD if
-     * no server at that member's address can be asked to join yet. */
+     * server can later join as that member. The service changes a RECONFIG_ADD to this kind if the
+     * replacement server is to run at the old member's address, but cannot be asked to join yet. */
     RECONFIG_VACATE
 };
 struct service_reconfig {
@@ -508,8 +509,9 @@ struct service_reconfig {
     bool waits;
     /* True if the server asks to replace the member of the same name (state/rejoin.h). */
     bool rejoins;
-    /* True if `id` is provisional. If an expected member without a name has the address `peer`, the
-     * server joins as that member and adopts its ID. */
+    /* True if the server is willing to give up `id` for another ID. That happens if a member
+     * without a name was added beforehand with the address `peer`. The server then joins as that
+     * member, and adopts that member's ID. */
     bool takes_id;
     /* True if the server may only join as a member that the leader expects at `peer`, and adopts
      * the ID that the leader assigns. The result is NOT_FOUND until the leader expects the
@@ -539,9 +541,10 @@ void service_remove(struct node *n, uint64_t id, unsigned deadline_ms, struct se
 /* Transfers leadership to the given voter, or to the most suitable voter if `name_or_id` is "". The
  * result is OK when another member has become the leader. */
 void service_transfer(struct node *n, const char *name_or_id, unsigned deadline_ms, struct service_result *r);
-/* An invitation to join `cluster`, from its leader at the address `leader`. service_invited handles
- * it, and returns this server's ID. If this server has no client data and no other member, the
- * result is OK and the server then joins. Otherwise the result is CONFLICT, and no data is lost. */
+/* An invitation to join `cluster`, from its leader at the address `leader`. The function
+ * service_invited handles the invitation, and returns this server's ID. If this server has no
+ * client data and no other member, the result is OK and the server then joins. Otherwise the result
+ * is CONFLICT, and no data is lost. */
 struct service_invitation {
     uint64_t cluster;
     char leader[ADDRESS_MAX];

@@ -47,8 +47,9 @@ bool service_auth_may_lag(struct node *n);
 /* The users have a version number, which increases with each change to them (auth_version). These
  * functions record the version against which a client's permissions were checked. The first does so
  * for the writes of the current thread, and the second for the call `c`. A write fails with LOST if
- * the leader has a newer user change from an earlier term. That change may have been acknowledged
- * before the client sent its request, so the caller must check the permissions again. */
+ * its version is older than the version that the leader inherited from earlier terms. The
+ * permission check has then missed a user change, which may have been acknowledged before the
+ * client sent its request. The caller must therefore check the permissions again. */
 void service_auth_vouch_for_thread(uint64_t version);
 void service_auth_vouch_for_call(struct service_call *c, uint64_t version);
 

@@ -1,12 +1,12 @@
 /* service_range.h -- reads key ranges for both APIs. It returns the keys of a range one by one, all
  * as of one revision.
  *
- * A worker thread reads a range in one pass, within SERVICE_READ_MS. A thread pool reads a range in
- * several steps. Any time may pass between two steps, and each may run in another thread. A range
- * that is read in steps replaces its LMDB read transaction several times a second, so a slow client
- * does not prevent the reuse of the store's old pages. Once the range's revision has been
- * compacted, a new transaction could not read it. The range then keeps its transaction, for up to
- * SERVICE_READ_MS.
+ * A range can be read in two ways. A worker thread, which may block, reads it in one pass, within
+ * SERVICE_READ_MS. Alternatively, a thread pool reads it in several steps. Any time may pass
+ * between two steps, and each may run in another thread. A range that is read in steps replaces its
+ * LMDB read transaction several times a second, so a slow client does not prevent the reuse of the
+ * store's old pages. Once the range's revision has been compacted, a new transaction could not read
+ * it. The range then keeps its transaction, for up to SERVICE_READ_MS.
  *
  * Besides the errors of any read, these functions report:
  * - TOO_LONG if the budget of work or time is exhausted. The range can continue with a new budget.

@@ -90,8 +90,9 @@ struct countdowns {
     /* The last entry that may have changed keys without updating their countdowns. A countdown may
      * be obsolete because of this entry or an earlier one. */
     raft_index missed;
-    /* A queue of all countdowns. The unconfirmed countdowns come first. A countdown is unconfirmed
-     * from the entry `unlisted` until its key is written again or the search finds it. */
+    /* A queue of all countdowns. The unconfirmed countdowns come first. When the entry `unlisted`
+     * is applied, all countdowns become unconfirmed, because their keys may have changed. A
+     * countdown is confirmed when its key is written again, or when the search finds the key. */
     TAILQ_HEAD(countdown_queue, countdown) all;
     /* The keys that were deleted or lost their TTL, and whose countdowns have yet to be ended. */
     struct bytes deferred;

@@ -48,8 +48,9 @@ bool deliver_is_removed(const struct shared *s);
 /* Sets *out to the hello that this member sends to `to`. */
 void deliver_our_hello(const struct shared *s, raft_id to, struct hello *out);
 /* Handles the refusal `r`, with which the member `from` has rejected this member's connection.
- * `before` is that member's previous reason, or 0; the refusal is logged only if its reason
- * differs. `lasts` is how long that member has been giving the same reason. */
+ * `before` is the reason of that member's previous refusal, or 0. The new refusal is logged only if
+ * it has a different reason. `lasts` is the time for which that member has been refusing for the
+ * same reason. */
 void deliver_refusal(struct shared *s, raft_id from, const struct refusal *r, enum refusal_reason before,
                      raft_time lasts);
 

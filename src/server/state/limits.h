@@ -118,20 +118,20 @@ _Static_assert(ELAPSED_PERIOD_MS < COUNTDOWNS_SHORT_MS, "the counter is logged w
 #define SPACE_BURST_PART 8u
 /* Minimum growth of the log, in bytes, that ends the pause between two log compactions early. */
 #define SPACE_BURST_MIN_BYTES (1u << 20)
-/* While the disk has fewer free bytes than this, each periodic measurement of the disk makes the
- * log return its free pages to the file system. */
+/* Number of free bytes on the disk below which the log returns its free pages to the file system.
+ * It does so after each periodic measurement of the disk. */
 #define SPACE_DISK_LOW_BYTES (256u << 20)
 /* Free space that the history may never use, as a number of writes of the maximum size. The history
- * is trimmed as free space shrinks, and is empty when only this much is left. That happens before
- * the member is full: a member becomes full when there is no space for one such write, and stays
- * full until there is space for one and a half. */
+ * is trimmed as free space shrinks, and is empty when only this much space is left. The history is
+ * therefore gone before the member is full. A member becomes full when it has no space for one
+ * write of the maximum size, and stays full until it has space for one and a half. */
 #define SPACE_SETS_RESERVED 2u
 /* Maximum assumed ratio of the disk space that the history's LMDB pages take to the size of the
  * history's data. */
 #define SPACE_PAGE_OVERHEAD 2u
-/* Number of free bytes that remain available to the history even if the entries that are not
- * applied yet are expected to need them. Without this allowance, a small change could find no
- * space, and the whole history would be dropped. */
+/* Number of bytes of the history's free space that are never set aside for the entries that are not
+ * applied yet. Without this allowance, those entries could take all of that space. Even a small
+ * change would then find none, and the whole history would be dropped. */
 #define SPACE_SMALL_CHANGES_BYTES (512u << 10)
 /* Number of bytes that a leader assumes each follower keeps free for deletes. Followers do not
  * report this size. */
@@ -164,14 +164,15 @@ _Static_assert(SPACE_SETS_RESERVED >= 2, "the history is gone before a member is
 /* If only a minority of the members are low on space, the leader waits for this time before it
  * trims the history for their sake. */
 #define RETENTION_WAIT_MS 600000u
-/* After RETENTION_WAIT_MS, the history is trimmed in steps for a minority of members that are low
- * on space. This is the interval between the steps, in which those members free the pages. Each
- * step drops half of the history that those members have no space for. */
+/* Interval between the steps in which the history is trimmed for a minority of members that are low
+ * on space. The steps begin after RETENTION_WAIT_MS. Each step drops half of the history that those
+ * members have no space for, and the interval lets them free its pages. */
 #define RETENTION_STEP_MS 10000u
-/* The leader limits the history to each member's "ceiling", which is the largest history that the
- * member recently had space for (retention.h). The ceiling falls as keys and values grow. A single
- * revision that exceeds the current ceiling is nevertheless kept for a while, provided that the
- * revision is also larger than 1/N of the ceiling as it was first recorded. */
+/* Sets the minimum size of a revision that counts as oversized. The leader limits the history to
+ * each member's "ceiling", which is the largest history that the member recently had space for
+ * (retention.h). The ceiling falls as keys and values grow. A revision is oversized if it exceeds
+ * both the current ceiling and 1/N of the ceiling before that fall. An oversized revision is kept
+ * for a while, despite the ceiling. */
 #define RETENTION_LARGE_PART 16u
 /* A condition is raised if the history covers less than 1/N of -history-time. */
 #define RETENTION_FAR_SHORTER_PART 10u
@@ -203,7 +204,7 @@ _Static_assert(SPACE_SETS_RESERVED >= 2, "the history is gone before a member is
  * response to a chunk. It then asks the peer how many bytes of the snapshot the peer has. */
 #define SNAPSHOT_RETRY_PART 8u
 /* Time for which the leader keeps a snapshot file for a silent receiver, which may be restarting.
- * The unit is the time that the leader allows for the response to a chunk. */
+ * The value is a multiple of the timeout for the response to a chunk. */
 #define SNAPSHOT_AWAIT_FACTOR 50u
 /* After a snapshot could not be written or did not fit, the next attempt waits for this multiple of
  * the failed attempt's duration. */

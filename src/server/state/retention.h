@@ -90,11 +90,12 @@ struct retention {
     raft_term led_in; /* the term in which this member leads, or 0 if it is not the leader */
     raft_time led_since;
     struct standing standing; /* the leader's record of its own free space */
-    /* The capacity and growth that enough other voters have to form a majority together with the
-     * leader. With five voters, these are the second highest values among the four followers. */
+    /* The largest capacity and growth that a majority has, if the leader counts as part of that
+     * majority. Only the followers' values are considered. With five voters, these are the second
+     * highest values among the four followers. */
     struct space_report with_self;
-    /* The capacity and growth that enough other voters have to form a majority without the leader.
-     * With five voters, these are the third highest values among the four followers. */
+    /* The largest capacity and growth that a majority has, if that majority consists only of
+     * followers. With five voters, these are the third highest values among the four followers. */
     struct space_report without_self;
     raft_id poorest; /* the follower whose capacity is the value in with_self.capacity */
     /* The lowest standing.allowance that is in force for any member. */
@@ -159,8 +160,8 @@ void retention_begin_term(struct shared *s, raft_time now);
  * cluster then continues without this member. */
 bool retention_waits_for_space(const struct shared *s, raft_time now);
 /* Records that the applier lacks the space to apply an entry. `left` is the remaining free space.
- * That can last indefinitely, for example at a deletion whose old values do not fit into the
- * history on this disk. A later compaction entry does not help, because entries are applied in
+ * The applier can be stuck indefinitely, for example at a deletion whose old values do not fit into
+ * the history on this disk. A later compaction entry does not help, because entries are applied in
  * order. After RETENTION_WAIT_MS, this function therefore quarantines the store (marks it as
  * unusable), so that the leader replaces it with a snapshot. It does so only when there is enough
  * free space for that snapshot. */

@@ -57,8 +57,8 @@ enum phase {
     PHASE_DRAINING
 };
 
-/* The one mutex protects all groups of fields. Every thread may read a field, even if its comment
- * names the threads that write it. */
+/* The one mutex protects all groups of fields. Some comments name the threads that write a field.
+ * Any thread that holds the mutex may read any field. */
 struct shared {
     struct raft *raft;
     /* Records the Raft core's inputs (-record), or is NULL. Written by the recorder task. */
@@ -71,7 +71,8 @@ struct shared {
         char client[ADDRESS_MAX], peer[ADDRESS_MAX]; /* the addresses that others connect to */
         /* The API that the client port emulates (base/profile.h). */
         enum profile profile;
-        /* The description, such as its version, that this member sends to the others. */
+        /* The information about itself, such as its version, that this member sends to the other
+         * members. */
         struct about about;
         /* The cluster secret (-secret) for new peer connections. Written by the main thread. */
         struct secret secret;
@@ -104,9 +105,9 @@ struct shared {
          * thread exits with status 1. */
         int failure;
         struct why failure_why;
-        /* True if the member has failed because its data is an old copy: a peer has shown that it
-         * lacks entries which it once acknowledged. Written by the threads that send to peers and
-         * receive from them (senders and receivers). */
+        /* True if the member has failed because its data is an old copy: a peer has shown that this
+         * member lacks entries which this member once acknowledged. Written by the threads that
+         * send to peers and receive from them (senders and receivers). */
         bool is_old_copy;
         /* The member is ready for clients once this index is published (deliver.c). Written by
          * receivers. */
@@ -198,13 +199,13 @@ struct shared {
         raft_time housekeeping_at;
         /* The term in which this member last began a leadership transfer (successor.h). */
         raft_term transfer_term;
-        /* A leader that is asked to remove or demote itself transfers leadership, and forwards the
-         * request to the next leader. This is the number of such forwarded requests that are
-         * waiting for a response. */
+        /* The number of membership requests that this member has forwarded, and that are waiting
+         * for a response. A leader that is asked to remove or demote itself transfers leadership,
+         * and then forwards the request to the next leader. */
         unsigned forwarded_changes;
-        /* When a peer connects, this member tells it who the leader is. If no leader is known, this
-         * member names some voter instead. This counter selects that voter, in rotation
-         * (deliver.c). */
+        /* A counter that selects a voter in rotation (deliver.c). This member normally tells each
+         * connecting peer who the leader is. If no leader is known, it names the selected voter
+         * instead. */
         unsigned named;
         /* The term of the last applied entry, and the version number that the users had when that
          * term began. The version increases with each user change (auth_version). Written by the

@@ -60,8 +60,8 @@ struct snapshot_out {
     bool known; /* true if the peer has reported how many bytes it has */
     struct dump_id id;
     uint64_t acked, sent; /* the bytes of the file that are acknowledged, and that are sent */
-    /* A repeated acknowledgement normally shows that a chunk was lost. A repeated acknowledgement
-     * of an offset below this one is expected, because those chunks were sent twice. */
+    /* The offset below which chunks may have been sent twice. A repeated acknowledgement normally
+     * shows that a chunk was lost, but below this offset it is expected and is ignored. */
     uint64_t again;
     /* The limit on bytes that are sent but not acknowledged. It adapts to the speed of the link. */
     uint64_t window;

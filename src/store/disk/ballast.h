@@ -39,9 +39,9 @@ enum ballast_level {
     BALLAST_LOW,   /* less than half of the full size */
     BALLAST_AMPLE
 };
-/* ballast_left returns the ballast's size in bytes, and ballast_level classifies that size. They
- * count only the bytes that this process could write to other files after releasing them. They may
- * query the file system. */
+/* ballast_left returns the ballast's size in bytes, and ballast_level classifies that size. Both
+ * exclude bytes that this process could not use after releasing them: on ext4, released blocks
+ * first refill the space that is reserved for root. The functions may query the file system. */
 uint64_t ballast_left(struct ballast *b);
 enum ballast_level ballast_level(struct ballast *b);
 

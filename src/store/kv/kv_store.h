@@ -196,9 +196,10 @@ int kv_store_move(struct kv_store *s, const struct kv_position *as);
  * are unchanged. Sets *hash to the store's new hash. After an error, retry with the same entry. */
 int kv_store_bump(struct kv_store *s, const struct entry *e, uint64_t *hash);
 
-/* Sleeps twice as long as the work since `began` (ms) has taken, up to a limit, so that the disk
- * and the processor are free for other work most of the time. A NULL `cancel` means that there is
- * no other work, so it does not sleep. */
+/* Pauses between two pieces of a snapshot or backup, to leave the disk and the processor to other
+ * work. `began` is the clock_now_ms time at which the last piece began. The pause is twice as long
+ * as that piece took, but at most KV_DUMP_REST_MS. Pass NULL for `cancel` if there is no other
+ * work; the function then does not pause. */
 void kv_dump_rest(uint64_t began, const atomic_bool *cancel);
 
 /* ---- quarantine (kv_quarantine.c): a store that differs from others, or is corrupt ---- */

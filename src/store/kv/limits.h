@@ -23,7 +23,7 @@
  * adjacent pages, and LMDB never moves pages. With a smaller map, even a half-empty store might
  * have no run of free pages for the value of a committed entry. */
 #define KV_ADDRESS_FACTOR 16u
-/* Bytes of address space that the memory map gets in addition. */
+/* Bytes of address space that are added to the memory map, after applying KV_ADDRESS_FACTOR. */
 #define KV_ADDRESS_MORE ((uint64_t)256 << 30)
 /* Number of read transactions that are reserved for raftd's own use: its tasks, statistics and
  * kv_store_position. */
@@ -69,7 +69,8 @@ _Static_assert(KV_DISK_RESERVE < KV_DISK_NEAR_BYTES, "every set checks the disk 
 /* Pages can be released to the file system only some commits after they were freed. So when a
  * commit frees at least this many bytes, the store makes extra commits, even without entries. */
 #define KV_RETURN_MIN_BYTES (64u << 10)
-/* Maximum number of such extra commits that release no pages, before the store gives up. */
+/* Maximum number of unsuccessful commits that the store makes only to release freed pages to the
+ * file system. The store then gives up. */
 #define KV_RETURN_TRIES 10u
 
 /* ---- commits ---- */
@@ -132,7 +133,8 @@ _Static_assert(KV_DUMP_REST_MS < 1000, "it is given as tv_nsec");
  * This is the maximum memory for those keys in the first scan, in bytes. It is small, since most
  * readers want only one page of a listing. */
 #define KV_PAST_FIRST_WALK_BYTES (512u << 10)
-/* Maximum memory for the changed keys in each later scan of the same read, in bytes. */
+/* Maximum memory, in bytes, for the changed keys in the second and later history scans of a read of
+ * a past revision. */
 #define KV_PAST_LATER_WALK_BYTES (16u << 20)
 /* Maximum memory, in bytes, that a read of a past revision keeps for changed keys while it is
  * paused, for example between two pages of a listing. */
@@ -173,8 +175,9 @@ _Static_assert(KV_REPLAY_FIRST_ROWS <= KV_REPLAY_ROWS_MAX, "the windows of a rep
  * needs (kv_cost.h). The event loop may do these lookups. The limit suffices for a million adjacent
  * keys, or an eighth as many scattered keys. The worst case is assumed for further keys. */
 #define KV_COST_WORK_MAX (64u << 20)
-/* Maximum number of changed keys for which a transaction's disk space is not estimated by lookups.
- * KV_DISK_RESERVE covers the pages that so small a transaction copies. */
+/* Maximum number of changed keys in a small transaction. The disk space of a small transaction is
+ * estimated without looking up its keys, because KV_DISK_RESERVE covers the pages that it
+ * copies. */
 #define KV_COST_FEW_KEYS 4u
 
 /* When the history is scanned for lagging watches (kv_catch_up.h), each changed key is compared
@@ -184,9 +187,9 @@ _Static_assert(KV_REPLAY_FIRST_ROWS <= KV_REPLAY_ROWS_MAX, "the windows of a rep
 
 /* ---- history searches ---- */
 
-/* Maximum duration, in milliseconds, for which a clock may have been wrong without misleading a
- * search of the history by time. To detect such an error, the search scans the changes of at most
- * this period. */
+/* Longest temporary clock error, in milliseconds, that a search of the history by time tolerates.
+ * If a clock was wrong for longer, the search may find the wrong revision. To detect a clock error,
+ * the search scans the changes of at most this period. */
 #define KV_CLOCK_TRANSIENT_MS 600000u
 /* Number of changes that are sampled to find the user or client that filled the history. The number
  * is prime, so that the samples do not fall in step with a client that writes periodically. */

@@ -19,9 +19,9 @@
  *   reader that began in between could never open those tables, so env_read_begin restarts it.
  *
  * The errors that LMDB can return for valid data, and why a write never fails with them:
- *   MDB_PAGE_FULL    env_split.c handles it. It needs a page of 32 rows or more, which the
- *                    unnamed database never has. It also needs an insertion before the last row,
- *                    and the log only appends.
+ *   MDB_PAGE_FULL    env_split.c handles it. The error occurs only in a page of 32 rows or more,
+ *                    and only for an insertion before the last row. The unnamed database never has
+ *                    such a page, and the log only appends.
  *   MDB_TXN_FULL     env_spill.c limits the number of dirty pages in memory.
  *   MDB_MAP_FULL     The map is many times the store's size limit (kv_store.c).
  *   MDB_BAD_VALSIZE  key_table.c splits long keys, no key is empty, and values are far below 4 GB.
@@ -91,8 +91,8 @@ struct env_reader {
     MDB_cursor *cursor;    /* the cursor that env_reader_cursor provides */
     unsigned id;           /* its index in env.readers */
     struct env_file *file; /* NULL: the reader is not open */
-    /* The id of an LMDB transaction. The reader sees the state of that transaction or of a later
-     * one. Guarded by env.lock. */
+    /* The id of the oldest LMDB transaction whose state this reader may be seeing. The reader may
+     * actually see a later state. Guarded by env.lock. */
     uint64_t since;
     /* A number that identifies the committed state that this reader sees. If the reader is opened
      * again and the number is unchanged, it sees the same data. The number is never 0. */

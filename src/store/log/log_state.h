@@ -9,7 +9,7 @@ void log_state_clear(struct log_state *s); /* frees the arrays */
 /* Records the entry at `pos`: in s->runs if it is the first entry of a term, and in s->configs if
  * it is a configuration. */
 void log_state_add(struct log_state *s, struct raft_pos pos, enum raft_entry_type type);
-/* Forgets all entries except those after `base`, up to and including `last`. */
+/* Keeps only the entries after `base`, up to and including `last`. */
 void log_state_keep(struct log_state *s, struct raft_pos base, raft_index last);
 /* Updates *s for the write *w, and for the deletion of all entries up to `base`. */
 void log_state_write(struct log_state *s, const struct log_write *w, struct raft_pos base);

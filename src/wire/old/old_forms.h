@@ -10,8 +10,9 @@
 #include "wire/txn.h"
 
 /* These functions apply to commands in the old encoding, which has no struct envelope (command.h).
- * They return whether such a command may contain this transaction step, which must be valid, or
- * this record of a SET_MANY or RESTORE_PART. */
+ * The first returns whether such a command may contain the transaction step, which must be a valid
+ * step. The second returns whether a SET_MANY or RESTORE_PART in that encoding may contain the
+ * record. */
 bool old_entry_can_have_step(const struct txn_step *step);
 bool old_entry_can_have_record(const struct record *r);
 /* Returns whether the dump of a store in `format` may contain the record. */
