@@ -1,5 +1,5 @@
-/* page.h -- serves the console's files at /ui, and admits the console's requests to other
- * members. */
+/* page.h -- serves the console's files at /ui, and admits cross-origin requests from a console that
+ * another member has served. */
 #ifndef API_PAGE_H
 #define API_PAGE_H
 

@@ -52,8 +52,8 @@ struct api_context {
     struct passwords *passwords;
     struct inquiries *inquiries;
     struct inquiry_barrier *inquiry_barrier;
-    /* True if the last attempt to fetch recent user changes from the leader, before rejecting a
-     * client, did not reach the leader. */
+    /* True if the last inquiry could not reach the leader. In an inquiry, this member fetches
+     * recent user changes from the leader before it rejects a client. */
     bool has_missed_leader;
     struct watches watches;
     struct counts *counts;

@@ -31,8 +31,8 @@
 /* Additional time for watches, for each socket event in the previous iteration. The addition lets
  * watches keep up with many writers. */
 #define WATCHES_EVENT_US 20
-/* Maximum time by which the last watch that an iteration serves may exceed the iteration's time for
- * watches. */
+/* Maximum time by which an iteration may exceed its time limit for watches, while it finishes
+ * serving its last watch. */
 #define WATCHES_OVERRUN_US 200
 /* Maximum number of change lists that the feed (feed.h) examines in one iteration. A change list
  * has the key changes of a batch of applied entries. */
@@ -51,8 +51,8 @@
  * returned to the system after those lists are freed. The gaps in the heap would otherwise stay
  * resident. */
 #define FEED_TRIMMED_MIN_BYTES (8u << 20)
-/* Free heap memory is also returned after the number of watches has dropped by this amount. So many
- * watches occupy about 2 MB. */
+/* Number of watches that must end before free heap memory is returned to the system. It is measured
+ * as a drop in the number of open watches. This many watches occupy about 2 MB. */
 #define WATCHES_TRIMMED_MIN 4096u
 /* Maximum number of log entries that are cached for watches to read values from. */
 #define FEED_ENTRIES 16u

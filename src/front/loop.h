@@ -1,9 +1,9 @@
 /* loop.h -- the event loop: one thread that waits in epoll for all client sockets.
  *
- * A "turn" is one iteration of the loop. First, the registered modules (struct loop_part) do the
- * work that other threads have left for them. Next, new output is sent to clients, and new
- * connections are accepted. The thread then waits, and handles the events. A "tick" is a turn that
- * also checks timeouts.
+ * Each iteration of the loop has the same stages. First, the registered modules (struct loop_part)
+ * do the work that other threads have left for them. Next, new output is sent to clients, and new
+ * connections are accepted. The thread then waits, and handles the events. A "tick" is an iteration
+ * that also checks timeouts.
  *
  * Nothing in this thread may block. Only this thread calls these functions, except where noted. */
 #ifndef FRONT_LOOP_H
@@ -18,15 +18,16 @@
 #include "front/http.h"
 #include "front/limits.h"
 
-/* Special times at which a module can request the next turn: immediately, or never. */
+/* Special times at which a module can request the next iteration: immediately, or never. */
 #define LOOP_AT_ONCE 0
 #define LOOP_NEVER   UINT64_MAX
 
 /* The callbacks of a module whose work in the event loop does not come from a client socket. Each
  * may be NULL. */
 struct loop_part {
-    void (*turn)(void *state); /* called at the beginning of each turn */
-    /* Called before each wait. Returns the clock_now_us time by which the next turn must begin. */
+    void (*turn)(void *state); /* called at the beginning of each iteration */
+    /* Called before each wait. Returns the clock_now_us time by which the next iteration of the
+     * loop must begin. */
     uint64_t (*due_us)(const void *state);
     /* Submits the work that the module has collected in order to batch it, such as writes. Called
      * after a wait that returned no events. If the loop is always busy, it is called at least once
@@ -43,7 +44,7 @@ struct event_source {
     void *owner;
 };
 
-/* A link in the list of memory that is freed at the end of the turn. */
+/* A link in the list of memory that is freed at the end of the loop's iteration. */
 struct garbage {
     struct garbage *next;
     void *memory;
@@ -55,8 +56,8 @@ struct loop {
     uint64_t now_ms;       /* the time at the end of the last wait */
     uint64_t next_tick_ms; /* when the next tick is due */
     unsigned event_count;  /* the number of events that the last wait returned */
-    /* The number of wake-ups that other threads had sent through `notifier` when this turn
-     * began. */
+    /* The number of wake-ups that other threads had sent through `notifier` when this iteration of
+     * the loop began. */
     unsigned notified;
     atomic_bool stopping;
 
@@ -96,13 +97,13 @@ void loop_free(struct loop *l);
  * it. */
 bool loop_is_this_thread(const struct loop *l);
 /* Adds a descriptor to the epoll set. If the descriptor is already in the set, epoll reports its
- * current state again. An owner with unfinished work can use this to be called in the next turn.
- * Returns false if the kernel is out of memory. */
+ * current state again. An owner with unfinished work can use this to be called in the next
+ * iteration of the loop. Returns false if the kernel is out of memory. */
 bool loop_poll(struct loop *l, int fd, struct event_source *source);
 /* Removes a descriptor from the epoll set, and closes it. */
 void loop_close(struct loop *l, int fd);
-/* Frees `memory` at the end of the turn, because other events or callers further up the stack may
- * point to it until then. `link` must be a field within `memory`. */
+/* Frees `memory` at the end of the loop's iteration, because other events or callers further up the
+ * stack may point to it until then. `link` must be a field within `memory`. */
 void loop_free_later(struct loop *l, struct garbage *link, void *memory);
 
 #endif

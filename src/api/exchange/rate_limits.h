@@ -12,8 +12,8 @@
  * HTTP_TICK_MS. It is restarted instead if it turns out to release a lock or lease, which may
  * exceed the limits (auth/throttle.h). */
 bool rate_limits_admit(struct exchange *x);
-/* Counts the bytes of a write that arrived after its admission. Call it when the request has
- * ended. */
+/* Charges the user's rate limit for the part of a write's body that arrived after
+ * rate_limits_admit. Call it when the request has ended. */
 void rate_limits_settle(struct exchange *x);
 
 #endif

@@ -16,9 +16,9 @@ bool past_take_as_of(struct exchange *x, const char *name, struct service_as_of 
 /* Parses the parameter `name` as a revision of at least 1. Leaves *out unchanged if the parameter
  * is absent. */
 bool past_take_revision(struct exchange *x, const char *name, uint64_t *out);
-/* Adds the Raftd-At header, with the revision as of which keys were read, or to which an undo
- * returns (x->scratch->result.at). It adds nothing unless the result is SERVICE_OK or
- * SERVICE_NOT_FOUND. */
+/* Adds the Raftd-At header, whose value is the revision x->scratch->result.at. For a read, that is
+ * the revision at which the keys were read. For an undo, it is the revision whose state is
+ * restored. The function adds nothing unless the result is SERVICE_OK or SERVICE_NOT_FOUND. */
 void past_add_header(struct exchange *x);
 
 #endif

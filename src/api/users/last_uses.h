@@ -11,12 +11,14 @@
 
 struct node;
 
-/* Adds to this member's survey response when each user last sent a request to it. */
+/* Adds the time of each user's last request to `response`, which is this member's response to a
+ * survey. Only requests to this member count. */
 void last_uses_add_to_response(struct users *users, json_t *response);
 
 struct last_uses {
-    /* For each user, the time since its last request and, while its token is being replaced
-     * (rotated), since the last request with its old token. Read them with last_uses_of. */
+    /* `ages` has the time since each user's last request. `old_token_ages` covers the users whose
+     * token is being replaced (rotated), and has the time since their last request with the old
+     * token. Read both with last_uses_of. */
     json_t *ages, *old_token_ages;
     /* The names of the members whose data is missing from `ages` and from `old_token_ages`. */
     json_t *unheard, *old_token_unheard;

@@ -17,8 +17,8 @@
  * milliseconds. KIND_LONG_TIME requires a unit. */
 enum option_kind { KIND_TEXT, KIND_NUMBER, KIND_SIZE, KIND_TIME, KIND_LONG_TIME, KIND_FLAG };
 
-/* Marks a numeric option as not given, if 0 cannot do so because it is a valid value. After
- * parsing, options_complete replaces it with the real default. */
+/* The value that means "not given", for a numeric option for which 0 is a valid value. After
+ * parsing, options_complete replaces this value with the option's real default. */
 #define OPTION_UNSET UINT64_MAX
 
 struct option {

@@ -4,8 +4,9 @@
 
 #include "ctl/args/command_line.h"
 
-/* Returns if -yes is given, or if the user types y on a terminal. Otherwise exits with
- * EXIT_NOT_APPLIED, or with EXIT_DONE for -dry-run. Pass the question without a question mark. */
+/* Asks the user the question, and returns only if the change is confirmed. The user confirms it
+ * with -yes, or by typing y on a terminal. Otherwise raftctl exits with EXIT_NOT_APPLIED, or with
+ * EXIT_DONE for -dry-run. Pass the question without a question mark. */
 void confirm_or_exit(const struct arguments *args, const char *question, ...) __attribute__((format(printf, 2, 3)));
 
 #endif

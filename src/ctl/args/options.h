@@ -96,7 +96,8 @@ struct user_input {
     int word_count;
     char **after_dashes; /* the words after "--", NULL-terminated */
 
-    /* Parsing stops at an invalid option. `error` is the error, and `wrong` is the option. */
+    /* Parsing stops at an invalid option. `wrong` points to that option, and `error` says why it is
+     * invalid. */
     enum option_error error;
     const char *wrong;
     /* An argument that was read as an option, but that the user may have meant as an operand

@@ -37,8 +37,8 @@ void key_watch_open(struct key_watch *w, struct view key, struct view range_end,
 void key_watch_close(struct key_watch *w); /* the watch need not be open */
 /* Returns the next change in the range. KEY_WATCH_DELETED and KEY_WATCH_UNKNOWN close the watch. */
 enum key_watch_result key_watch_next(struct key_watch *w, struct record *out);
-/* Schedules another call of on_due, for use when an earlier call of on_due did not call
- * key_watch_next. */
+/* Schedules another call of on_due. Use it to resume a watch whose on_due callback has returned
+ * without calling key_watch_next. */
 void key_watch_make_due(struct key_watch *w);
 
 #endif

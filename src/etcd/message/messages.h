@@ -81,8 +81,8 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
     M(revision_request, \
       F(1, INT, revision, ))
 
-/* Exactly one of the four fields of a request_op is set, and the corresponding field of its
- * response_op. */
+/* Exactly one of the four fields of a request_op is set. The response_op for that request has the
+ * corresponding field set. */
 #define ETCD_KV_MESSAGES(M, F) \
     M(range_request, \
       F(1, BYTES, key, ) \
@@ -196,7 +196,7 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
       ETCD_HEADER(F) \
       F(2, INT, ID, ) \
       F(3, INT, TTL, ) \
-      F(4, INT, grantedTTL, )              /* this and `keys`: only for LeaseTimeToLive */ \
+      F(4, INT, grantedTTL, )              /* only LeaseTimeToLive sets fields 4 and 5 */ \
       F(5, BYTES, keys, .repeated = true)) \
     M(leases_response, \
       ETCD_HEADER(F) \

@@ -239,9 +239,9 @@ struct rpc_input {
     /* The size of a gateway request's body, or the maximum size if the body is chunked; 0 if
      * unknown. */
     size_t announced;
-    /* Bytes after `taken` that had already arrived at the last rpc_mark_input, just before a
-     * linearizable wait. The requests in these bytes are "marked", and need no such wait of their
-     * own. */
+    /* The number of "marked" bytes in `frames`, counted from the offset `taken`. rpc_mark_input
+     * marks the requests that have arrived, just before a linearizable wait. That wait also serves
+     * the marked requests, so they need no wait of their own. */
     size_t marked;
     bool is_marked; /* true if the current request is marked (rpc_mark_input) */
     bool has_ended; /* true if the client will send no more input */
@@ -290,8 +290,8 @@ struct rpc_forwarding {
  * needs_key, is_own and owner are set from the last read of the lease's record. */
 struct rpc_lease_check {
     uint64_t id; /* the ID of the lease that is being checked */
-    /* True if the lease belongs to another user. The caller may then use it only if it has at least
-     * one key, and the caller may write all of its keys. */
+    /* True if the lease belongs to another user. The caller may then use the lease only if at least
+     * one key is attached to it, and the caller may write all attached keys. */
     bool needs_key;
     bool is_own;         /* true if the caller owns the lease */
     struct bytes owner;  /* the name of the lease's owner */

@@ -1,10 +1,10 @@
 /* watch_stream.h -- tracks the watches of one Watch RPC, and their positions in the feed
  * (api_common/feed.h), which supplies the changes.
  *
- * The feed marks a watch as "due" when the watch may have output, and later gives it a "turn": a
- * limited amount of work, in which it can send events. The feed matches changes by key prefix, so
- * each watch is registered with a prefix that covers its whole range. Only the event loop's thread
- * may call these functions. */
+ * The feed marks a watch as "due" when the watch may have output, and later gives it a time slice,
+ * in which the watch does a limited amount of work and can send events. The feed matches changes by
+ * key prefix, so each watch is registered with a prefix that covers its whole range. Only the event
+ * loop's thread may call these functions. */
 #ifndef ETCD_WATCH_WATCH_STREAM_H
 #define ETCD_WATCH_WATCH_STREAM_H
 
@@ -36,7 +36,7 @@ struct range_watch {
     /* The position, among the open revision's changes, of the first change that this watch
      * reports. */
     uint64_t first_event;
-    struct bytes partial; /* the events that earlier turns have collected */
+    struct bytes partial; /* the events that earlier time slices have collected */
     /* Set if the revision is too large to collect in memory (watch_large.h), and otherwise NULL. */
     struct large_revision *large;
 
@@ -54,7 +54,7 @@ struct watch_stream {
     void *by_id;     /* the same watches, in a tsearch(3) tree */
     int64_t next_id; /* the next ID to try if a client lets the server choose */
     /* The watches that are waiting until the client has read the earlier output. After that, only
-     * the first watch is marked as due, and after its turn it marks the next. A busy watch
+     * the first watch is marked as due, and after its time slice it marks the next. A busy watch
      * therefore cannot starve the other watches of a slow client, and the cost of a response does
      * not depend on the length of the queue. */
     struct range_watch_list queue;
@@ -81,18 +81,19 @@ void watch_stream_remove(struct range_watch *w);
  * earlier output, and that no other watch is sending a large revision. Otherwise the watch is
  * queued, and is marked as due when it can send. */
 bool watch_stream_take_turn(struct range_watch *w);
-/* Gives `w` exclusive use of the stream, to send a large revision. Call it in the watch's turn. */
+/* Gives `w` exclusive use of the stream, to send a large revision. Call it during the watch's time
+ * slice. */
 void watch_stream_claim(struct range_watch *w);
 /* Ends the watch's exclusive use of the stream, if it has that. */
 void watch_stream_release(struct range_watch *w);
 /* Marks the watch that is sending a large revision as due. If there is none, marks the first queued
  * watch instead. */
 void watch_stream_wake_next(struct watch_stream *s);
-/* Returns the number of bytes that a watch may produce in one turn. The limit is lower while all
- * RPCs together hold a lot of memory. */
+/* Returns the number of bytes that a watch may produce in one time slice. The limit is lower while
+ * all RPCs together hold a lot of memory. */
 size_t watch_stream_turn_bytes(const struct watch_stream *s);
-/* Moves the events of the open revision to w->partial, at the end of a turn. Returns false if the
- * `partial` buffers of all watches together would exceed WATCH_PARTIAL_BYTES_MAX. */
+/* Moves the events of the open revision to w->partial, at the end of a time slice. Returns false if
+ * the `partial` buffers of all watches together would exceed WATCH_PARTIAL_BYTES_MAX. */
 bool watch_stream_keep_partial(struct range_watch *w, struct bytes *events);
 struct bytes watch_stream_take_partial(struct range_watch *w);
 /* Sets *out to the watch's event for the change. Returns false if the watch's filters exclude the
