@@ -203,8 +203,9 @@ static inline int codec_finish_to(const struct codec *c, void *out, const void *
     return err;
 }
 
-/* These macros define NAME_encode(const struct TAG *, struct bytes *) and NAME_decode(struct view,
- * struct NAME *). `walk` is the function that passes each field of the struct to the codec. */
+/* These macros define the functions NAME_encode(const struct TAG *, struct bytes *) and
+ * NAME_decode(struct view, struct NAME *), where NAME and TAG are the arguments `name` and `tag`.
+ * `walk` is a function that passes each field of the struct to the codec. */
 #define CODEC_DEFINE_ENCODE(name, tag, walk)                                                                           \
     void name##_encode(const struct tag *in, struct bytes *out)                                                        \
     {                                                                                                                  \

@@ -1,4 +1,5 @@
-/* err.h -- the operating errors: one enum of negative numbers, and a text for each.
+/* err.h -- the codes for errors that can occur at run time, as one enum of negative numbers, and a
+ * message for each code.
  *
  * A function that can fail returns 0 or one of these; it does not change its outputs on failure.
  * The function that handles an error logs it; functions that return it to their caller do not. */
@@ -9,7 +10,8 @@
 
 enum err {
     ERR_IO = -100, /* a read, write or sync failed; the state of the file is unknown */
-    /* Disk full, quota, or size limit of the store: nothing was written; may be temporary. */
+    /* The disk is full, or a quota or the store's size limit has been reached. Nothing was written,
+     * and the error may be temporary. */
     ERR_NO_SPACE,
     ERR_CORRUPT,      /* a wrong checksum or order in one of raftd's files */
     ERR_MALFORMED,    /* input that does not decode */
@@ -40,8 +42,8 @@ int err_from_errno(int error);
 /* Returns whether an errno value means that no file descriptor or no memory is left. */
 bool err_lacks_resources(int error);
 
-/* The error and its remedy as one sentence for the operator. Filled where the cause is known,
- * printed where the error is handled. */
+/* A message for the operator, which states an error and its remedy in one sentence. The code that
+ * knows the cause fills it in, and the code that handles the error prints it. */
 struct why {
     char text[400];
 };

@@ -32,8 +32,9 @@ bool log_limit_admits(struct log_limit *l, uint64_t now_ms, uint64_t took_us);
  * time with UINT64_MAX. */
 void log_limits_report(uint64_t now_ms);
 
-/* Logs a line at the level `at_level`, with a separate rate limit for each call site. `of_subject`
- * is as in struct log_limit. `at_level` must be a constant. */
+/* Logs a line at the level `at_level`, which must be a constant. Each call site has its own rate
+ * limit. `of_subject` is a plural noun that names the lines when some were suppressed (`subject` in
+ * struct log_limit). */
 #define log_limited(at_level, of_subject, ...)                                                                         \
     do {                                                                                                               \
         static struct log_limit own_limit = {.level = (at_level), .subject = (of_subject)};                            \

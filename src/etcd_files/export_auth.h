@@ -23,8 +23,9 @@ struct export_auth_options {
      * precedence over a stored user of the same name. If the list has any user, authentication is
      * enabled in the snapshot. */
     struct view file_users;
-    /* Unless this is empty, authentication is enabled, and etcd gets the administrator "root" with
-     * this bcrypt hash. An import then ignores the extra bucket. */
+    /* The bcrypt hash of a password for etcd's administrator "root", or empty. If it is set, the
+     * snapshot has that administrator and has authentication enabled. An import then ignores the
+     * extra bucket. */
     struct view root_password;
     /* Called for each user who has a token but no password; may be NULL. */
     void (*on_token_user)(void *context, struct view name);
@@ -34,8 +35,9 @@ struct export_auth_options {
 struct export_auth_info {
     /* True if "root" was not an administrator, and now is one without a password. */
     bool has_added_root;
-    /* The number of users that are omitted because they cannot log in to raftd
-     * (auth_user_is_inactive), but could log in once authentication is enabled in the snapshot. */
+    /* The number of inactive users (auth_user_is_inactive) that were omitted. They cannot log in to
+     * raftd, and exporting them to a snapshot with authentication enabled would let them log in to
+     * etcd. */
     uint64_t inactive_users;
     enum auth_mode mode;    /* the credentials that raftd required */
     bool is_enabled;        /* etcd will require users to log in */

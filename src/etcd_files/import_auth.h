@@ -2,8 +2,10 @@
  * as records of wire/auth/auth.h. They are held in memory, as every member will hold them.
  *
  *     auth       authEnabled -> one byte; authRevision -> u64, big-endian
- *     authRoles  name -> protobuf: 1 name, each 2 a permission: 1 type, 2 key, 3 end
- *     authUsers  name -> protobuf: 1 name, 2 bcrypt hash, each 3 a role, 4 options: 1 no password
+ *     authRoles  name -> protobuf with the fields 1 name and 2 permission (repeated).
+ *                A permission has the fields 1 type, 2 key and 3 range end.
+ *     authUsers  name -> protobuf with the fields 1 name, 2 bcrypt hash, 3 role (repeated) and
+ *                4 options. The options have the field 1 no password.
  *
  * An item that raftd cannot hold is left out and counted, because omitting it grants nobody a
  * permission. */

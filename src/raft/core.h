@@ -124,10 +124,10 @@ struct progress {
      * flight. */
     enum raft_progress_state state;
     raft_index match, next;
-    /* A rejection below `match` is either an old, delayed response, or shows that the peer has lost
-     * entries. To find out, the leader starts a new read round, and examines the peer's response to
-     * it (progress_contradicted). This field is that round, or 0 if no such check is in
-     * progress. */
+    /* The read round with which the leader is checking whether the peer has lost entries, or 0 if
+     * no such check is in progress. A check begins when the peer rejects an append below `match`,
+     * which may also be just an old, delayed response. The peer's response to the new round shows
+     * which it is (progress_contradicted). */
     uint64_t question;
     /* True if the peer has lost entries that it had acknowledged, and counts in no quorum. */
     bool forgot;
@@ -155,8 +155,8 @@ struct progress {
     uint64_t round, round_sent;
     /* The peer's own number (ticket) for its pending ReadIndex request, or 0 if there is none. */
     uint64_t read_ticket;
-    /* The index to send in the ReadIndex response to the peer. It is 0 if the leader first has to
-     * confirm its own read, `own_ticket`, to learn that index. */
+    /* The index to send in the ReadIndex response to the peer. It is 0 if the index is not known
+     * yet. The leader then obtains it from a read of its own (`own_ticket`). */
     raft_index read_index;
     /* The ticket of the read that the leader performs for the peer's ReadIndex request. */
     uint64_t own_ticket;
@@ -166,8 +166,8 @@ struct progress {
      * its removal. Otherwise 0. */
     raft_index removed_at;
     raft_time removed_until;
-    /* The leader replicates to a learner in catch-up rounds, to measure whether the learner has
-     * caught up [thesis 4.2.1]. The current round ends when `match` reaches this index. */
+    /* The match index at which a learner's current catch-up round ends. The leader times these
+     * rounds of replication to find out whether the learner has caught up [thesis 4.2.1]. */
     raft_index goal;
     raft_time goal_since;
     bool caught_up; /* true if the last catch-up round took less than an election timeout */
@@ -182,8 +182,8 @@ struct indexed_config {
     raft_index index;
 };
 
-/* A batch of confirmed reads: those with the tickets (read numbers) after + 1 .. until. These reads
- * may be served once `index` is applied. */
+/* A batch of confirmed reads, which may be served once `index` is applied. Each read has a number,
+ * its ticket. The batch covers the tickets that are greater than `after` and at most `until`. */
 struct ready {
     uint64_t after, until;
     raft_index index;
@@ -327,10 +327,10 @@ void log_truncate(struct raft *r, raft_index first, raft_id leader);
 /* Makes space in the table of terms for one more entry of `term`. Returns false if memory is
  * exhausted. */
 bool log_reserve_term(struct raft *r, raft_term term);
-/* Brings the election timer forward so that the voters start elections one after another, in ID
- * order, beginning at time `first`. This is used when the leader's process has exited or a
- * candidate cannot win. `loser` is a voter that has just failed to win and is left out of the
- * order, or 0. */
+/* Shortens the election timer so that the voters start elections one after another, in ID order.
+ * The first voter starts at the time `first`. Call it when the leader's process has exited, or when
+ * a candidate cannot win. `loser` is a voter that has just failed to win, or 0. That voter is left
+ * out of the order. */
 void timer_in_turn(struct raft *r, raft_time first, raft_id loser);
 void timer_reset(struct raft *r); /* restarts the election timer with a new random timeout */
 

@@ -59,8 +59,8 @@ struct raft_input {
     raft_id peer;
     struct raft_pos pos;
     raft_index index;
-    /* An input has at most one further number, whose meaning depends on the verb. A recording
-     * stores it as `amount` (HAS_AMOUNT). */
+    /* One further numeric argument, if the verb has one (HAS_AMOUNT). The members of the union name
+     * its meaning for each verb. A recording stores it as `amount`. */
     union {
         uint64_t amount;
         uint64_t entry_type; /* for PROPOSE, the type of the entry */

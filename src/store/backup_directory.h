@@ -47,9 +47,10 @@ int backup_directory_prepare(const struct backup_directory *f, struct why *why);
 int backup_directory_list_own(const struct backup_directory *f, struct backup_files *out, struct why *why);
 /* Returns whether the backup contains keys or users. */
 bool backup_directory_has_data(const struct backup_directory *f, const struct backup_name *name);
-/* Returns whether a new backup would be the same as the backup `name`. That backup must be intact,
- * and must have the store's current content. If this member's options require clients to
- * authenticate (`auth`), the backup must also record that requirement. */
+/* Returns whether a new backup would be the same as the existing backup `name`. That is the case if
+ * the existing backup is intact and has the store's current content. `auth` is the authentication
+ * mode that this member's options select. If that mode requires credentials, the backup must also
+ * record that requirement. */
 bool backup_directory_is_current(const struct backup_directory *f, const struct backup_name *name, struct kv_store *kv,
                                  enum auth_mode auth);
 

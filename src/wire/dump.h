@@ -71,9 +71,9 @@ struct dump_header {
 void dump_set_auth_mode(struct dump_header *h, enum auth_mode mode);
 enum auth_mode dump_auth_mode(const struct dump_header *h);
 
-/* A member writes dump formats 2 and 3 only for snapshots of a store in an old format. Such
- * snapshots are still needed: the format upgrade needs a majority, which may include a lagging
- * member that must first receive a snapshot. */
+/* The encoder below also supports the old dump formats 2 and 3. A member writes them only for
+ * snapshots of a store in an old format. Such snapshots are still needed: the format upgrade needs
+ * a majority, which may include a lagging member that must first receive a snapshot. */
 
 /* ---- encoding: header, rows, users, records, (dump_encode_staged, records,) end ---- */
 struct dump_encoder {
@@ -102,8 +102,8 @@ uint64_t dump_encode_end(struct dump_encoder *e);
  * format ---- */
 struct reader;
 bool dump_read_header(struct reader *r);
-/* Reads the next history row. row->before receives the totals of the preceding rows in the dump.
- * Returns false after the last row, or on an error. */
+/* Reads the next history row. Sets row->before to the total size and hash of the preceding rows in
+ * the dump. Returns false after the last row, or on an error. */
 bool dump_read_row(struct reader *r, struct history_row *row, struct record *old);
 /* Reads the next record of a user, role or rate limit, for auth_record_decode. It skips any unread
  * history rows. Returns false after the last such record, or on an error. */

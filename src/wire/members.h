@@ -13,7 +13,7 @@
 #include "wire/entry.h"
 #include "wire/limits.h"
 
-/* Ids are below this, so JSON's doubles can hold them. */
+/* Exclusive upper bound of member ids, so that a JSON number (a double) holds any id exactly. */
 #define MEMBER_ID_LIMIT (UINT64_C(1) << 53)
 
 struct member {

@@ -23,10 +23,10 @@ struct record {
     uint64_t version;  /* 1 at creation, and incremented by each write; 0 means 1 */
     uint64_t lease;    /* the id of the lease that the key is attached to; 0: none */
     uint64_t ttl_ms;   /* the record's own TTL; 0: none */
-    /* For a record with a TTL: when the TTL last started, by the cluster's elapsed-time counter
-     * (metadata.elapsed_ms). A TTL starts with each write, and with each renewal that goes through
-     * the log. Until the entry of that write or renewal is published, a change list or a single-key
-     * read may show a lower value. */
+    /* The time at which the record's TTL last started, if the record has a TTL. The time is a value
+     * of the cluster's elapsed-time counter (metadata.elapsed_ms). A TTL starts with each write,
+     * and with each renewal that goes through the log. A change list or a single-key read may show
+     * a lower value until the entry of that write or renewal is published. */
     uint64_t started_ms;
     bool is_lease; /* the record is a lease, not a client's key */
     bool staged;   /* in a dump: the record belongs to an unfinished restore */

@@ -30,9 +30,9 @@
 /* The suffix that a full recording file gets when a new file is begun. */
 #define RECORDING_OLDER       ".1"
 #define RECORDING_HEADER_SIZE 16
-/* How many numbers at the start of an input are stored as differences from the previous input of
- * the same kind. If an input has more numbers, each further one is stored as the difference from
- * the number before it in the same input. */
+/* The number of leading numbers in an input that are stored as differences from the previous input
+ * of the same kind. Each further number is stored as the difference from the preceding number of
+ * the same input. */
 #define RECORDING_DELTA_SLOTS 16
 /* The number of kinds of input. Differences are computed only between inputs of the same kind.
  * There is one kind for each function of the core, and two for each message type (with and without

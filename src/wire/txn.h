@@ -21,7 +21,7 @@
 #include "wire/record.h"
 
 #define TXN_SKIP_REST TXN_STEPS_MAX /* as a step's `skip`: all steps that follow */
-/* As a step's `limit`, this means all records. It is the highest limit that members accept in an
+/* The value of a step's `limit` that selects all records. Members accept no higher limit in an
  * entry. */
 #define TXN_NO_LIMIT    UINT64_C(9000000000000)
 #define TXN_END_OF_KEYS view_of("", 1) /* as a step's `end`: all keys from `key` on */

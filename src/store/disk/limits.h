@@ -23,9 +23,9 @@ _Static_assert(BALLAST_STEP_MIN <= BALLAST_STEP_MAX, "the ballast can grow");
 
 /* ---- yielding to log writes ---- */
 
-/* A large flush of the store is written out in pieces (struct file_flush). If the dirty pages are
- * scattered, each piece has about this many bytes of them. Without such pieces, a write to the log
- * would have to wait for megabytes of pages. */
+/* Approximate bytes of dirty pages in each piece of a large flush of the store, if those pages are
+ * scattered (struct file_flush). Without such pieces, a write to the log would have to wait for
+ * megabytes of pages. */
 #define FILE_FLUSH_BYTES (128u << 10)
 /* Size of a piece, in bytes, when a long flush is split only to report its progress. Each finished
  * piece shows that the disk is not hung. Even a slow disk writes a piece in a few seconds. */

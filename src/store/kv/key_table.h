@@ -31,10 +31,11 @@ struct key_table {
 /* Looks up a key, which may even be empty or too long. Returns ERR_NOT_FOUND if it is absent. */
 int key_table_get(const struct key_table *t, struct view key, MDB_val *value);
 
-/* key_table_confirm_absent returns ERR_NOT_FOUND if the key is really absent. LMDB has no
- * checksums, so a flipped bit in a key on the search path can lead a search to the wrong position.
- * One of the two neighbours of that position is then corrupt or out of order, and the result is
- * ERR_CORRUPT. `check` verifies a neighbour that is a short key, and returns 0 or ERR_CORRUPT. */
+/* key_table_confirm_absent checks that a key which a lookup did not find is really absent, and
+ * returns ERR_NOT_FOUND if so. The check is needed because LMDB has no checksums: a flipped bit in
+ * a key on the search path can lead a search to the wrong position. One of the two keys next to
+ * that position is then corrupt or out of order, and the result is ERR_CORRUPT. The callback
+ * `check` verifies such a neighbour if it is a short key, and returns 0 or ERR_CORRUPT. */
 typedef int key_table_check(void *context, struct view key, const MDB_val *value);
 int key_table_confirm_absent(const struct key_table *t, struct view key, key_table_check *check, void *context);
 
@@ -73,9 +74,9 @@ uint64_t key_cursor_link(const struct key_cursor *c);
 int key_cursor_seek_before(struct key_cursor *c, struct view end);
 int key_cursor_previous(struct key_cursor *c);
 
-/* Adds or replaces a key of 1 to prefix_size + COMMAND_KEY_MAX bytes. The caller must fill the
- * `size` bytes of the value at *space before any other write. Afterwards the cursor is not at a
- * key. */
+/* Adds or replaces a key, whose size must be between 1 and prefix_size + COMMAND_KEY_MAX bytes.
+ * Sets *space to `size` bytes of space for the value, which the caller must fill before any other
+ * write. Afterwards the cursor is not at a key. */
 int key_cursor_put(struct key_cursor *c, struct view key, size_t size, uint8_t **space);
 /* Works like key_cursor_put, for a key that is greater than all others. For any other key it
  * returns ERR_EXISTS and changes nothing. */

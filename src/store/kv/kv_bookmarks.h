@@ -28,8 +28,8 @@ struct kv_version {
     raft_index store_revision;
 };
 struct kv_version kv_version_of(const struct kv_read_txn *t);
-/* Returns whether the history rows that a cursor has read in the state `before` are the same in the
- * state `after`, so that the cursor can continue there. */
+/* Returns whether a cursor over the history can continue in the state `after`. That is the case if
+ * the rows that the cursor has read in the state `before` are unchanged in `after`. */
 bool kv_version_has_same_rows(struct kv_version before, struct kv_version after);
 
 struct bookmark {

@@ -16,8 +16,9 @@
  * - LEASES + T is its lease index, which lists the keys that expire (kv_record.c).
  * - LEASE_RECORDS + T holds its leases, from format 5 on (kv_leases.c).
  *
- * A table of keys or a lease index with the number N splits keys that are too long for LMDB into
- * segments. All segments but the first are in the table TAILS + N (key_table.h). */
+ * A key that is too long for LMDB is split into segments, both in a table of keys and in a lease
+ * index. The first segment stays in that table. If the table's number is N, the other segments are
+ * in the table TAILS + N (key_table.h). */
 enum { TABLE_1, TABLE_2, LEASES, TAILS = LEASES + 2, HISTORY_ROWS = TAILS + 4, HISTORY_RECORDS, LEASE_RECORDS };
 /* The table of users, roles and rate limits, from format 6 on (kv_auth_table.c). */
 enum { AUTH_RECORDS = LEASE_RECORDS + 2 };
@@ -44,8 +45,9 @@ struct kv_state {
     uint64_t records, config;
     struct metadata metadata;
     struct kv_restoring restoring;
-    /* The history stores the replaced records one after another, as a stream of bytes that is cut
-     * into pieces of one page (kv_rows.c). This is the offset of the end of that stream. */
+    /* The offset at which the history's stream of replaced records ends. The history stores these
+     * records one after another, as a stream of bytes that is cut into pieces of one page
+     * (kv_rows.c). */
     uint64_t stream_end;
 };
 
@@ -93,7 +95,9 @@ struct kv_read_txn {
     uint64_t state_number;
     unsigned file;  /* changes when a snapshot replaces the store's file */
     unsigned table; /* the table of keys that this transaction reads */
-    bool waiting;   /* true if kv_read_txn_next returns the cursor's key without advancing */
+    /* True if a seek has just positioned the cursor, so that kv_read_txn_next must return the
+     * current key instead of advancing. */
+    bool waiting;
     bool at_end;
 
     /* The remaining fields implement struct kv_tables for this transaction (kv_read_txn_tables). */

@@ -44,8 +44,8 @@ void kv_recent_committed(struct kv_recent *r, raft_index index);
 /* Works like kv_recent_committed, but for a store that a snapshot has replaced. */
 void kv_recent_restart(struct kv_recent *r, raft_index index);
 raft_index kv_recent_upto(struct kv_recent *r);
-/* Returns the state that the table shows: `applied` is the index up to which it has all changes,
- * and `store_revision` is the latest revision that the table knows of. */
+/* Returns how recent the table is. In the result, `applied` is the index up to which the table has
+ * all changes, and `store_revision` is the latest revision that the table knows of. */
 struct kv_as_of kv_recent_as_of(struct kv_recent *r);
 
 /* Looks up a key, and appends its value to *value. out->revision is 0 if the key was deleted.

@@ -27,8 +27,9 @@ typedef void kv_loss_visitor(void *context, const struct kv_loss *loss);
 #define KV_SALVAGE_UNKNOWN UINT64_MAX
 
 struct kv_salvage_counts {
-    /* The numbers of keys that were copied, and that the corrupt store had. An original count is
-     * KV_SALVAGE_UNKNOWN if it is corrupt itself. */
+    /* `keys` is the number of keys that were copied, and `original_keys` is the number that the
+     * corrupt store had. The next two fields count leases in the same way. An original count is
+     * KV_SALVAGE_UNKNOWN if the stored count is itself corrupt. */
     uint64_t keys, original_keys;
     uint64_t leases, original_leases;
 };

@@ -31,8 +31,9 @@ bool env_salvage_trusts_free_list(const struct env_salvage *s);
 
 struct env_row {
     struct view key, value; /* the value is empty if it cannot be read */
-    /* True if the owner of the row's page is uncertain, so the row may belong to another table.
-     * That table can be one with similar rows (`lookalikes`, below) only with ENV_PAGES_LINKED. */
+    /* True if the row may belong to another table, because it is uncertain which table owns the
+     * row's page. Unless the visit uses ENV_PAGES_LINKED, that other table is never one of the
+     * visit's `lookalikes` (see below). */
     bool may_be_foreign;
 };
 

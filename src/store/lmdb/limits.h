@@ -21,9 +21,9 @@
 
 /* ---- growing the file, and trimming it (releasing its free pages to the file system) ---- */
 
-/* raftd extends the file with zeros before LMDB needs the space. If LMDB itself extended the file,
- * each flush would have to wait for the file system's journal. This is the minimum size of one
- * extension, in bytes. Every extension is a multiple of it. */
+/* Minimum size of one extension of the file, in bytes. Every extension is a multiple of this size.
+ * raftd extends the file with zeros before LMDB needs the space. If LMDB itself extended the file,
+ * each flush would have to wait for the file system's journal. */
 #define ENV_AHEAD_MIN (64u << 10)
 /* Maximum size of one extension of the file, in bytes. */
 #define ENV_AHEAD_MAX (1u << 20)
@@ -56,14 +56,15 @@ _Static_assert(ENV_AHEAD_MAX >= ENV_AHEAD_MIN && ENV_AHEAD_MAX % ENV_AHEAD_MIN =
 
 /* ---- pages that LMDB fails to split (env_split.c) ---- */
 
-/* If LMDB fails to split a page, raftd inserts temporary rows so that the page splits elsewhere.
- * These rows are called the filler. This is the maximum size of their pages, in bytes. */
+/* Maximum size, in bytes, of the pages that the "filler" occupies. The filler consists of temporary
+ * rows, which raftd inserts when LMDB fails to split a page, so that the page splits elsewhere. */
 #define SPLIT_FILLER_BYTES_MAX (16u << 20)
 /* Maximum number of trials for one put or delete whose page split fails. Each trial tests one
  * position and one size of the temporary rows. */
 #define SPLIT_TRIALS_MAX 65536u
-/* Number of trials after which the search widens: the temporary rows may then lie twice as far from
- * the changed key. At every second widening, their size limit doubles too. */
+/* Number of trials after which raftd widens its search for temporary rows that make the split
+ * succeed. Each widening doubles the maximum distance between those rows and the changed key. Every
+ * second widening also doubles their maximum size. */
 #define SPLIT_TRIALS_A_SCALE 4u
 /* Maximum number of times that a transaction is repeated because a page split has failed during its
  * commit. */

@@ -23,10 +23,10 @@
 #define JOURNAL_WRITE_MAX (JOURNAL_HALF_SIZE / 2)
 /* While disk space is ample, a write of more than this many bytes already bypasses the journal. */
 #define JOURNAL_BYPASS_BYTES (192u << 10)
-/* Replaces JOURNAL_BYPASS_BYTES directly after a write that has bypassed the journal. Each switch
- * from the journal to LMDB costs a checkpoint, and this lower threshold makes such switches rarer.
- * With 64 concurrent updates of 4 KB, the two thresholds save a seventh of the bytes written and a
- * quarter of the p99 latency. */
+/* A lower threshold, in bytes, that applies instead of JOURNAL_BYPASS_BYTES if the previous write
+ * has bypassed the journal. Each switch from the journal to LMDB costs a checkpoint, and the lower
+ * threshold makes such switches rarer. With 64 concurrent updates of 4 KB, the two thresholds save
+ * a seventh of the bytes written and a quarter of the p99 latency. */
 #define JOURNAL_BYPASS_AGAIN_BYTES (64u << 10)
 
 _Static_assert(JOURNAL_RECORD_MAX <= JOURNAL_WRITE_MAX, "the largest record can go to the journal");
@@ -56,9 +56,9 @@ _Static_assert(LOG_DELETED_MAX <= LOG_DEFERRED_MAX, "the deletions of a small wr
 /* Maximum number of threads that read the log at the same time. A further reader gets
  * ERR_NO_RESOURCES. */
 #define LOG_READERS 32u
-/* Bytes of free LMDB pages that an idle log keeps when it releases disk space. Releasing so few
- * would hardly help a full disk, and the next deletion of entries needs pages whose disk blocks are
- * allocated. They are released only if they adjoin other free pages. */
+/* Bytes of free LMDB pages that an idle log keeps when it releases disk space. Releasing these
+ * pages would hardly help a full disk, and the next deletion of entries needs pages whose disk
+ * blocks are allocated. The kept pages are released only if they adjoin other free pages. */
 #define LOG_IDLE_KEPT_BYTES (3u << 20)
 
 _Static_assert(RAFT_MEMBERS_MAX + 2 <= LOG_READERS, "the senders, the applier and a snapshot transfer can all read");

@@ -25,9 +25,10 @@
 bool auth_name_is_valid(struct view name);
 bool auth_is_root(struct view name);
 
-/* ---- the credentials that a cluster requires of its clients: its "mode". The mode depends on
- * options, which are not in the store. A backup therefore records the mode, and each member of a
- * restored cluster checks that its own options match ---- */
+/* ---- the authentication mode: the credentials that a cluster requires of its clients ----
+ *
+ * The mode depends on options, which are not in the store. A backup therefore records the mode, and
+ * each member of a restored cluster checks that its own options match. */
 
 /* The values are part of the backup format (dump_set_auth_mode). */
 enum auth_mode {
@@ -122,8 +123,8 @@ struct auth_record {
 };
 
 /* Returns whether the user was imported from an etcd that had authentication disabled, and cannot
- * log in yet. `is_on` is true if authentication is enabled, and `disabled_revision` is 0 if it has
- * never been disabled in this cluster. */
+ * log in yet. The other two arguments describe this cluster. `is_on` is true if authentication is
+ * enabled. `disabled_revision` is 0 if authentication has never been disabled in this cluster. */
 static inline bool auth_user_is_inactive(const struct auth_record *user, bool is_on, uint64_t disabled_revision)
 {
     /* Only users that were imported from etcd have this generation. */

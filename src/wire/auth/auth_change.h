@@ -1,5 +1,6 @@
-/* auth_change.h -- a change of users, roles, rate limits or the authentication setting, which is
- * the value of a COMMAND_AUTH, and its outcomes. A change is atomic.
+/* auth_change.h -- a change to users, roles, rate limits or the authentication setting, and the
+ * possible outcomes of such a change. A change is atomic, and is encoded as the value of a
+ * COMMAND_AUTH.
  *
  * A change never contains a password or a token. It contains their hashes, which are computed by
  * the member that receives the request. */
@@ -105,8 +106,9 @@ const char *auth_outcome_text(enum auth_outcome outcome);
 /* Performs the checks that do not depend on the store. A change may be encoded only if the result
  * is AUTH_DONE. Names and permissions may be unvalidated client input. */
 enum auth_outcome auth_change_check(const struct auth_change *change);
-/* Returns whether the change could serve to lock out or throttle a client. Even a store that has
- * reached its size limit must accept such a change. */
+/* Returns whether the change is of a kind that an administrator may need in order to lock out or
+ * throttle a client. That is every kind except additions and grants. A store must accept such a
+ * change even if it has reached its size limit. */
 bool auth_change_restricts(const struct auth_change *change);
 
 void auth_change_encode(const struct auth_change *in, struct bytes *out);

@@ -22,9 +22,9 @@ struct json_line_field {
 struct json_line {
     const char *const *names;
     struct json_line_field *fields; /* one for each name; initially all LINE_ABSENT */
-    /* `count` is the number of elements in `names` and `fields`. The first `known` names are the
-     * expected ones. The fields of the remaining names are parsed too, but are also reported in
-     * `unknown`, like a field that is not in `names` at all. */
+    /* `count` is the number of elements in `names` and in `fields`. `known` is the number of
+     * expected names, which come first in `names`. A field with one of the later names is parsed,
+     * but is also reported in `unknown`, as is any field that is not in `names`. */
     unsigned count, known;
     /* A buffer as large as the line, which receives the fields' strings in order. */
     uint8_t *texts;
@@ -53,9 +53,10 @@ bool json_line_u64(const struct json_line_field *field, uint64_t *out);
 
 #define JSON_LINE_ETCD "it is an etcd snapshot: raftctl restore and PUT /backup replace all keys with its contents"
 
-/* These functions return a message for a line that was rejected. json_line_document checks whether
- * the whole file has another known format, and returns NULL if not. Its `text` is the line and any
- * input that was read after it. json_line_error describes the error in the line itself. */
+/* These functions return a message for a rejected line. json_line_document names the format of the
+ * whole file, if that is another known format, and otherwise returns NULL. The argument `text`
+ * holds the line and any input that was read after it. json_line_error describes the error in the
+ * line itself. */
 const char *json_line_document(const struct json_line *c, struct view text);
 const char *json_line_error(const struct json_line *c);
 

@@ -28,8 +28,8 @@
  * precedes the history. The result is cached for later calls (kv_pages.c). */
 int kv_history_revision_at(struct kv_read_txn *t, struct budget *budget, uint64_t time_ms, raft_index *out);
 
-/* The result of a search for one time among the revisions first..last. All zeros means that no
- * search has been made. */
+/* The result of a search for the revision that was current at a given time. The search has covered
+ * the revisions first..last. All zeros means that no search has been made. */
 struct time_search {
     raft_index first, last;
     raft_index found; /* 0: all these revisions were created later */
@@ -43,10 +43,10 @@ int kv_history_search_time(struct kv_read_txn *t, struct budget *budget, uint64_
 struct history_age {
     uint64_t now_ms, max_ms;
 };
-/* Finds the compact revision that drops the changes older than age.max_ms. The oldest change that
- * is younger than that is kept, and the state before that change remains readable. A change with a
- * time in the future, from a wrong clock, is dropped as soon as a change at a higher revision is
- * too old.
+/* Finds the revision to which the history must be compacted in order to drop the changes that are
+ * older than age.max_ms. The oldest of the younger changes is kept, and the state before that
+ * change remains readable. A wrong clock may have given a change a time in the future. Such a
+ * change is dropped as soon as a change at a higher revision is too old.
  *
  * This function and kv_history_compact_revision_for_size may yield the store's revision plus 1,
  * which makes COMMAND_AUTO_COMPACT drop the whole history. If there is nothing to drop, they yield

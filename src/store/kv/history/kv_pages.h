@@ -12,8 +12,8 @@
 
 #include "store/kv/history/kv_history.h"
 
-/* The start of a page. The page begins within `revision`, and skips the first `passed` selected
- * changes of that revision. */
+/* The position at which a page starts. It lies within `revision`. `passed` is the number of that
+ * revision's selected changes that the page skips. */
 struct page_start {
     raft_index revision; /* 0: start with the newest change */
     uint64_t passed;

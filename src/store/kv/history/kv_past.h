@@ -9,10 +9,11 @@
 #include "store/kv/kv_tables.h"
 #include "wire/history.h"
 
-/* The cursor starts from the current records, and reverses the changes after its revision. It reads
- * those changes from the history, which has one row for each, so the tables must have those rows.
- * Nothing else may call the tables' `find` until the cursor is closed or moved. The cursor
- * remembers which keys those rows have changed, and uses at most 16 MB for that. */
+/* A cursor over the keys as of one revision. It starts from the current records, and reverses the
+ * changes after that revision. It reads those changes from the history, which has one row for each
+ * change, so its struct kv_tables must still have those rows. The cursor remembers which keys the
+ * rows have changed, in at most 16 MB of memory. No other code may call the `find` callback of the
+ * same tables until the cursor is closed or moved (kv_past_move). */
 struct kv_past;
 struct kv_past *kv_past_new(const struct kv_tables *tables, raft_index revision, struct key_span keys);
 /* Returns a cursor that reads a range in descending order. The tables must support
