@@ -14,8 +14,8 @@
 
 /* Default of -join-timeout: the maximum time for joining or forming a cluster. */
 #define JOIN_TIMEOUT_MS 30000
-/* Maximum of the default heartbeat interval, which is derived from the election timeout. Heartbeats
- * are nearly all the work of idle members. */
+/* Upper bound of the default heartbeat interval, which is otherwise a third of the election
+ * timeout. Heartbeats are nearly all the work of idle members. */
 #define HEARTBEAT_DEFAULT_MAX_MS 100
 /* Maximum of the default -history-size, which is derived from -max-db-size. */
 #define HISTORY_DEFAULT_MAX_BYTES ((uint64_t)1 << 30)
@@ -37,9 +37,9 @@
 /* Maximum value of -backup-keep, -backup-keep-daily and -backup-keep-weekly. The limit exists
  * because each new backup, and each GET /backups, reads the whole backup directory. */
 #define BACKUP_KEEP_MAX 10000
-/* Number of entries after which raftexample, the sample key-value server of etcd's Raft library,
- * takes a snapshot. It keeps as many entries afterwards. raftd can imitate that program
- * (base/profile.h), and -log-max-entries then defaults to twice this number. */
+/* Number of entries after which raftexample takes a snapshot, and also the number of entries that
+ * it keeps afterwards. raftexample is the sample key-value server of etcd's Raft library. When
+ * raftd imitates it (base/profile.h), -log-max-entries defaults to twice this number. */
 #define RAFTEXAMPLE_SNAPSHOT_ENTRIES 10000
 
 _Static_assert(JOIN_ATTEMPT_MS < JOIN_TIMEOUT_MS, "a join that times out is tried again");
@@ -55,9 +55,9 @@ _Static_assert(OPTIONS_JOIN_MAX > RAFT_MEMBERS_MAX * ADDRESS_MAX, "a list has sp
  * wait lets that cluster's leader make contact before clients write to the wrong cluster. A member
  * that is started as etcd waits for an election timeout instead. */
 #define START_LISTEN_MS 500
-/* A leader can ask a newly started server that has no data to join its cluster. That server then
- * closes the single-member cluster that it has created, and joins. It pauses for this long before
- * closing, so that its response can reach the leader. */
+/* Pause before a server acts on an invitation, so that its response can reach the inviting leader.
+ * A leader can invite a newly started server that has no data to join its cluster. After the pause,
+ * that server closes the single-member cluster that it has created, and joins. */
 #define START_INVITED_MS 50
 /* Maximum size of the file of environment variables that -env-file names. */
 #define ENV_FILE_MAX_BYTES (1 << 20)

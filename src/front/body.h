@@ -35,7 +35,7 @@ int http_body_receive(struct http_request *r, uint64_t limit);
  * this function. */
 int http_body_read(struct http_request *r, uint64_t offset, void *out, size_t size, size_t *got);
 
-/* These receive the pending body of a deferred request without blocking. First call
+/* These functions receive the pending body of a deferred request without blocking. First call
  * http_body_request. Then call http_body_gather from the request's `advance` callback (struct
  * http_deferral), until it returns true. It returns true only once: when the body is no longer
  * pending, or is longer than `limit` bytes. */

@@ -14,7 +14,8 @@
 
 /* Maximum time for which a client may pause in the middle of a request or response. */
 #define HTTP_STALL_MS 10000
-/* Replaces HTTP_STALL_MS while the server is short of workers, descriptors or memory. */
+/* Maximum time for which a client may pause while the server is short of workers, descriptors or
+ * memory. It then applies instead of HTTP_STALL_MS. */
 #define HTTP_PRESSED_MS 2000
 /* Maximum time for which a client may stop reading an open-ended response, such as a watch. */
 #define HTTP_STREAM_STALL_MS 30000
@@ -137,10 +138,10 @@ _Static_assert(RESPONSE_SMALL_BYTES < RESPONSE_THREAD_BUFFER_BYTES, "a small ans
 /* Maximum time for which a claim waits for memory before its request is rejected. It is less than
  * the 5 s after which etcdctl gives up. */
 #define MEMORY_WAIT_MS 3000
-/* While other claims are waiting, a client may hold its claim only for a limited time. The limit is
- * HTTP_STALL_MS if the client is sending, or HTTP_STREAM_STALL_MS if it is reading. The limit is
- * extended by 1 ms for each MEMORY_BYTES_A_MS bytes transferred, that is, by one second per
- * megabyte. */
+/* Number of transferred bytes that let a client hold its claim for 1 ms longer, which makes one
+ * second per megabyte. The time for holding a claim is limited only while other claims are waiting.
+ * The base limit is HTTP_STALL_MS if the client is sending, or HTTP_STREAM_STALL_MS if it is
+ * reading. */
 #define MEMORY_BYTES_A_MS 1000
 /* Minimum duration of a series of rejected claims for which the member reports a condition. */
 #define MEMORY_REFUSALS_PERSIST_MS 10000

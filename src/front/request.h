@@ -182,9 +182,9 @@ bool http_request_is_in_worker(const struct http_request *r);
 bool http_request_has_client(const struct http_request *r);
 /* Returns the number of bytes received for the request so far, including the head. */
 uint64_t http_request_received_bytes(const struct http_request *r);
-/* Returns the estimated time by which a slow client will have read the output that waits in its own
- * socket buffer. Until then, a lack of progress does not mean that the client has stalled. The
- * estimate is updated four times per second. */
+/* Returns the time until which a slow client is assumed to be reading output that has already
+ * reached its own socket buffer. Until then, a lack of progress does not mean that the client has
+ * stalled. The estimate is updated four times per second. */
 uint64_t http_request_reading_until_ms(const struct http_request *r);
 
 /* Ends the current step, and runs `step` in a worker as soon as one is free. If no descriptor is

@@ -45,10 +45,10 @@ void stream_send_last(struct stream *s, struct view piece);
 void stream_abort(struct stream *s);
 
 /* Returns whether the pushers can take another batch. If they cannot, the caller should delay
- * producing pieces. A piece produced now would only wait in memory. If a watch produces its piece
- * later, that piece can also carry the changes of the meantime. */
+ * producing pieces, which would only wait in memory. The delay also lets a watch include newer
+ * changes in the same piece. */
 bool pushers_have_capacity(const struct pushers *all);
-/* These send the current batch although it is not full. A full batch goes to the pushers
+/* These functions send the current batch before it is full. A full batch goes to the pushers
  * automatically. pushers_send passes the batch to a pusher. pushers_send_here sends it from the
  * event loop, which saves a thread switch. */
 void pushers_send_here(struct pushers *all);

@@ -27,9 +27,9 @@ bool link_is_open(const struct link *l);
 
 /* Copies the secret for use in later connections. A new link has no secret. */
 void link_set_secret(struct link *l, const struct secret *secret);
-/* Sets a description of the member that this end expects to reach. If the other end belongs to
- * another cluster, link_open sends it this description, so that it can detect that it has taken a
- * member's address. *e is not copied, and must outlive the link. */
+/* Sets a description of the member that this end expects to reach. If a server of another cluster
+ * responds instead, link_open sends this description to that server. The server can then detect
+ * that it occupies the expected member's address. *e is not copied, and must outlive the link. */
 void link_set_expectation(struct link *l, const struct expectation *e);
 
 /* Connects, sends the hello and waits for the welcome. Any error closes the link. On ERR_REFUSED,
@@ -53,9 +53,9 @@ uint32_t link_round_trip_us(const struct link *l);
  * has sent a refusal in the meantime. Any error closes the link. */
 int link_send(struct link *l, enum frame_type type, struct iovec *parts, int count, int timeout_ms,
               struct refusal *refusal);
-/* These split link_send into two calls. link_send_now does not block, and returns LINK_UNSENT if
- * the socket did not accept everything. The parts must then stay unchanged until link_send_rest has
- * sent the rest. */
+/* These functions split link_send into two calls. link_send_now does not block, and returns
+ * LINK_UNSENT if the socket did not accept everything. The parts must then stay unchanged until
+ * link_send_rest has sent the rest. */
 #define LINK_UNSENT 1
 int link_send_now(struct link *l, enum frame_type type, struct iovec *parts, int count, struct refusal *refusal);
 int link_send_rest(struct link *l, int timeout_ms, struct refusal *refusal);

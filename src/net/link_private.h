@@ -45,8 +45,9 @@ struct link {
     struct welcome welcomed; /* the last welcome that this end received */
     struct checksum_stream *checksum;
     struct secret secret; /* the secret for the next connection */
-    /* How often the other end has refused this end's key. A secret may have several keys, and this
-     * number, modulo the number of keys, selects the key for the next connection. */
+    /* The number of times that the other end has refused this end's key. It selects which of the
+     * secret's keys the next connection uses: the index is this number modulo the number of
+     * keys. */
     unsigned keys_refused;
     struct mac in_mac, out_mac;
     bool authenticated; /* true while frames are authenticated with in_mac and out_mac */

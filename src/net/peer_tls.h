@@ -28,9 +28,9 @@ int peer_tls_load(struct peer_tls_options *o, const char *peer, struct tls_conte
 void peer_tls_use(struct tls_context *c);
 bool peer_tls_is_enabled(void);
 
-/* These start TLS on `fd` with the peer credentials, as the connecting or the accepting end. The
- * accepting end learns the peer's host only from the peer's first message, and must then call
- * peer_tls_check_address. */
+/* These functions start TLS on `fd` with the peer credentials, as the connecting or the accepting
+ * end. The accepting end learns the peer's host only from the peer's first message, and must then
+ * call peer_tls_check_address. */
 struct tls *peer_tls_connect(int fd, const char *host);
 struct tls *peer_tls_accept(int fd);
 /* Returns ERR_PERMISSION unless the other end's certificate names the host of `address`

@@ -24,7 +24,7 @@ struct socket_wait {
     uint64_t until_ms;
     int wake;
 };
-/* Until_ms of a wait without a time limit. */
+/* The value of socket_wait.until_ms for a wait without a time limit. */
 #define SOCKET_FOREVER UINT64_MAX
 /* Returns limits for a wait that ends after timeout_ms, or never if timeout_ms is negative. */
 struct socket_wait socket_wait_for(int timeout_ms, int wake);
@@ -56,7 +56,7 @@ int socket_await(int fd, short events, struct socket_wait w);
  * IPv4 notation, even on an IPv6 socket. */
 struct socket_peer {
     char ip[ADDRESS_IP_MAX];
-    /* IP:PORT. */
+    /* The address in the form IP:PORT. */
     char address[ADDRESS_IP_MAX + sizeof "[]:65535"];
 };
 void socket_find_peer(int fd, struct socket_peer *out);

@@ -85,9 +85,8 @@ _Static_assert(SERVICE_RENEWAL_FREE_BYTES < KV_RESERVE_MIN, "the store's reserve
 /* Interval at which the only voter of a cluster checks, at startup, whether it has become the
  * leader. */
 #define NODE_LEAD_POLL_MS 1
-/* At startup, a new cluster waits briefly for connections from an older cluster
- * (state/split_brain.h). This is the interval at which it checks for a shutdown request
- * meanwhile. */
+/* Interval at which a new cluster checks for a shutdown request while it waits at startup. That
+ * brief wait is for connections from an older cluster (state/split_brain.h). */
 #define NODE_LISTEN_POLL_MS 10
 /* Minimum interval at which the main thread checks which conditions hold, in order to record them
  * as events. A condition that holds for less time may not appear in GET /events. */

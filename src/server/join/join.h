@@ -27,8 +27,8 @@ struct join_request {
     const char *name, *client, *peer;
     enum profile profile;
     bool learner;
-    /* True if the server waits until a member with its name has been added. The request is then
-     * retried after any error except SERVICE_CONFLICT. */
+    /* True if this server must wait until someone has added a member with its name to the cluster.
+     * The join request is then retried after any error except SERVICE_CONFLICT. */
     bool waits;
     /* True if a leader has invited this server to join. The server then keeps its ID, because that
      * leader is waiting for a server with that ID. */
@@ -46,8 +46,9 @@ struct join_request {
     /* A checksum of etcd's --initial-cluster-token, or 0. join_poll_others ignores targets that
      * have a different checksum. */
     uint32_t cluster_token;
-    /* A target that is in no cluster yet must have been started with this -cluster list. NULL
-     * accepts any list. */
+    /* The -cluster list that this server expects of the other servers that form the cluster. A
+     * target that is in no cluster yet must have been started with this list. NULL accepts any
+     * list. */
     const char *forming;
     bool bootstraps;    /* true if this server is the first in the -cluster list */
     bool (*stop)(void); /* called between attempts; a true result ends the call with ERR_STOPPED */
@@ -80,8 +81,8 @@ struct joined {
 int join_run(const struct join_request *j, struct joined *out, struct why *why);
 
 /* The identity of another server, as join_identify obtains it. If the identity is unknown, `id` is
- * 0 and *why has the reason. `name` and `peer` may be "", and `peer` is always "" for a server of
- * an earlier version. */
+ * 0, and join_identify reports the reason in its argument `why`. `name` and `peer` may be "", and
+ * `peer` is always "" for a server of an earlier version. */
 struct join_self {
     /* The newest protocol version that the server supports; 0 if not reported. */
     uint64_t protocol;
@@ -90,9 +91,9 @@ struct join_self {
     raft_id id;
     char name[MEMBER_NAME_MAX], peer[ADDRESS_MAX];
     struct address at; /* the address that responded; with peer TLS, the server's peer port */
-    /* True if the server is in no cluster, and its -cluster list equals the argument `forming` of
-     * join_identify. A NULL argument matches any list. If this field is false, *why has the
-     * reason. */
+    /* True if the server is in no cluster, and has the expected -cluster list. The expected list is
+     * join_identify's argument `forming`, where NULL matches any list. If this field is false,
+     * join_identify reports the reason in its argument `why`. */
     bool free;
     /* True if the server would reject an invitation to join another cluster. Earlier versions do
      * not report this. */

@@ -17,8 +17,8 @@
 #define SERVICE_IDENTITY_MS 1000
 /* Timeout for the other members' responses to a query for their activity (service_survey.h). */
 #define SERVICE_SURVEY_MS 2000
-/* A server without client data can be invited to join another cluster. Before it accepts, it waits
- * at most this long for its own requests in progress to end. */
+/* Maximum time for which an invited server waits for its requests in progress to end, before it
+ * accepts the invitation. A server without client data can be invited to join another cluster. */
 #define SERVICE_SETTLE_MS 500
 
 _Static_assert(SERVICE_IDENTITY_MS < SERVICE_DEADLINE_MS, "a server that stays silent leaves time to add it");
@@ -48,8 +48,8 @@ _Static_assert(SERVICE_IDENTITY_MS < SERVICE_DEADLINE_MS, "a server that stays s
 /* Interval at which an invited server checks whether its requests in progress have ended. */
 #define SERVICE_SETTLE_POLL_MS 5
 
-/* A large write that waits for space pauses between attempts. The pause is this multiple of the
- * time that preparing one attempt takes. */
+/* Length of the pause between the attempts of a large write that waits for space, as a multiple of
+ * the time that it takes to prepare one attempt. */
 #define SERVICE_SPACE_PAUSE_FACTOR 4u
 /* Maximum pause between the attempts of a large write that waits for space. */
 #define SERVICE_SPACE_PAUSE_MAX_US 500000u

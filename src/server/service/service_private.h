@@ -13,14 +13,15 @@ bool service_has_applied_join(const struct shared *s);
 bool service_has_applied_own_term(const struct shared *s);
 /* If this member is the leader, waits until it has applied an entry of the current term. */
 void service_await_own_term(struct node *n, raft_time until);
-/* The users have a version number, which increases with each change to them. A thread records the
- * version against which it has checked its client's permissions, by calling
- * service_auth_vouch_for_thread. service_vouched_version returns that version for the current
- * thread, or SERVICE_OF_NO_CLIENT if the thread has recorded none. */
+/* service_vouched_version returns the version of the user table against which the current thread
+ * has checked its client's permissions. The version increases with each change to the users, and a
+ * thread records it with service_auth_vouch_for_thread. The result is SERVICE_OF_NO_CLIENT if the
+ * thread has recorded none. */
 #define SERVICE_OF_NO_CLIENT UINT64_MAX
 uint64_t service_vouched_version(void);
-/* Returns whether a client's permissions must be checked again, because they were checked against
- * `version` of the users and an earlier leader has made a newer change to the users. */
+/* Returns whether a client's permissions must be checked again. `version` is the version of the
+ * user table against which they were checked. The result is true if an earlier leader has changed
+ * the users after that version. */
 bool service_permissions_are_outdated(const struct shared *s, uint64_t version);
 /* Returns SERVICE_OK if this member is the leader and accepts proposals. Otherwise it returns the
  * error code for the client. */

@@ -48,8 +48,8 @@ struct backup_schedule {
 void backup_schedule_init(struct backup_schedule *b, raft_time now, raft_time every_ms);
 /* Resumes the schedule after startup. `age_ms` is the age of the newest file. */
 void backup_schedule_resume(struct backup_schedule *b, raft_time now, uint64_t age_ms);
-/* Records that the backup that was due exists: the newest file has the state that the store had at
- * the time `began`. */
+/* Records that the scheduled backup is no longer due, because the newest file is up to date.
+ * `began` is the time at which the store had the same content as that file. */
 void backup_schedule_met(struct backup_schedule *b, raft_time began);
 void backup_schedule_failed(const struct backup_schedule *b, raft_time now, struct backup_attempts *attempts);
 

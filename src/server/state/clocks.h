@@ -22,16 +22,17 @@ struct peer_clock {
 };
 
 struct clocks {
-    /* True if enough clocks of other voters are known to form a majority without this member. Only
-     * then are the two offsets below valid. A majority have an offset of at most
-     * `latest_offset_ms`, and a majority have an offset of at least `earliest_offset_ms`. */
+    /* True if this member knows the clocks of so many other voters that those alone form a
+     * majority. Only then are the two offsets below valid. They are bounds on the offsets of those
+     * clocks (struct peer_clock): a majority of the voters have an offset of at most
+     * `latest_offset_ms`, and a majority have one of at least `earliest_offset_ms`. */
     bool has_majority;
     int64_t latest_offset_ms, earliest_offset_ms;
 
     /* The cluster's time minus the monotonic clock, at the last call of clocks_steady_ms. */
     int64_t watched_offset_ms;
-    /* When clocks_steady_ms last saw the cluster's time jump, or else when it was first called. It
-     * is 0 before the first call. */
+    /* The time of the last jump in the cluster's time that clocks_steady_ms has seen. If there has
+     * been no jump, it is the time of that function's first call. It is 0 before the first call. */
     raft_time steady_since;
 };
 

@@ -49,9 +49,10 @@ struct format_upgrade {
 bool format_upgrade_is_within_window(const struct shared *s);
 /* Returns whether the store is not empty and has a format older than the window. */
 bool format_upgrade_has_old_store(const struct shared *s);
-/* Returns whether the peer that sent the hello (handshake) `h` must be rejected as too old. That is
- * the case if, as far as this member can tell, the peer runs an earlier release and its format is
- * older than the window. The function then also raises a condition with the remedy. */
+/* Returns whether a peer must be rejected as too old. `h` is the peer's hello, the first frame of
+ * its handshake. A peer is too old if it runs an earlier release and, as far as this member can
+ * tell, its format is older than the upgrade window. The function then also raises a condition that
+ * states the remedy. */
 bool format_upgrade_refuses_as_too_old(struct shared *s, const struct hello *h);
 
 /* format_upgrade_due returns the time at which the timer task must call format_upgrade_poll. That

@@ -1,5 +1,6 @@
-/* history_conditions.h -- the conditions by which a leader warns that an undo may fail when it is
- * needed: the history is short or about to be trimmed, or a clock is wrong. */
+/* history_conditions.h -- the conditions that concern the history. A leader reports them to warn
+ * that a later undo may fail, because the history is short, the history is about to be trimmed, or
+ * a clock is wrong. */
 #ifndef SERVER_STATE_HISTORY_CONDITIONS_H
 #define SERVER_STATE_HISTORY_CONDITIONS_H
 

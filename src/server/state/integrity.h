@@ -38,20 +38,20 @@ struct peer;
 struct reported_hash {
     raft_term term; /* the term of the report; reports from older terms are ignored */
     bool compared;
-    /* The log index at which the peer's hash (`theirs`) and this member's hash (`ours`) were
-     * compared. Members keep the hashes of certain indexes, called checkpoints, for longer than the
-     * others. If the same difference already existed at an older checkpoint, these fields describe
-     * that checkpoint. */
+    /* `index` is the log index at which the peer's hash, `theirs`, was compared with this member's
+     * hash, `ours`. If the hashes already had the same difference at an older checkpoint, the three
+     * fields describe that checkpoint instead. A checkpoint is an index whose hash the members keep
+     * for longer than usual. */
     raft_index index;
     uint64_t theirs, ours;
-    /* The newest index at which the hashes were compared. Their difference, `theirs` - `ours`, was
-     * the same there as at `index`. */
+    /* The newest index at which the two hashes were compared. At that index they differed by the
+     * same amount as `theirs` and `ours` do. */
     raft_index last;
     /* The oldest index at which the hashes are known to have had this same difference. */
     raft_index from;
-    /* This array has one element for each other peer, in the order of shared.peers. It holds the
-     * first index since `from` at which that peer's hash was found to equal this member's. It is 0
-     * if there has been no such index. */
+    /* For each other peer, the first index since `from` at which that peer's hash was found to
+     * equal this member's hash, or 0 if there is none. The elements are in the order of
+     * shared.peers. */
     raft_index agreed[RAFT_MEMBERS_MAX];
     /* The number of consecutive reports whose hash differed from this member's. */
     unsigned apart;

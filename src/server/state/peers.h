@@ -55,8 +55,8 @@ struct peer {
     raft_time heard_at;
     /* When this member last began to transfer leadership to the peer, or 0 (successor.h). */
     raft_time transfer_began_at;
-    /* True if `address` was found by querying the servers in -join or -cluster (join.c). The flag
-     * is cleared when the peer does not respond at that address. */
+    /* True if the seeker task (join/seeker.c) has found `address` by querying the servers in -join
+     * or -cluster. The flag is cleared when the peer does not respond at that address. */
     bool found;
     /* When to send the peer a hello with this member's new address. Written by the sender. */
     raft_time greet_at;
@@ -118,10 +118,10 @@ bool peers_must_greet(const struct shared *s);
  * waiting for a configuration entry. Otherwise, if one of two members has moved, they could not
  * elect the leader that has to commit that entry. */
 void peers_record_hello(struct shared *s, const struct hello *h);
-/* Records the server that a peer has named in its response to this member's hello. The peer names
- * its leader or, if it knows none, a voter. If this member does not know the named server, or knows
- * it at another address, it also sends that server a hello. The call has no effect unless
- * peers_must_greet is true. */
+/* Records a server that a peer has named in its response to this member's hello. That server is the
+ * peer's leader or, if the peer knows no leader, some voter. This member then also sends that
+ * server a hello, if it did not know the server or knew it at another address. The call has no
+ * effect unless peers_must_greet returns true. */
 void peers_record_leader(struct shared *s, raft_id leader, const char *address);
 /* Records that the member `id` has responded at an address that is not in the configuration. Unless
  * the member is connected, it is contacted at that address. If it does not respond there

@@ -65,9 +65,10 @@ struct request {
     bool renews;
     struct request_batch *batch; /* the batch that the request is in or was sent with, or NULL */
     struct entry *entry;         /* a write's entry, until it is proposed */
-    /* A batch is sent only when some thread releases the mutex. To ensure that this happens, one
-     * request of the batch has this field set: its thread must lock and unlock the mutex at this
-     * time, in microseconds. The field is 0 if another request's thread is responsible. */
+    /* The time, in microseconds, at which this request's thread must lock and unlock the mutex.
+     * That ensures that the request's batch is sent, because a batch is sent only when some thread
+     * releases the mutex. One request in each batch has this field set, and it is 0 in the
+     * others. */
     _Atomic uint64_t poll_at;
     struct request_times times;
     struct command_result result;
@@ -107,8 +108,9 @@ struct request_batch {
      * yet. */
     uint64_t since;
     unsigned under_way; /* the number of requests that have been sent and have not ended */
-    /* The number of clients that the batch waits for, times 16 (BATCH_EXPECTED_UNIT). It is a
-     * moving average of the number of clients that wait at the same time. */
+    /* The number of clients that the batch waits for, as a fixed-point number in sixteenths
+     * (BATCH_EXPECTED_UNIT). It is a moving average of the number of clients that wait at the same
+     * time. */
     unsigned expected;
     unsigned eventcount;
 };

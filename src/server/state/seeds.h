@@ -48,9 +48,9 @@ void seeds_record_silence(struct shared *s, unsigned position);
 const struct foreign_seed *seeds_find_foreign(const struct shared *s);
 /* Returns whether raftd restore created this cluster, and it has had no other member since. */
 bool seeds_is_restored_alone(const struct shared *s);
-/* Returns whether key requests must wait because this member was restored alone and has not queried
- * each seed yet. The wait ensures that, of two restored members that can reach each other, at most
- * one ever accepts a write. */
+/* Returns whether key requests must wait until this member has queried each seed. They wait only if
+ * raftd restore created the cluster and it has had no other member since. The wait ensures that, of
+ * two restored members that can reach each other, at most one ever accepts a write. */
 bool seeds_delay_keys(const struct shared *s);
 bool seeds_refuse_keys(const struct shared *s);
 bool seeds_other_cluster_serves(const struct shared *s);

@@ -104,9 +104,10 @@ struct space {
     struct space_promises promises; /* updated by the thread that adds an entry to the log */
     /* The first entry that was added to `promises` since startup, or 0 if there is none. */
     raft_index first_promised;
-    /* kv_cost_complete starts with a worst-case estimate of the pages that an entry copies. If that
-     * estimate is at most this many bytes, it reads no keys to refine it. This field is read
-     * without the mutex. */
+    /* The number of bytes of copied pages that is too small to be worth a precise estimate.
+     * kv_cost_complete first makes a worst-case estimate of the pages that an entry copies. It
+     * reads keys to refine that estimate only if the estimate exceeds this value. This field is
+     * read without the mutex. */
     _Atomic uint64_t negligible;
 
     /* The snapshotter task measures the free disk space every second, and passes the result to
@@ -125,7 +126,8 @@ struct space {
      * write of the term and vote has itself failed. */
     raft_time retry_save_at;
 
-    /* When the applier retries after the store, or a snapshot, found no space; 0: not failing. */
+    /* When the applier retries after the store, or a snapshot, has run out of space. It is 0 if no
+     * such retry is pending. */
     raft_time retry_apply_at;
     /* The maximum number of entries in a store transaction; 0: no limit. It is 1 after the store
      * has run out of space, and doubles with each successful commit. */

@@ -54,8 +54,8 @@ struct surveys {
  * after a restart. A late response to a survey from before the restart therefore matches no new
  * survey. */
 uint64_t surveys_begin(struct shared *s, uint64_t now_us);
-/* Returns the slot of `member` if the survey `number` of that member has an outcome, such as a
- * response or a failure, and otherwise NULL. */
+/* Returns the slot of `member` once the survey `number` has an outcome for that member, such as a
+ * response or a failure. Returns NULL until then. */
 const struct survey_slot *surveys_heard(const struct shared *s, raft_id member, uint64_t number);
 void surveys_end(struct shared *s);
 

@@ -35,9 +35,9 @@
  * pause, the throughput of large updates drops by a twelfth and their p99 latency rises by a
  * fifth. */
 #define APPLY_FOLLOWER_MS 10
-/* The decider task computes the results of simple writes before the applier has applied them. This
- * is the maximum number of entries by which the decider may be ahead. The limit is needed because
- * listings have to wait until the applier has caught up. */
+/* Maximum number of entries by which the decider task may be ahead of the applier. The decider
+ * computes the results of simple writes before the applier has applied them. The limit is needed
+ * because listings have to wait until the applier has caught up. */
 #define DECIDED_MAX 2048u
 /* Maximum size of the entries by which the decider may be ahead of the applier, in bytes. */
 #define DECIDED_BYTES_MAX (1u << 20)
@@ -47,14 +47,15 @@
 /* Age at which the store's LMDB transaction is committed even if the applier is busy. Delaying the
  * commit saves most of the disk I/O when the same keys change repeatedly. */
 #define COMMIT_MS 500
-/* After a scan (a read of several keys) has had to wait for an LMDB commit, this age temporarily
- * replaces COMMIT_MS. That halves the p99 latency of repeated listings during small writes. */
+/* A lower age at which the store's LMDB transaction is committed. It applies instead of COMMIT_MS
+ * for a while after a scan (a read of several keys) has had to wait for a commit. That halves the
+ * p99 latency of repeated listings during small writes. */
 #define COMMIT_SCANNING_MS 10
 /* Time for which COMMIT_SCANNING_MS stays in effect after a scan has had to wait. */
 #define COMMIT_SCANNING_PERIOD_MS 200
-/* The store's transaction is also committed once its dirty pages are estimated to take this many
- * bytes of memory. A store of ten thousand small values stays below this limit and the next one, so
- * its commits are triggered by COMMIT_MS. */
+/* Estimated bytes of dirty pages in memory at which the store's transaction is committed. A store
+ * of ten thousand small values stays below both this limit and COMMIT_HISTORY_BYTES, so its commits
+ * are triggered by COMMIT_MS. */
 #define COMMIT_BYTES (8u << 20)
 /* The store's transaction is also committed once the history that it adds is estimated to take this
  * many bytes of memory. */
@@ -92,9 +93,9 @@ _Static_assert(COMMIT_BYTES / COMMIT_VALUE_COPIES + APPLY_BYTES_MAX + DECIDED_BY
 /* A thread that releases the mutex may send a due message itself, instead of waking the sender
  * task. This is the maximum size of such a message, in bytes. */
 #define SEND_NOW_BYTES_MAX (32u << 10)
-/* After sending entries, a sender checks for new messages again after this delay. By then the
- * entries are probably committed, and the peer must be sent the new commit index unless further
- * entries carry it. */
+/* Delay after which a sender that has sent entries checks for new messages. By then the entries are
+ * probably committed. The sender must then send the new commit index, unless further entries carry
+ * it. */
 #define SENDER_POLL_MS 2
 /* A member whose address has changed announces the new address at this interval, until all members
  * know that address. */
@@ -176,8 +177,8 @@ _Static_assert(RECORD_KEY_MAX < COMMAND_PART_MAX / EXPIRER_KEYS_MAX, "an entry h
 #define RETAINER_AGE_POLLS 60u
 /* Maximum interval between the retainer's checks for history that is older than -history-time. */
 #define RETAINER_AGE_POLL_MS 60000u
-/* A history that exceeds its size limit is trimmed to 1/N below that limit, where N is this value.
- * The margin keeps compaction entries rare. */
+/* A history that exceeds its size limit is trimmed until it is below that limit by a margin. The
+ * margin is the limit divided by this number, and keeps compaction entries rare. */
 #define RETAINER_SLACK_PART 16u
 /* Time for which a revision is kept if its changes alone exceed the history's size limit. */
 #define RETAINER_OVERSIZE_MS 3600000u
@@ -212,7 +213,8 @@ _Static_assert(RECORD_KEY_MAX < COMMAND_PART_MAX / EXPIRER_KEYS_MAX, "an entry h
 #define BACKUP_COMMAND_STOP_MS 200u
 /* Size of one read of the output of -backup-command, in bytes. */
 #define BACKUP_COMMAND_PIECE_BYTES 4096u
-/* Maximum number of reads of the command's output in one check. So many reads empty a full pipe. */
+/* Maximum number of reads of the command's output in one check. This many reads suffice to empty a
+ * full pipe. */
 #define BACKUP_COMMAND_PIECES_MAX 16u
 /* Maximum number of bytes of the command's last output line that are kept for an error message. */
 #define BACKUP_COMMAND_LINE_SIZE 200u
