@@ -91,14 +91,15 @@ _Static_assert(UNDO_IN_TEXT_MAX <= UNDO_NAMED_MAX, "the sentence names the first
 
 /* Maximum number of bytes of an invalid permission that the error message quotes. */
 #define USERS_WORD_QUOTED_BYTES 40
-/* Each member reports to the others when each user last sent it a request (users/last_uses.h). This
- * is the maximum number of users in such a report. The most recently active users come first. */
+/* Maximum number of users in a member's report of last requests. The report tells the other members
+ * when each user last sent this member a request (users/last_uses.h). The most recently active
+ * users come first. */
 #define LAST_USES_MAX 10000
 /* Number of bytes that each user takes in a report of last requests. */
 #define LAST_USE_BYTES 40
-/* While a user's token is being replaced (rotated), the old token is still valid, and a member also
- * reports its last use. The member does so for at most this many users. For any further users,
- * every request counts as a use of the old token. */
+/* Maximum number of users for which a member reports the last use of an old token. An old token is
+ * one that is being replaced (rotated) and is still valid. For any further users, every request
+ * counts as a use of the old token. */
 #define OLD_TOKEN_USES_MAX 2000
 
 _Static_assert((LAST_USES_MAX + OLD_TOKEN_USES_MAX) * LAST_USE_BYTES < SURVEY_RESPONSE_MAX_BYTES / 2,
@@ -111,9 +112,9 @@ _Static_assert((LAST_USES_MAX + OLD_TOKEN_USES_MAX) * LAST_USE_BYTES < SURVEY_RE
 /* The lists of clients, users and prefixes are ranked in three ways: by requests, by bytes and by
  * time. This many of the top rows are kept from each ranking. */
 #define ACTIVITY_HEAVIEST_MAX 50
-/* Before a leader lists its leases for /activity, it confirms its leadership with a quorum. This is
- * the timeout for that confirmation. A leader without a quorum thus still responds to /activity in
- * time, but omits the leases. */
+/* Timeout for a leader to confirm its leadership with a quorum, before it lists its leases for
+ * /activity. A leader without a quorum thus still responds to /activity in time, but omits the
+ * leases. */
 #define ACTIVITY_BARRIER_MS (SERVICE_SURVEY_MS / 2)
 
 _Static_assert(SLOW_REQUESTS_KEPT <= ACTIVITY_ROWS_MAX, "the list has space for all slow requests of a member");

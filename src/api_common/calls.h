@@ -33,9 +33,9 @@ struct call {
 struct calls {
     struct node *node;
     struct loop *loop;
-    /* The result buffer that all calls share. result->stamp, which names the member and its leader,
-     * is written when calls begin. A call that succeeds at its first attempt updates only
-     * stamp.index. */
+    /* The result buffer that all calls share. Its field `stamp` identifies the member and its
+     * leader, and is filled in when calls begin. If a call succeeds at its first attempt, the only
+     * part of the stamp that it updates is stamp.index. */
     struct service_result *result;
     LIST_HEAD(call_list, call) open;
     /* The open calls that wait for a key to change (call_begin_wait). There may be thousands, so
@@ -49,7 +49,8 @@ struct calls {
 
     /* True if the event loop has read the store in its current iteration (calls_record_read). */
     bool has_read;
-    long disk_faults; /* the number of pages for which this thread has waited for the disk */
+    /* This thread's count of major page faults at the last check. */
+    long disk_faults;
     /* Until this time, reads of the store are expected to wait for the disk
      * (calls_store_is_cold). */
     uint64_t cold_until_ms;

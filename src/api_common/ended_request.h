@@ -60,10 +60,10 @@ enum outcome outcome_of_status(int http_status);
 #define NO_GRPC_CODE (-1)
 extern const char *const grpc_code_names[GRPC_CODES];
 
-/* Says whether a request, a stream or both have ended. Usually one HTTP or gRPC exchange, from its
- * headers to its status, is one request (ENDED_REQUEST). A LeaseKeepAlive stream, however, carries
- * many requests, which end separately (ENDED_REQUEST_IN_STREAM). The stream gets a single status
- * when it ends itself (ENDED_STREAM_OF_REQUESTS). */
+/* The unit that has ended: a request, a stream, or both at once. Usually one HTTP or gRPC exchange,
+ * from its headers to its status, is one request (ENDED_REQUEST). A LeaseKeepAlive stream, however,
+ * carries many requests, which end separately (ENDED_REQUEST_IN_STREAM). Such a stream gets a
+ * single status when the stream itself ends (ENDED_STREAM_OF_REQUESTS). */
 enum ended_unit { ENDED_REQUEST, ENDED_REQUEST_IN_STREAM, ENDED_STREAM_OF_REQUESTS };
 
 /* A finished request. Its pointers and views are valid only during request_ended. It never contains
@@ -91,7 +91,8 @@ struct ended_request {
     int grpc_code;     /* NO_GRPC_CODE if the request did not use the etcd API */
     uint64_t ended_us; /* by clock_now_us */
     uint64_t duration_us;
-    /* How the duration was divided among the disk, the majority, the store and so on. */
+    /* The parts of the duration that were spent waiting for the disk, for a majority of the
+     * members, for the store, and so on. */
     const struct time_spent *spent;
 };
 

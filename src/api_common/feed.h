@@ -53,8 +53,8 @@ struct watch {
     /* The position of the next change to deliver. It is more precise than `index`, because it may
      * be in the middle of a revision. */
     struct history_position next;
-    /* The last entry that may have a change for this watch, among those that the feed has
-     * examined. */
+    /* The index of the last entry that may have a change for this watch. Only the entries that the
+     * feed has examined are considered. */
     raft_index until;
     raft_index open; /* the entry whose changes the watch has received only in part, or 0 */
     /* The last log entry from which the watch has read a value, if that entry is larger than a
@@ -63,8 +63,8 @@ struct watch {
     raft_index large_entry;
     /* Identifies the change list that the watch is reading, by the index of its first entry. */
     raft_index list;
-    /* The offset of the next change to examine. It refers to the change list that `hold` keeps in
-     * memory if the watch is reading that list, and otherwise to the list that `list`
+    /* The offset of the next change to examine, within the change list that the watch is reading.
+     * That is either the list that `hold` keeps in memory, or else the one that `list`
      * identifies. */
     size_t offset;
     struct prefix_item by_prefix;
@@ -74,8 +74,8 @@ struct watch {
 
     /* A reference that keeps a partly read change list in memory (feed_private.h), or NULL. */
     struct hold *hold;
-    /* The change list that `hold` keeps has all of the watch's changes from this position
-     * onwards. */
+    /* The position from which `hold` covers this watch. The change list that `hold` keeps in memory
+     * has all of the watch's changes from that position onwards. */
     struct history_position held_from;
     LIST_ENTRY(watch) same_hold;
 

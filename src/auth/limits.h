@@ -64,8 +64,8 @@ _Static_assert(USERS_BASIC_MAX_BYTES % 4 == 0, "longer credentials are cut betwe
 #define LOGIN_CACHE_ROWS 2048u
 /* Number of cached passwords in each row. */
 #define LOGIN_CACHE_WAYS 8u
-/* Failed logins are counted in leaky buckets, and logins are throttled while their bucket is full.
- * This is the number of failures that fill a bucket. */
+/* Number of failed logins that fill a leaky bucket. Failed logins are counted in such buckets, and
+ * logins are throttled while their bucket is full. */
 #define LOGIN_FAILURES_BURST 10u
 /* Interval at which one failure drains from a bucket. */
 #define LOGIN_FAILURE_MS 1000u
@@ -81,9 +81,9 @@ _Static_assert(USERS_BASIC_MAX_BYTES % 4 == 0, "longer credentials are cut betwe
 
 /* ---- inactive users ---- */
 
-/* Users that were imported from an etcd without authentication cannot log in at first, and a
- * warning reports them (users_lockout). This is the maximum number of names that the warning lists.
- * So many fit even at their maximum length. Any further users are only counted. */
+/* Maximum number of names in the warning about inactive users (users_lockout). These users were
+ * imported from an etcd without authentication, and cannot log in at first. This many names fit in
+ * the warning even at their maximum length. Any further users are only counted. */
 #define LOCKOUT_NAMES_MAX 3u
 
 /* ---- inquiries: a member catches up before it rejects a client ---- */
@@ -97,9 +97,10 @@ _Static_assert(USERS_BASIC_MAX_BYTES % 4 == 0, "longer credentials are cut betwe
 
 /* ---- rate limits ---- */
 
-/* A "meter" records one user's consumption, and is idle if the user has no watches and no recent
- * requests. Idle meters are freed in occasional sweeps. If the last sweep left N meters, the next
- * sweep runs when there are 2 * N + THROTTLE_IDLE_METERS. */
+/* Number of additional meters that may accumulate between two sweeps that free idle meters. If the
+ * last sweep left N meters, the next sweep runs when there are 2 * N + THROTTLE_IDLE_METERS. A
+ * "meter" records one user's consumption, and is idle if the user has no watches and no recent
+ * requests. */
 #define THROTTLE_IDLE_METERS 256u
 /* A request that releases a lock or lease may exceed a rate limit (throttle.h). To allow for
  * retries, the same release is admitted up to this many times within THROTTLE_RELEASE_MS. */

@@ -61,9 +61,12 @@ bool throttle_take_request(struct throttle *t, struct throttled_user user, uint6
  * limit on written bytes, but only if it is admitted. */
 bool throttle_take_write(struct throttle *t, struct throttled_user user, uint64_t bytes, uint64_t now_ms,
                          struct exceeded_limit *exceeded);
-/* A meter records one user's consumption. throttle_open_watch counts a watch even if the user has
- * no limit, because a limit may be set while the watch is open. It sets *meter for
- * throttle_close_watch, or to NULL for a user without a name. */
+/* A meter is the record of one user's consumption.
+ *
+ * throttle_open_watch admits a watch, and counts it in the user's meter. It counts the watch even
+ * if the user has no limit, because a limit may be set while the watch is open. It sets *meter,
+ * which the caller later passes to throttle_close_watch. *meter is NULL for a user without a
+ * name. */
 struct meter;
 bool throttle_open_watch(struct throttle *t, struct throttled_user user, uint64_t now_ms, struct meter **meter,
                          struct exceeded_limit *exceeded);
@@ -77,8 +80,8 @@ struct throttled_release {
 };
 /* Admits and counts a release that throttle_take_write has rejected. Returns false if the same
  * release has just been admitted THROTTLE_RELEASE_TRIES times; the request then stays rejected.
- * That limit is needed because several copies of a request all appear to be releases if they all
- * read the key before the first one deletes it. */
+ * That limit is needed because a client may send many copies of a request at once. Each copy that
+ * reads the key before the key is deleted would count as a release. */
 bool throttle_take_release(struct throttle *t, struct throttled_user user, struct throttled_release release,
                            uint64_t now_ms);
 /* Counts `bytes` of a request body, which have arrived after throttle_take_write, against the

@@ -81,9 +81,9 @@ bool users_have_certificates(struct users *users);
 /* Returns whether authentication is disabled but clients need a certificate. In that mode, a token
  * cannot replace the certificate. */
 bool users_have_only_certificates(struct users *users);
-/* Returns how this member's options let clients log in: through a users file, or with certificates.
- * The store needs this information to reject a change that would remove the last administrator.
- * Include it in each user change that this member proposes. */
+/* Returns the ways of logging in that this member's options provide: a users file, and client
+ * certificates. The store needs this information to reject a change that would remove the last
+ * administrator. Include it in each user change that this member proposes. */
 struct auth_outside users_outside(struct users *users);
 /* Returns whether the change would leave only administrators that cannot log in, because the users
  * file shadows them or because they are inactive. The store would accept such a change, because it

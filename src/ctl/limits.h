@@ -19,9 +19,9 @@
 
 /* Maximum number of server addresses that raftctl accepts. */
 #define CLIENT_SERVERS_MAX 32
-/* Some requests, such as a status query, need no waiting on the member. The timeout for such a
- * request is at most -timeout divided by this number. That many unresponsive members can therefore
- * be tried within -timeout. */
+/* Number of unresponsive members that raftctl can try within -timeout. It applies to requests that
+ * a member serves without waiting, such as a status query. The timeout for one such request is at
+ * most -timeout divided by this number. */
 #define CLIENT_PROBES_PER_TIMEOUT 4
 /* Pause after raftctl has tried all servers without success, before it tries them again. */
 #define CLIENT_ROUND_PAUSE_US 100000
@@ -56,8 +56,8 @@ _Static_assert(RAFT_MEMBERS_MAX <= CLIENT_SERVERS_MAX, "all members of a cluster
 /* Maximum time to wait for the response to a large transaction, which the leader applies before it
  * responds. */
 #define LARGE_TXN_RESPONSE_MS 600000
-/* After a change, raftctl prints the command that would undo it, and first tests that command with
- * a dry run. This is the maximum time to wait for the dry run. */
+/* Maximum time to wait for the dry run of an undo. After a change, raftctl prints the command that
+ * would undo the change, and it first tests that command with such a dry run. */
 #define UNDO_OFFER_MS (SERVICE_DEADLINE_MS + SERVICE_READ_MS)
 /* Minimum time that raftctl waits for data while it downloads a backup. A member sends nothing
  * until it has written the whole backup to its own disk. */

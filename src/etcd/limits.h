@@ -33,7 +33,7 @@ _Static_assert(ETCD_REQUEST_KEYS_BYTES <= ETCD_REQUEST_MARGIN_BYTES,
 _Static_assert(OPTIONS_VALUE_SIZE_MAX + ETCD_REQUEST_MARGIN_BYTES < FRAME_QUEUE_MAX,
                "the largest request can be forwarded");
 
-/* A request may have this many bytes for each item that -max-txn-ops allows. Raising that option
+/* Bytes that a request may have for each item that -max-txn-ops allows. Raising that option
  * therefore raises the maximum size of a request, but at most to OPTIONS_VALUE_SIZE_MAX plus
  * ETCD_REQUEST_MARGIN_BYTES. */
 #define ETCD_REQUEST_BYTES_AN_ITEM (ETCD_REQUEST_BYTES / OPTIONS_TXN_OPS_DEFAULT)
@@ -73,9 +73,9 @@ _Static_assert(3 * ETCD_TXN_DEPTH_MAX < GATEWAY_DEPTH_MAX, "the gateway takes th
 
 /* ---- memory of RPCs ---- */
 
-/* Small RPCs and streams make no claim, so all RPCs together can hold more memory than the budget.
- * Once they exceed it by this many bytes, large requests and large responses to writes are accepted
- * only if they have a claim. */
+/* Bytes by which all RPCs together may exceed the budget before large messages need a claim. Beyond
+ * this limit, a large request, or a large response to a write, is accepted only if it has a claim.
+ * The budget can be exceeded at all because small RPCs and streams make no claim. */
 #define RPC_OVER_BUDGET_INPUT_BYTES (128u << 20)
 /* Maximum bytes by which all RPCs together may exceed the budget. Beyond it, all requests are
  * rejected. */
@@ -189,16 +189,17 @@ _Static_assert(FORWARD_DEPOSED_MS < FORWARD_DEADLINE_MS, "a write learns of a ne
  * all watches together may hold for revisions that they have not finished collecting. */
 #define WATCH_PARTIAL_BYTES_MAX (8u << 20)
 
-/* A watch works in "turns", between which the event loop serves other clients. This is the maximum
- * number of revisions that a watch processes in one turn. Skipping a series of changes to unwatched
- * keys counts as one revision. */
+/* Maximum number of revisions that a watch processes in one time slice. A watch works in time
+ * slices (TURN in these names), and the event loop serves other clients between them. Skipping a
+ * series of changes to unwatched keys counts as one revision. */
 #define WATCH_TURN_STEPS_MAX 64u
-/* Maximum number of changed keys that a watch processes in one turn, within a large revision. */
+/* Maximum number of changed keys that a watch processes in one time slice, within a large
+ * revision. */
 #define WATCH_TURN_CHANGES_MAX 4096u
-/* Maximum output of a watch in one turn, while memory is plentiful. */
+/* Maximum output of a watch in one time slice, while memory is plentiful. */
 #define WATCH_LONG_TURN_BYTES (1u << 20)
-/* Maximum output of a watch in one turn, while memory is scarce. It is lower because the output of
- * two turns stays in memory if a client stops reading. */
+/* Maximum output of a watch in one time slice, while memory is scarce. It is lower because the
+ * output of two time slices stays in memory if a client stops reading. */
 #define WATCH_SHORT_TURN_BYTES RPC_UNSENT_MAX_BYTES
 /* Memory counts as scarce for watches once all RPCs together hold this many bytes. */
 #define WATCH_AMPLE_HELD_BYTES (8u << 20)

@@ -30,8 +30,9 @@
 struct exchange;
 typedef void exchange_step(struct exchange *x);
 
-/* The reason why a request may administer a cluster that requires credentials: its user has the
- * admin permission, or its sender knows the cluster secret. Such requests are logged. */
+/* The privilege by which a request may administer a cluster that requires credentials. Either its
+ * user has the admin permission, or its sender knows the cluster secret. Such requests are
+ * logged. */
 enum privilege { PRIVILEGE_NONE, PRIVILEGE_ADMIN, PRIVILEGE_SECRET };
 
 /* A permission that a request needs, for one key or for a prefix. */
@@ -87,8 +88,8 @@ struct exchange {
     /* For a write, the number of bytes that had arrived when the rate limits were checked. */
     uint64_t throttled_bytes;
     /* For a watch, the user's usage record (auth/throttle.h), which counts the watch against the
-     * user's limit on watches. The exchange must remove the watch from that count when the request
-     * ends, unless the watch's stream has taken over that duty. */
+     * user's limit on watches. The watch must be removed from that count when it ends. The exchange
+     * does that when the request ends, unless it has passed the record on to the watch's stream. */
     struct meter *watch_meter;
 
     /* The key or prefix that the request refers to. The handler sets it. */
@@ -105,8 +106,8 @@ struct exchange {
     /* The query parameter `seen` of a transaction, or 0 if it is absent. The transaction fails if a
      * key with its prefix has been written after this revision (txn.c). */
     uint64_t txn_seen;
-    /* The body of a transaction has one operation per line. This is a copy of the key in the first
-     * line, and the field `key` points to the copy (txn.c). */
+    /* A copy of the key in the first line of a transaction's body, which has one operation per
+     * line. The field `key` points to this copy (txn.c). */
     struct bytes txn_key;
     /* The conditions in a transaction's lines, encoded as comparisons (TXN_COMPARE in wire/txn.h)
      * by txn.c. */

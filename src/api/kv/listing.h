@@ -23,8 +23,8 @@ struct listing_query {
     /* True if keys with a further slash after the prefix are listed only up to that slash, as one
      * "folder". */
     bool has_folders;
-    /* With FORM_JSON, includes this many bytes of each value, and the value's size; 0 omits
-     * both. */
+    /* For FORM_JSON, the number of bytes of each value that the listing shows, together with the
+     * value's size. If it is 0, the listing shows neither values nor sizes. */
     uint64_t preview_bytes;
 };
 

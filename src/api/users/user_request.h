@@ -11,7 +11,7 @@
 #include "base/bytes.h"
 #include "wire/auth/auth.h"
 
-/* The set of fields that the request's body takes, which depends on its path. */
+/* The set of fields that a request's body may contain. The request's path selects the set. */
 enum user_fields {
     FIELDS_OF_ADDITION,    /* a name, and any number of permissions */
     FIELDS_OF_PERMISSIONS, /* a name, and at least one permission */

@@ -5,7 +5,7 @@
 #include "base/bytes.h"
 #include "etcd/message/messages.h"
 
-/* In the order of the fields of etcd_request_op and etcd_response_op. */
+/* The kinds of operation, in the order of the fields of etcd_request_op and etcd_response_op. */
 enum kv_op_kind { KV_OP_RANGE, KV_OP_PUT, KV_OP_DELETE, KV_OP_TXN };
 
 struct kv_op {

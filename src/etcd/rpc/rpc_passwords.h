@@ -16,8 +16,8 @@
 bool rpc_inquire(struct rpc *r, const struct new_request *request, rpc_step *next);
 
 /* Verifies a user's name and password, and then calls `next`. `password` may also be one of that
- * user's tokens. `next` finds the client's new token in r->fetched, and the user in r->caller.user.
- * r->fetched is empty if the name or the password is wrong. */
+ * user's tokens. When `next` runs, r->fetched holds the client's new token, and r->caller.user
+ * holds the user. r->fetched is empty if the name or the password is wrong. */
 void rpc_log_in(struct rpc *r, struct view name, struct view password, rpc_step *next);
 /* Hashes a password with bcrypt, and then calls `next`, which finds the hash in r->fetched. The
  * caller must have validated the password with password_is_valid. */

@@ -8,8 +8,8 @@
 
 #include "etcd/rpc/rpc.h"
 
-/* The next three functions count the start of an RPC, a request and a response. The RPC must come
- * from a client, and have a known method. */
+/* The next three functions count the start of an RPC, each request that it receives, and each
+ * response that it sends. The RPC must come from a client, and have a known method. */
 void rpc_stats_record_start(const struct rpc *r);
 void rpc_stats_record_request(const struct rpc *r); /* counts the request in r->request_bytes */
 /* Counts a response of `size` bytes. A handler may also call it from a pool thread. */

@@ -21,8 +21,8 @@ bool watch_events_send(struct range_watch *w);
  * then lets the RPC send the output. */
 void watch_events_serve(struct watch *in_feed, uint64_t until_us);
 
-/* Tells the client that the watch has ended, and frees the watch. The message is based on `why`, in
- * which the caller may set a cancel_reason. */
+/* Tells the client that the watch has ended, and frees the watch. `why` is the response to send, in
+ * which the caller may set a cancel_reason. This function fills in `watch_id` and `canceled`. */
 void watch_events_cancel(struct range_watch *w, struct etcd_watch_response why);
 /* Cancels and frees a watch whose next change is no longer available. The client will read the keys
  * again and create a new watch. */
