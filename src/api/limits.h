@@ -42,7 +42,8 @@ _Static_assert(JSON_BODY_MAX_BYTES <= SIGNED_BODY_MAX_BYTES, "each request about
  * track those TTLs while it holds the mutex. */
 #define TXN_TTL_LINES_MAX 10000
 /* Maximum size of a transaction's encoded operations, in MiB and in bytes. The limit leaves space
- * in the log entry for one more condition, that no key with a given prefix has changed. */
+ * in the log entry for one additional comparison, which checks that no key with a given prefix has
+ * changed. */
 #define TXN_BYTES_MAX_MIB 63
 #define TXN_BYTES_MAX     ((size_t)TXN_BYTES_MAX_MIB << 20)
 /* Maximum size of a transaction's body in bytes, including white space. */
@@ -54,8 +55,9 @@ _Static_assert(JSON_BODY_MAX_BYTES <= SIGNED_BODY_MAX_BYTES, "each request about
  * body is parsed as it arrives. */
 #define TXN_SMALL_MAX_BYTES (9u << 20)
 /* For a transaction with a chunked body, whose size is unknown, memory is reserved in steps of this
- * many bytes. The first reservation may always wait for memory, whereas a later one may be refused
- * (front/memory.h). The step is therefore large enough for all but the largest transactions. */
+ * many bytes. If memory is short, the first reservation can always wait, but a later one may be
+ * refused (front/memory.h). To make refusals rare, the step is so large that only the largest
+ * transactions need a second reservation. */
 #define TXN_CLAIM_STEP_BYTES TXN_SMALL_MAX_BYTES
 
 _Static_assert(2 * TXN_LINES_MAX < TXN_STEPS_MAX, "each line can be a comparison and a write, beside that of a prefix");
@@ -82,7 +84,8 @@ _Static_assert(TXN_BYTES_MAX + 3 * (size_t)RECORD_KEY_MAX < COMMAND_PART_MAX, "a
 #define UNDO_PLANS_MAX 4
 /* Default number of keys whose values the dry run of an undo shows. */
 #define UNDO_DIFF_KEYS_DEFAULT 10000
-/* Size of a dry run's response, in bytes, at which the values of no further keys are added. */
+/* Limit on the values that the dry run of an undo shows, in bytes. Once that part of the response
+ * has reached this size, the values of the remaining keys are omitted. */
 #define UNDO_DIFF_MAX_BYTES (16u << 20)
 
 _Static_assert(UNDO_IN_TEXT_MAX <= UNDO_NAMED_MAX, "the sentence names the first keys of a list");
@@ -91,9 +94,9 @@ _Static_assert(UNDO_IN_TEXT_MAX <= UNDO_NAMED_MAX, "the sentence names the first
 
 /* Maximum number of bytes of an invalid permission that the error message quotes. */
 #define USERS_WORD_QUOTED_BYTES 40
-/* Maximum number of users in a member's report of last requests. The report tells the other members
- * when each user last sent this member a request (users/last_uses.h). The most recently active
- * users come first. */
+/* Each member sends the others a "report of last requests", which says when it last received a
+ * request from each user (users/last_uses.h). This is the maximum number of users in the report.
+ * The most recently active users come first. */
 #define LAST_USES_MAX 10000
 /* Number of bytes that each user takes in a report of last requests. */
 #define LAST_USE_BYTES 40

@@ -48,7 +48,7 @@ struct new_request {
 
     enum audience access; /* the clients that the request's handler admits */
     uint64_t deadline_us; /* by clock_now_us; 0 if the client has set no deadline */
-    bool needs_leader;    /* true if the client wants to be rejected if the member has no leader */
+    bool needs_leader;    /* true to reject the request while the member has no leader */
 };
 
 /* The result of request_begin. If several reasons for rejection apply, the first one in this list

@@ -78,10 +78,11 @@ struct throttled_release {
     uint64_t revision; /* the key's revision, or the lease's ID */
     uint64_t bytes;    /* the size of the request */
 };
-/* Admits and counts a release that throttle_take_write has rejected. Returns false if the same
- * release has just been admitted THROTTLE_RELEASE_TRIES times; the request then stays rejected.
- * That limit is needed because a client may send many copies of a request at once. Each copy that
- * reads the key before the key is deleted would count as a release. */
+/* Admits and counts a release that throttle_take_write has rejected. Returns false, and the request
+ * stays rejected, if the same release has already been admitted THROTTLE_RELEASE_TRIES times within
+ * THROTTLE_RELEASE_MS. Without that limit, a client could evade its rate limit by sending many
+ * copies of a request at once: every copy that read the key before its deletion would be admitted
+ * as a release. */
 bool throttle_take_release(struct throttle *t, struct throttled_user user, struct throttled_release release,
                            uint64_t now_ms);
 /* Counts `bytes` of a request body, which have arrived after throttle_take_write, against the

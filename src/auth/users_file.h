@@ -12,8 +12,8 @@
 #include "base/bytes.h"
 #include "base/err.h"
 
-/* One permission of one user. The user is identified by a token, or by name if its line has no
- * token. */
+/* One permission of one user. The user is identified by a token, or by name if the line in the
+ * users file has no token. */
 struct permission {
     struct user user;
     enum permission_type permission;

@@ -39,8 +39,9 @@ const char *certificate_read_name(const X509 *x, char name[CERTIFICATE_NAME_SIZE
 /* Returns the certificate's expiry time, in seconds since 1970. */
 int64_t certificate_end_of(const X509 *x);
 
-/* A name formatted as one ASCII word, for log lines and responses. Bytes that do not fit in such a
- * word are written as %XX, as in the users file. A long name is truncated, and ends with "...". */
+/* A name formatted as one ASCII word, for log lines and responses. Special bytes, such as spaces
+ * and non-ASCII bytes, are written as %XX, as in the users file. A long name is truncated, and ends
+ * with "...". */
 struct formatted_name {
     char text[CERTIFICATE_FORMATTED_SIZE];
 };

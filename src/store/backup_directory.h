@@ -6,9 +6,9 @@
  *       .raftd-CLUSTER-NAME.sent     the serial number up to which -backup-command has completed
  *
  * Other members, clusters and programs may share the directory. A member changes only the files
- * that have its cluster's id and its name. A cluster that was restored, recovered or re-created has
- * a new id, so it does not touch the backups of its predecessor. All calls may block for a long
- * time. */
+ * whose names contain both the cluster's id and the member's name. A cluster that was restored,
+ * recovered or re-created has a new id, so it does not touch the backups of its predecessor. All
+ * calls may block for a long time. */
 #ifndef STORE_BACKUP_DIRECTORY_H
 #define STORE_BACKUP_DIRECTORY_H
 
@@ -49,8 +49,8 @@ int backup_directory_list_own(const struct backup_directory *f, struct backup_fi
 bool backup_directory_has_data(const struct backup_directory *f, const struct backup_name *name);
 /* Returns whether a new backup would be the same as the existing backup `name`. That is the case if
  * the existing backup is intact and has the store's current content. `auth` is the authentication
- * mode that this member's options select. If that mode requires credentials, the backup must also
- * record that requirement. */
+ * mode that this member's options select. If `auth` requires credentials while authentication is
+ * off in the store, the backup must also have been written with the same mode. */
 bool backup_directory_is_current(const struct backup_directory *f, const struct backup_name *name, struct kv_store *kv,
                                  enum auth_mode auth);
 
@@ -59,7 +59,9 @@ struct backup_order {
     struct kv_store *kv;
     const char *datadir;
     enum auth_mode auth; /* the authentication mode that this member's options select */
-    uint64_t to_grow;    /* bytes by which the options allow the log and the history to grow */
+    /* The size limits of the log and the history, added together, in bytes. A backup on the same
+     * disk as DATADIR leaves space for this growth. */
+    uint64_t to_grow;
     uint64_t serial;
     uint64_t wall_ms;
     uint64_t written; /* set by backup_directory_add, even on failure: the bytes written */
@@ -83,8 +85,8 @@ size_t backup_directory_free_space(const struct backup_directory *f, const struc
                                    const struct backup_retention *rules, struct backup_files *own);
 
 /* Returns the serial number of the last backup for which -backup-command, which uploads backups,
- * has completed. Returns 0 if there is none, or if the .sent file is lost. The backups are then
- * uploaded again. */
+ * has completed. Returns 0 if there is none. If the .sent file is lost, the result is also 0, which
+ * causes the backups to be uploaded again. */
 uint64_t backup_directory_sent(const struct backup_directory *f);
 int backup_directory_record_sent(const struct backup_directory *f, uint64_t serial, struct why *why);
 

@@ -81,8 +81,8 @@ struct changes *changes_new(raft_index first);
 void changes_add(struct changes *c, const struct key_change *change, const struct entry *e);
 /* changes_begin_output returns the buffer c->outputs, to which the next entry's transaction may
  * append up to TXN_WRITE_OUTPUT_MAX bytes of records that it reads. changes_outputs_are_full
- * returns true once that much space is no longer guaranteed. If clients wait for the outputs, the
- * caller must then end the batch. */
+ * returns true if the buffer may not have TXN_WRITE_OUTPUT_MAX bytes left for another entry. If it
+ * returns true and clients are waiting for the outputs, the caller must end the batch. */
 struct bytes *changes_begin_output(struct changes *c);
 bool changes_outputs_are_full(const struct changes *c);
 /* Ends the list and frees unused memory; returns c. */

@@ -1,9 +1,10 @@
 /* frame.h -- frames between members, and the handshake that opens each connection.
  *
- * A connection has one direction: the connecting side sends HELLO, the other side responds with
- * WELCOME or with REFUSED (and closes), then the connecting side sends messages. REFUSED may also
- * come later, if the sender is no longer acceptable (it was removed): a sender checks for REFUSED
- * before each send.
+ * A connection carries messages in one direction, from the connecting side (the sender) to the
+ * other side (the receiver). The sender begins with HELLO. The receiver responds with WELCOME, or
+ * sends REFUSED and closes the connection. After WELCOME, the sender sends messages. The receiver
+ * may also send REFUSED later, if the sender has been removed from the cluster. The sender
+ * therefore checks for REFUSED before each send.
  *
  * Frame (little-endian):
  *      0  u32  magic, "RFD1"
@@ -15,9 +16,9 @@
  *     24  payload
  *
  * If members share a secret, the connecting side begins with a CHALLENGE, and the other side
- * responds with one. From then on, a MAC of 16 bytes (net/secret.h) replaces the checksum of each
- * frame. The MAC covers bytes 0..15 and the payload. Only FRAME_UNAUTHENTICATED never has a MAC.
- * All frames after the WELCOME are inside TLS, and have a checksum again. */
+ * responds with its own CHALLENGE. From then on, a MAC of 16 bytes (net/secret.h) replaces the
+ * checksum of each frame. The MAC covers bytes 0..15 and the payload. Only FRAME_UNAUTHENTICATED
+ * never has a MAC. All frames after the WELCOME are inside TLS, and have a checksum again. */
 #ifndef WIRE_FRAME_H
 #define WIRE_FRAME_H
 
@@ -153,10 +154,10 @@ struct refusal {
 void refusal_encode(const struct refusal *in, struct bytes *out);
 int refusal_decode(struct view in, struct refusal *out);
 
-/* When a leader or candidate connects to a member's address and finds a server of another cluster,
- * it sends this description of the member that it expected. The receiver uses it to decide whether
- * it should stop serving clients (server/state/split_brain.h). Releases before 0.6.0 neither send
- * nor read this frame. */
+/* A description of the member that a leader or candidate expected to find at an address. It is sent
+ * when a server of another cluster responds at that address instead. That server uses the
+ * description to decide whether to stop serving clients (server/state/split_brain.h). Releases
+ * before 0.6.0 neither send nor read this frame. */
 struct expectation {
     char name[MEMBER_NAME_MAX]; /* "" if the sender expected no member */
     char client[ADDRESS_MAX];   /* "": the member was added, but has not started */

@@ -38,8 +38,8 @@ struct arguments {
     const char *kind;         /* NULL if not given */
     struct when since, until; /* "" if not given */
     const char *before;       /* a history position, REVISION[.NUMBER]; NULL if not given */
-    /* The value of -before, for a subcommand in which it is a revision or a time (BEFORE_IS_WHEN in
-     * subcommand.h). `before` is then unused. "" if not given. */
+    /* The value of -before as a revision or a time; "" if not given. Subcommands with the trait
+     * BEFORE_IS_WHEN (subcommand.h) use this field instead of `before`. */
     struct when before_when;
     uint64_t limit, revision; /* 0 if not given */
     const char *from;         /* NULL if not given */

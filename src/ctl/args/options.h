@@ -75,8 +75,8 @@ struct ctl_option {
     const char *value;    /* the value's name in the help; NULL if the option takes no value */
     const char *text;     /* the description in the help */
     const char *variable; /* the equivalent environment variable, or NULL */
-    /* True if the option existed in an earlier release. An abbreviation that also matches a newer
-     * option then selects this option, so that existing scripts keep working. */
+    /* True if the option existed in an earlier release. If an abbreviation matches both this option
+     * and a newer one, this option is chosen. Existing scripts thus keep working. */
     bool keeps_abbreviations;
 };
 
@@ -101,8 +101,9 @@ struct user_input {
     enum option_error error;
     const char *wrong;
     /* An argument that was read as an option, but that the user may have meant as an operand
-     * beginning with a dash, such as a value for put. It is the last invalid or abbreviated option,
-     * provided that only options come after it. Otherwise NULL. */
+     * beginning with a dash, such as a value for put. The field is set by each invalid or
+     * abbreviated option, and is cleared by each non-option word. NULL if there is no such
+     * argument. */
     const char *possible_operand;
 };
 

@@ -1,5 +1,6 @@
 /* suggest.h -- finds the name that the user probably meant, after a typo or a habit from etcdctl,
- * consul or the shell. raftctl only suggests the name, because a guess must not change keys. */
+ * consul or the shell. raftctl prints the suggestion but never runs it, because a wrong guess could
+ * change keys. */
 #ifndef CTL_ARGS_SUGGEST_H
 #define CTL_ARGS_SUGGEST_H
 

@@ -23,7 +23,7 @@ void token_read(const char *path, char token[TOKEN_SIZE]);
 
 enum token_change {
     TOKEN_CHANGED,
-    TOKEN_UNCHANGED, /* also for a pipe or other special file, which cannot be reread */
+    TOKEN_UNCHANGED, /* the token is the same, or the file cannot be reread (as with a pipe) */
     TOKEN_MISSING    /* the file is unreadable or has no token, as while it is being replaced */
 };
 /* Replaces `token` if the file now has a different one. */

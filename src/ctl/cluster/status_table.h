@@ -1,6 +1,6 @@
 /* status_table.h -- prints the table of raftctl status. Each member is a JSON object from the
- * response to GET /cluster, with one added field. That is "status", the member's response to GET
- * /status, or "error" if the member did not respond. */
+ * response to GET /cluster, with one added field. If the member responded to GET /status, the added
+ * field is "status" and holds that response. Otherwise the added field is "error". */
 #ifndef CTL_CLUSTER_STATUS_TABLE_H
 #define CTL_CLUSTER_STATUS_TABLE_H
 

@@ -368,7 +368,7 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
       F(7, TEXT, error, ) \
       F(8, TEXT, client, ) \
       F(9, BOOL, is_certified, ) \
-      F(10, INT, queue_us, )               /* four fields: the time spent on the leader */ \
+      F(10, INT, queue_us, )               /* fields 10 to 13 are times spent on the leader */ \
       F(11, INT, disk_us, ) \
       F(12, INT, majority_us, ) \
       F(13, INT, store_us, )) \

@@ -53,10 +53,11 @@ struct watch_stream {
     TAILQ_HEAD(range_watch_list, range_watch) watches;
     void *by_id;     /* the same watches, in a tsearch(3) tree */
     int64_t next_id; /* the next ID to try if a client lets the server choose */
-    /* The watches that are waiting until the client has read the earlier output. After that, only
-     * the first watch is marked as due, and after its time slice it marks the next. A busy watch
-     * therefore cannot starve the other watches of a slow client, and the cost of a response does
-     * not depend on the length of the queue. */
+    /* The watches that are waiting until the client has read the earlier output. They then take
+     * turns: only the first watch is marked as due, and the next one is marked when that time slice
+     * ends. Taking turns keeps a busy watch from starving the other watches of a slow client.
+     * Marking only one watch keeps the cost of a response independent of the length of the
+     * queue. */
     struct range_watch_list queue;
     /* The watch that is sending a large revision, or NULL. Other watches and requests wait for
      * it. */
@@ -84,7 +85,7 @@ bool watch_stream_take_turn(struct range_watch *w);
 /* Gives `w` exclusive use of the stream, to send a large revision. Call it during the watch's time
  * slice. */
 void watch_stream_claim(struct range_watch *w);
-/* Ends the watch's exclusive use of the stream, if it has that. */
+/* Ends the watch's exclusive use of the stream. Does nothing if `w` has not claimed the stream. */
 void watch_stream_release(struct range_watch *w);
 /* Marks the watch that is sending a large revision as due. If there is none, marks the first queued
  * watch instead. */

@@ -3,9 +3,10 @@
  *
  * The first member creates the cluster alone, and the others join it. A join can still fail, for
  * example because of a duplicate name or a wrong secret. The first member therefore promotes no
- * learner until all have joined, and so remains the only voter and the leader. It accepts no write
- * until a majority of the future voters have been promoted. The expected number of members is saved
- * on disk (identity.bootstrap_size), so these rules still apply after a restart. */
+ * learner until all members have joined. Until then it is the only voter, and hence the leader. The
+ * first member also accepts no write until a majority of the future voters have been promoted. The
+ * expected number of members is saved on disk (identity.bootstrap_size), so these rules still apply
+ * after a restart. */
 #ifndef SERVER_STATE_BOOTSTRAP_H
 #define SERVER_STATE_BOOTSTRAP_H
 

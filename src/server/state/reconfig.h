@@ -36,14 +36,14 @@ enum service_code reconfig_plan(const struct shared *s, raft_time now, struct re
 /* Returns whether the member `id` is responding. */
 bool reconfig_is_active(const struct shared *s, raft_time now, raft_id id);
 bool reconfig_is_none(const struct shared *s, const struct members *next);
-/* Returns whether this leader would lose its vote in `next`. In that case it must first transfer
- * leadership [thesis 4.2.2]. */
+/* Returns whether this leader would no longer be a voter in the configuration `next`. In that case
+ * it must first transfer leadership [thesis 4.2.2]. */
 bool reconfig_deposes_us(const struct shared *s, const struct members *next);
 /* Returns whether the responding voters, including this member, would form a quorum of `next`. */
 bool reconfig_keeps_quorum(const struct shared *s, raft_time now, const struct members *next);
-/* Returns the old member that `m` was added to replace, if the old member can now be removed. It
- * can be removed once `m` is a voter or, if the old member is a learner, once `m` has caught up.
- * Otherwise the result is NULL. */
+/* Returns the old member that `m` was added to replace, or NULL if there is none or it cannot be
+ * removed yet. The old member can be removed once `m` is a voter. If both are learners and `m` is
+ * to stay a learner, it is enough that `m` has caught up. */
 const struct member *reconfig_replaced(const struct shared *s, const struct member *m);
 
 #endif

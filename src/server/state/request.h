@@ -65,9 +65,9 @@ struct request {
     bool renews;
     struct request_batch *batch; /* the batch that the request is in or was sent with, or NULL */
     struct entry *entry;         /* a write's entry, until it is proposed */
-    /* The time, in microseconds, at which this request's thread must lock and unlock the mutex.
-     * That ensures that the request's batch is sent, because a batch is sent only when some thread
-     * releases the mutex. One request in each batch has this field set, and it is 0 in the
+    /* The time, in microseconds, at which this request's thread must lock and unlock the mutex. A
+     * batch is sent only when some thread releases the mutex, so without this step a batch could
+     * stay unsent after it is due. The field is set in one request of each batch, and is 0 in the
      * others. */
     _Atomic uint64_t poll_at;
     struct request_times times;
@@ -80,8 +80,8 @@ struct request {
     /* The fields of this group are for a read that waits for a change to its key. */
     uint64_t key_hash; /* 0 if the request is not waiting for a change */
     LIST_ENTRY(request) waits;
-    /* True if the read has found the key unchanged and has ended. The next change to the key then
-     * begins another read. */
+    /* True while the request is idle between two reads: its last read found the key unchanged, and
+     * the next change to the key will begin another read. */
     bool sleeps;
     /* True if the key has changed while a read was in progress, that is, while `sleeps` was
      * false. */

@@ -1,9 +1,9 @@
 /* stall.h -- detects that a thread on which writes depend makes no progress, for example because a
  * disk hangs.
  *
- * Such a member keeps sending heartbeats, so no other member would notice. A stalled member logs
- * the stall, reports that it is not ready, transfers leadership, and accepts no leadership
- * transfer.
+ * A member with a stalled thread keeps sending heartbeats, so the other members cannot detect the
+ * stall. The member therefore acts by itself: it logs the stall, reports that it is not ready,
+ * transfers leadership, and accepts no leadership transfer.
  *
  * The timer task checks each thread periodically. It counts the checks that find no progress,
  * instead of measuring the elapsed time. A pause of the whole process also stops the checks, and is

@@ -7,7 +7,7 @@
 /* The ballast's full size, in bytes: enough for the keys and the history that the applier writes in
  * one LMDB transaction. */
 #define BALLAST_BYTES_MAX (16u << 20)
-/* The ballast takes at most 1/N of the disk. */
+/* The disk's size divided by this number is an upper limit for the ballast's size. */
 #define BALLAST_DISK_PART 16u
 /* Minimum useful size of the ballast, in bytes: enough for a few LMDB commits that delete keys. A
  * smaller ballast counts as used up (BALLAST_SPENT). */
@@ -23,15 +23,15 @@ _Static_assert(BALLAST_STEP_MIN <= BALLAST_STEP_MAX, "the ballast can grow");
 
 /* ---- yielding to log writes ---- */
 
-/* Approximate bytes of dirty pages in each piece of a large flush of the store, if those pages are
- * scattered (struct file_flush). Without such pieces, a write to the log would have to wait for
- * megabytes of pages. */
+/* A large flush of the store is split into pieces (struct file_flush), so that a write to the log
+ * does not have to wait for megabytes of pages. If the dirty pages are scattered, each piece has
+ * about this many bytes of them. */
 #define FILE_FLUSH_BYTES (128u << 10)
 /* Size of a piece, in bytes, when a long flush is split only to report its progress. Each finished
  * piece shows that the disk is not hung. Even a slow disk writes a piece in a few seconds. */
 #define FILE_FLUSH_LONG_BYTES (16u << 20)
-/* Maximum number of pieces in one flush, so a large file gets larger pieces. A piece without dirty
- * pages takes a microsecond. */
+/* Maximum number of pieces in one flush. If a file would need more pieces, each piece is made
+ * larger. A piece without dirty pages takes a microsecond. */
 #define FILE_FLUSH_PIECES_MAX 4096u
 
 /* ---- snapshot files and backups ---- */

@@ -1,9 +1,9 @@
 /* kv_pages.h -- paginates the changes in the history, newest first.
  *
  * Each page leaves its cursor for the next page in a cache entry, called a bookmark
- * (kv_bookmarks.h). So all pages together cost as much as one long read. A page that finds no
- * bookmark returns the same changes, but first has to scan the newer changes, which earlier pages
- * have returned. The rules of kv_history.h apply. */
+ * (kv_bookmarks.h). The next page continues from that cursor, so reading all pages costs only as
+ * much as one long read. A page that finds no bookmark returns the same changes, but first has to
+ * scan the newer changes, which earlier pages have returned. The rules of kv_history.h apply. */
 #ifndef STORE_KV_HISTORY_KV_PAGES_H
 #define STORE_KV_HISTORY_KV_PAGES_H
 
@@ -12,8 +12,8 @@
 
 #include "store/kv/history/kv_history.h"
 
-/* The position at which a page starts. It lies within `revision`. `passed` is the number of that
- * revision's selected changes that the page skips. */
+/* The position at which a page starts. The page starts among the changes of `revision`, and skips
+ * the first `passed` of them. Only changes that match the query are counted. */
 struct page_start {
     raft_index revision; /* 0: start with the newest change */
     uint64_t passed;
