@@ -64,8 +64,8 @@ struct watch {
     /* Identifies the change list that the watch is reading, by the index of its first entry. */
     raft_index list;
     /* The offset of the next change to examine, within the change list that the watch is reading.
-     * That is either the list that `hold` keeps in memory, or else the one that `list`
-     * identifies. */
+     * If `hold` is not NULL, the watch is reading the list that `hold` keeps in memory. Otherwise
+     * it is reading the list that the field `list` identifies. */
     size_t offset;
     struct prefix_item by_prefix;
     LIST_ENTRY(watch) link;

@@ -27,8 +27,9 @@ struct watches {
     unsigned fed_at;
     /* When a periodic check first found the member without a leader; 0 if it has a leader. */
     uint64_t leaderless_since_ms;
-    /* True if the change lists kept for slow watches have reached FEED_TRIMMED_MIN_BYTES since free
-     * heap memory was last returned to the system. */
+    /* True if free heap memory should be returned to the system, once no change lists are kept for
+     * slow watches. The flag is set when those lists reach FEED_TRIMMED_MIN_BYTES, or when the
+     * number of watches falls WATCHES_TRIMMED_MIN below `max_watches`. */
     bool has_held_much;
     /* The peak number of watches since free heap memory was last returned to the system. */
     unsigned max_watches;

@@ -36,9 +36,10 @@ void inquiries_free(struct inquiries *all); /* call it after http_stop */
 void inquiries_end_round(struct inquiries *all);
 
 /* Begins an inquiry, which calls `ended` in a later iteration of the event loop. `login` is a name
- * and password to verify, and is copied. `ended` receives the outcome of that verification, as for
- * password_check, or PASSWORD_WRONG if `login` is NULL. A client may also send one of the named
- * user's tokens as the password. `ended` then receives that token as its argument `text`. */
+ * and password to verify, and is copied. `ended` receives the outcome of that verification
+ * (passwords.h), or PASSWORD_WRONG if `login` is NULL. On success, the last argument of `ended` is
+ * a token that represents the user. A client may also send one of the named user's tokens as the
+ * password, in which case `ended` receives that token. */
 struct inquiry *inquiry_begin(struct inquiries *all, const struct login *login, password_ended *ended, void *owner);
 /* Cancels the inquiry without calling `ended`. */
 void inquiry_abandon(struct inquiry *inquiry);

@@ -33,7 +33,8 @@ struct http_limits {
     unsigned pressed_ms;      /* replaces stall_ms when workers, descriptors or memory run low */
     unsigned stream_stall_ms; /* replaces stall_ms for an open-ended response */
     unsigned keep_alive_ms;   /* longest pause between two requests */
-    /* Maximum time for receiving a whole request, plus 1 ms per HTTP_BYTES_A_MS bytes received. */
+    /* Maximum time for receiving a whole request. Every HTTP_BYTES_A_MS bytes received extend this
+     * time by 1 ms. */
     unsigned body_ms;
     /* Maximum time for which an open-ended request that needs a leader, such as a watch, stays open
      * while the cluster has no leader. */

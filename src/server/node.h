@@ -137,8 +137,8 @@ struct node {
     raft_index last_published;
     /* Wakes the event loop, which waits for many requests at once. It is used without the mutex. */
     struct notifier notifier;
-    /* The clock_now_us time until which the event loop's requests assume that there is no leader,
-     * without checking again. It is set when one request has found no leader. */
+    /* When the event loop's paused requests may next check for a leader, by clock_now_us. A request
+     * that finds no leader sets this time, so that the other requests need not repeat the check. */
     uint64_t leaderless_until;
     /* True if the main thread has been sent NODE_SIGNAL, and has not called node_news yet. */
     bool main_signalled;

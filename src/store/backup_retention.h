@@ -9,8 +9,9 @@
 
 struct backup_retention {
     uint64_t recent; /* the number of newest backups to keep; at least 1 */
-    /* The number of days, and of weeks, whose first backup is kept. Days and weeks are in UTC. A
-     * day or week counts only if a backup with keys was written in it. */
+    /* The first backup of each of the last `days` days is kept, and so is the first backup of each
+     * of the last `weeks` weeks. Days and weeks are in UTC. A day or week counts only if a backup
+     * with keys was written in it. */
     uint64_t days, weeks;
     uint64_t every_ms; /* the interval between backups (-backup-every) */
     /* The store's revision. Backups with a higher revision exist if all members were rolled back to
@@ -24,9 +25,9 @@ struct backup_retention {
 enum backup_rank {
     BACKUP_EXPIRED,
     BACKUP_RECENT,
-    /* The first backup of a day or week. If that backup follows a period in which the store was
-     * idle, the preceding backup also has this rank, because it shows the store during that
-     * period. */
+    /* The first backup of a day or week. If the store was idle before that backup, the last backup
+     * before the idle period also has this rank. An idle store writes no backups, so only the
+     * earlier backup shows the data of that period. */
     BACKUP_LONG_TERM,
     BACKUP_PINNED /* never removed */
 };

@@ -35,9 +35,10 @@
  * notice when an installer resets that directory (cmd/as_etcd/member_dir.h). DATADIR_MARKER_ID is
  * the file in DATADIR that holds a copy of that ID.
  *
- * Release 0.5.0 must not keep this copy, because that release does not maintain the marker, and its
- * manual advises deleting the directory that contains the marker. The file is therefore named like
- * a temporary file, which release 0.5.0 removes when it starts. */
+ * A downgrade to release 0.5.0 must remove this copy. That release does not maintain the marker,
+ * and its manual advises deleting the directory that contains the marker. After the next upgrade, a
+ * remaining copy would make that deletion look like a reset. The copy is therefore named like a
+ * temporary file, which release 0.5.0 removes when it starts. */
 #define DATADIR_MARKER_ID "scratch.etcd-marker"
 
 struct identity {
@@ -57,8 +58,8 @@ struct identity {
      * to start with options that require weaker credentials. The field is AUTH_MODE_NONE once that
      * requirement has been dropped. */
     enum auth_mode backup_auth;
-    /* True if this member was started empty at the address of a member of another cluster, which
-     * still connects to it. It then serves no keys (server/state/split_brain.h). */
+    /* True if this member was started empty at an address where another cluster still expects one
+     * of its own members. A fenced member serves no keys (server/state/split_brain.h). */
     bool is_fenced;
     /* The number of members in the -cluster list from which this member is forming a new cluster.
      * It is 0 once the cluster is formed. */

@@ -8,8 +8,9 @@
 
 /* Durably writes the keys and values of the entry `failed` to DIRECTORY/failed.jsonl, and those of
  * the later entries up to `last` to DIRECTORY/later.jsonl. The entries are not applied, so the
- * outcome of a conditional write is unknown. It is saved as if its condition held. Prints a line
- * for each effect that the files cannot represent, and the command that imports the files. */
+ * outcome of a conditional write is unknown. Such a write is saved as if its condition held. Prints
+ * a line for each effect that the files cannot represent, and the command that imports the
+ * files. */
 int skipped_entries_save(struct log_store *log, raft_index failed, raft_index last, const char *directory,
                          struct why *why);
 /* Like skipped_entries_save, but writes the entries in `indexes` to DIRECTORY/uncertain.jsonl. The

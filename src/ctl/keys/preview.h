@@ -1,6 +1,7 @@
-/* preview.h -- prints the planned change of each key as the key is processed, and then the totals.
- * Without -diff, it lists at most PREVIEW_KEYS_MAX keys for each kind of change, and omits long
- * values. */
+/* preview.h -- shows the changes that raftctl apply, or the restore of a prefix, is about to make
+ * (difference.h). Each key's change is printed as the key is processed, and the totals follow.
+ * Without -diff, the preview lists at most PREVIEW_KEYS_MAX keys for each kind of change, and omits
+ * long values. */
 #ifndef CTL_KEYS_PREVIEW_H
 #define CTL_KEYS_PREVIEW_H
 

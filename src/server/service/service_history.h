@@ -25,9 +25,9 @@ void service_get_at(struct node *n, struct view key, struct service_as_of at, en
 
 /* ---- changes, newest first (service_changes.c) ---- */
 
-/* The position at which a page of changes starts: within `revision`, after skipping `passed` of its
- * changes. Only changes that match the query are counted, so `passed` reveals nothing about other
- * keys. */
+/* The position at which a page of changes starts. The page begins in `revision`, and omits the
+ * first `passed` changes of that revision. Only changes that match the query are counted, so
+ * `passed` reveals nothing about other keys. */
 struct service_page {
     uint64_t revision; /* 0 starts with the newest change */
     uint64_t passed;   /* the value PAGE_ALL_PASSED skips all changes of `revision` */

@@ -32,8 +32,8 @@ struct service_range_query {
     struct key_span keys;
     struct service_as_of at;
     /* `descends` selects descending key order. `is_counted` counts the keys when the range is
-     * opened. `is_in_parts` is true if the range is one page of a listing, or if its reader may
-     * pause; the range then uses little memory. */
+     * opened. `is_in_parts` makes the range use little memory. Set it if the range is one page of a
+     * listing, or if the reader may pause. */
     bool descends, is_counted, is_in_parts;
 };
 
@@ -53,10 +53,11 @@ struct service_range *service_range_open_after(struct node *n, uint64_t index, c
                                                struct budget *budget, struct service_result *r);
 void service_range_close(struct service_range *range); /* `range` may be NULL */
 
-/* These functions read the range as their counterparts in store/kv/kv_range.h do. `count` returns
- * the number of keys, `next` returns the next record, and `seek` skips the keys before `key`. To
- * look ahead, call `mark`, read records without verifying them with `skim`, and go back to the mark
- * with `return`. After a false result, r->code is NOT_FOUND at the end of the range, or else an
+/* These functions read the range as their counterparts in store/kv/kv_range.h do.
+ * service_range_count returns the number of keys, service_range_next reads the next record, and
+ * service_range_seek skips the keys before `key`. To look ahead, call service_range_mark, and then
+ * service_range_skim, which reads records without verifying them. service_range_return goes back to
+ * the mark. After a false result, r->code is NOT_FOUND at the end of the range, or else an
  * error. */
 uint64_t service_range_count(const struct service_range *range);
 bool service_range_next(struct service_range *range, struct record *out, struct service_result *r);

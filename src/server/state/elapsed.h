@@ -9,8 +9,9 @@
  *
  * The counter must never run fast: between two log entries, it grows by no more than the time
  * between their proposals. Two rules ensure that. First, a leader starts counting only when all
- * entries of earlier terms have been proposed and are in its log. Second, it reads the counter when
- * it proposes an entry, and not when it builds the entry, because the term may change in between.
+ * entries of earlier terms have been proposed and are in its log. The log therefore never counts
+ * the same period twice. Second, the leader reads the counter when it proposes an entry. A value
+ * that was read earlier, when the entry was built, might belong to a previous term.
  *
  * When the leader changes, only the time since the last committed command goes uncounted. */
 #ifndef SERVER_STATE_ELAPSED_H
@@ -28,8 +29,8 @@ struct shared;
 struct elapsed {
     bool runs;
     uint64_t logged_ms; /* the last value that this leader has proposed, or 0 */
-    /* The time from which the counter is advancing. Its current value is the last logged or stored
-     * value, plus the time that has passed since then. */
+    /* The time from which the counter is advancing. The counter's current value is the time that
+     * has passed after `since`, plus the greater of `logged_ms` and the store's value. */
     raft_time since;
     /* When to retry an entry that only logs the counter (COMMAND_ELAPSED), after its proposal has
      * failed. */

@@ -50,8 +50,9 @@ bool format_upgrade_is_within_window(const struct shared *s);
 /* Returns whether the store is not empty and has a format older than the window. */
 bool format_upgrade_has_old_store(const struct shared *s);
 /* Returns whether a peer must be rejected as too old. `h` is the peer's hello, the first frame of
- * its handshake. A peer is too old if it runs an earlier release and, as far as this member can
- * tell, its format is older than the upgrade window. The function then also raises a condition that
+ * its handshake. A peer is too old if it runs an earlier release, and both its store and this
+ * member's store have a format older than the upgrade window. The peer's format is inferred from
+ * the protocol versions in `h`. If the peer is too old, the function also raises a condition that
  * states the remedy. */
 bool format_upgrade_refuses_as_too_old(struct shared *s, const struct hello *h);
 

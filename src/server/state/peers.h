@@ -107,25 +107,26 @@ void peers_assign(struct shared *s);
 
 /* Makes each sender open its link once after startup. That tells the peer which raftd version this
  * member now runs, and whether this member uses TLS. Two followers might otherwise never connect. A
- * failed attempt is not repeated. The peer is then not running, and after its restart it has no
- * outdated information about this member. */
+ * failed attempt is not repeated, because it means that the peer is not running. A peer that starts
+ * later has no outdated information about this member. */
 void peers_announce_start(struct shared *s);
 /* Returns whether the senders must keep sending hellos to all members. They must do so after this
  * server's address has changed, until a committed configuration has the new address. They must also
  * do so while this server is a learner that knows no leader. */
 bool peers_must_greet(const struct shared *s);
 /* Records the peer's current addresses from its hello. The addresses are used immediately, without
- * waiting for a configuration entry. Otherwise, if one of two members has moved, they could not
- * elect the leader that has to commit that entry. */
+ * waiting for a configuration entry. Waiting could block a cluster of two members in which one has
+ * moved. Only a leader can commit the entry, and the members need the new address to elect a
+ * leader. */
 void peers_record_hello(struct shared *s, const struct hello *h);
-/* Records a server that a peer has named in its response to this member's hello. That server is the
- * peer's leader or, if the peer knows no leader, some voter. This member then also sends that
- * server a hello, if it did not know the server or knew it at another address. The call has no
- * effect unless peers_must_greet returns true. */
+/* Records the server `leader`, which a peer has named in its response to this member's hello. A
+ * peer names its leader, or some voter if the peer knows no leader. If `leader` or its `address` is
+ * new to this member, this member also sends a hello to `leader`. The call has no effect unless
+ * peers_must_greet returns true. */
 void peers_record_leader(struct shared *s, raft_id leader, const char *address);
-/* Records that the member `id` has responded at an address that is not in the configuration. Unless
- * the member is connected, it is contacted at that address. If it does not respond there
- * (peer_record_miss), its old address is used again. */
+/* Records that the member `id` has responded at an address that is not in the configuration. The
+ * sender switches to that address, unless its link is already open. If the member does not respond
+ * there (peer_record_miss), the sender returns to the old address. */
 void peers_record_found(struct shared *s, raft_id id, const char *address);
 void peer_record_miss(struct shared *s, struct peer *p);
 /* Gives a free slot to a server that is not a member but must get a response. `address` comes from

@@ -50,10 +50,10 @@ void request_times_record_proposed(const struct shared *s, struct request *r);
 void request_times_record_confirmed(const struct shared *s, struct request *r);
 void request_times_record_local(const struct shared *s, struct request *r);
 
-/* Adds the duration of each stage in `times` to the stopwatch `w`. The stopwatch is left running
- * for the last stage that the request has reached. If the request has ended, the stopwatch is left
- * counting the time until the request's own thread runs again (TIME_QUEUE), and the caller need not
- * hold the mutex. */
+/* Adds the duration of each stage in `times` to the stopwatch `w`. Afterwards, the stopwatch keeps
+ * timing the last stage that the request has reached. For a request that has ended, that stage is
+ * TIME_QUEUE: the wait until the request's own thread runs again. The caller must hold the mutex
+ * unless the request has ended. */
 void request_times_replay(const struct request_times *times, struct stopwatch *w);
 
 #endif

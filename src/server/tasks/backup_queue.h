@@ -2,8 +2,8 @@
  *
  * New files are uploaded first, beginning with the oldest. Files whose upload has failed are then
  * retried in rotation, so that none blocks another. Each file has an increasing serial number. Only
- * the number up to which all files are done (backup_queue.sent) survives a restart, so all files
- * with a higher number are then uploaded again. */
+ * one number survives a restart: backup_queue.sent, up to which all files are done. After a
+ * restart, every file with a higher number is uploaded, even if it was uploaded before. */
 #ifndef SERVER_TASKS_BACKUP_QUEUE_H
 #define SERVER_TASKS_BACKUP_QUEUE_H
 

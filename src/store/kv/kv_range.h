@@ -31,8 +31,9 @@ struct kv_range_query {
     bool is_in_parts;
 };
 
-/* Returns whether an unpublished change is known to affect one of these keys. If not, a read
- * transaction that begins after this call shows the keys as of *as_of or later. */
+/* Returns whether an unpublished change is known to affect one of these keys. Sets *as_of to the
+ * state of the store that was checked. If the result is false, a read transaction that begins after
+ * this call shows the keys in that state or a later one. */
 bool kv_range_is_changing(struct kv_store *s, struct key_span keys, struct kv_as_of *as_of);
 
 struct kv_range;

@@ -37,7 +37,9 @@ struct log_table {
         uint64_t base, entries, bytes;
     } use;
     unsigned format;
-    uint64_t disk_max; /* free pages are released if the file far exceeds this many bytes */
+    /* The target size of the file on disk, in bytes. Free pages are released once the file exceeds
+     * this size by ENV_TRIM_SLACK_BYTES. */
+    uint64_t disk_max;
 };
 
 /* Reads the hard state and the base (the position before the first entry) into *s, and reads

@@ -24,13 +24,14 @@ enum auth_change_kind {
     AUTH_USER_ADD = 4,          /* name; password, no_password, token, roles, permissions */
     AUTH_USER_REMOVE = 5,       /* name. Also removes the user's rate limits */
     AUTH_USER_SET_PASSWORD = 6, /* name, password */
-    /* Uses name, roles and permissions. It is not an error if the user already has them. A directly
-     * granted permission is identified by its access and its range, so a user can have both READ
-     * and READWRITE for one range, and either can be revoked. */
+    /* Uses name, roles and permissions. Granting a role or permission that the user already has is
+     * not an error. A directly granted permission is identified by its access and its range, so a
+     * user can have both READ and READWRITE for one range, and either can be revoked. */
     AUTH_USER_GRANT = 7,
     AUTH_USER_REVOKE = 8, /* name; roles, permissions. The user must have all of them */
-    /* Uses name and token. Begins a rotation, during which two tokens are valid: the token becomes
-     * the user's new_token. If the user has no token yet, it simply becomes the user's token. */
+    /* Uses name and token. Begins a rotation, during which both the user's old token and `token`
+     * are valid. If the user has no token yet, no rotation is needed, and `token` becomes the
+     * user's only token. */
     AUTH_USER_ROTATE = 9,
     AUTH_USER_ROTATE_FINISH = 10, /* name. Only the new token remains valid */
     AUTH_USER_ROTATE_CANCEL = 11, /* name. Only the old token remains valid */
