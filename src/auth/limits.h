@@ -64,8 +64,8 @@ _Static_assert(USERS_BASIC_MAX_BYTES % 4 == 0, "longer credentials are cut betwe
 #define LOGIN_CACHE_ROWS 2048u
 /* Number of cached passwords in each row. */
 #define LOGIN_CACHE_WAYS 8u
-/* Number of failed logins that fill a leaky bucket. Failed logins are counted in such buckets, and
- * logins are throttled while their bucket is full. */
+/* Capacity of each leaky bucket that counts failed logins. A login is throttled while its bucket is
+ * full. */
 #define LOGIN_FAILURES_BURST 10u
 /* Interval at which one failure drains from a bucket. */
 #define LOGIN_FAILURE_MS 1000u
@@ -97,10 +97,9 @@ _Static_assert(USERS_BASIC_MAX_BYTES % 4 == 0, "longer credentials are cut betwe
 
 /* ---- rate limits ---- */
 
-/* Number of additional meters that may accumulate between two sweeps that free idle meters. If the
- * last sweep left N meters, the next sweep runs when there are 2 * N + THROTTLE_IDLE_METERS. A
- * "meter" records one user's consumption, and is idle if the user has no watches and no recent
- * requests. */
+/* A "meter" records one user's consumption, and is idle if the user has no watches and no recent
+ * requests. Idle meters are freed in sweeps. A sweep runs when the number of meters reaches twice
+ * the number that the last sweep left, plus THROTTLE_IDLE_METERS. */
 #define THROTTLE_IDLE_METERS 256u
 /* A request that releases a lock or lease may exceed a rate limit (throttle.h). To allow for
  * retries, the same release is admitted up to this many times within THROTTLE_RELEASE_MS. */

@@ -18,9 +18,10 @@ struct timestamp timestamp_of(uint64_t wall_ms);
 
 /* Parses a time such as "2026-11-21T03:07:00.123+01:00". It also accepts these variations:
  *
- * - "t" or a space for "T"; no fraction, or no seconds; a comma before the fraction.
- * - "Z", "z" or "UTC" for the offset; +0100 or +01; spaces before the offset.
- * - A space for "+", as produced by decoding a URL query.
+ * - The "T" may be a "t" or a space.
+ * - The fraction or the seconds may be omitted. A comma may replace the decimal point.
+ * - The offset may be "Z", "z" or "UTC", or have the form +0100 or +01. Spaces may precede it.
+ * - The "+" may be a space, as produced by decoding a URL query.
  *
  * A fraction of a millisecond is dropped, a leap second is the last millisecond of its minute, and
  * a time before 1970 is 0. On ERR_INVALID, *why states the cause without quoting `text`. */

@@ -20,7 +20,8 @@
 
 /* ---- writing the file ---- */
 
-/* At most 1/N of a B+tree leaf in an exported snapshot stays unused, except in the last leaf. */
+/* Limit on the unused space in a B+tree leaf of an exported snapshot. In every leaf but the last,
+ * at most 1/BBOLT_WASTE_PART of the leaf is unused. */
 #define BBOLT_WASTE_PART 8u
 
 /* ---- etcd's data directory ---- */

@@ -30,7 +30,7 @@ struct link {
     uint8_t *data; /* the unconsumed input is data[begin] .. data[end - 1] */
     size_t capacity, begin, end;
     bool accepted; /* true once this end has sent its welcome, and so expects more frames */
-    bool drained;  /* true if the last read emptied the socket, so a read must first wait */
+    bool drained;  /* true if the last read emptied the socket; the next one waits for input */
 
     /* The callback that is called periodically while a long frame keeps arriving. All zero if there
      * is none. */

@@ -20,9 +20,9 @@ uint64_t content_config_hash(raft_index index, const struct members *members);
  * has replaced. `old` is all zeros if the key was new. metadata.kept holds the sum of these
  * hashes. */
 uint64_t content_row_hash(const struct history_row *row, const struct record *old);
-/* Returns a hash of the compact revision, the history from there on, the users, roles and rate
- * limits, and the authentication setting. The hash ignores compacted history rows, which members
- * delete at different times. It is 0 before FORMAT_HISTORY. */
+/* Returns a hash of the compact revision, the history since that revision, the users, roles and
+ * rate limits, and the authentication setting. The hash ignores compacted history rows, which
+ * members delete at different times. It is 0 before FORMAT_HISTORY. */
 uint64_t content_metadata_hash(const struct metadata *m);
 
 /* Clients must not see the store's hashes directly. They are sums, so subtracting the hash before a
@@ -31,8 +31,8 @@ uint64_t content_metadata_hash(const struct metadata *m);
  *
  * content_hmac therefore returns an HMAC-SHA256 of a hash under the cluster's secret key, which
  * reveals only whether members agree. The HMAC also covers the kind of hash and its index or
- * revision (`at`). Otherwise equal sums would give equal HMACs, and a client could still confirm a
- * guess, by writing a record that makes an earlier HMAC reappear. */
+ * revision (`at`). Without these two inputs, equal sums would give equal HMACs. A client could then
+ * write a guessed value, and would know that the guess was right if an earlier HMAC reappeared. */
 enum content_hash_kind { CONTENT_OF_STORE = 1, CONTENT_OF_RECORDS = 2, CONTENT_OF_KEYS = 3 };
 struct content_hash {
     enum content_hash_kind kind;

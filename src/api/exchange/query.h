@@ -32,9 +32,10 @@ int query_time(struct view value, uint64_t max_ms, uint64_t *ms);
 /* Parses a decimal revision or a timestamp (base/timestamp.h). Fails with ERR_INVALID, and then
  * sets *why to the cause. */
 int query_as_of(struct view value, struct service_as_of *out, struct why *why);
-/* Parses the position at which a page of history starts (struct service_page). "REVISION" starts
- * with the changes before that revision. "REVISION.N" starts within that revision, after N of its
- * changes. Fails with ERR_INVALID. */
+/* Parses the position at which a page of history starts (struct service_page). Pages list the
+ * newest changes first. With "REVISION", the page starts with the changes older than that revision.
+ * With "REVISION.COUNT", it starts within that revision, and skips the first COUNT changes. Fails
+ * with ERR_INVALID. */
 int query_page(struct view value, struct service_page *out);
 
 /* Returns whether all parameters of the query are in the comma-separated list `known`, and none is

@@ -6,11 +6,11 @@
 
 #include "etcd/rpc/rpc.h"
 
-/* Returns whether the RPC's request can be served by streaming. For both functions, the request
- * must already have been validated (kv_plan_range). */
+/* Returns whether the RPC's request can be served by streaming. The request must already have been
+ * validated (kv_plan_range). */
 bool kv_list_serves(const struct rpc *r);
-/* Starts streaming the response. Call it in the event loop, after the RPC has waited until the
- * store is recent enough (rpc_barrier). */
+/* Starts streaming the response. Call it in the event loop, after the request has been validated
+ * (kv_plan_range) and the RPC has waited until the store is recent enough (rpc_barrier). */
 void kv_list_begin(struct rpc *r);
 
 #endif

@@ -10,15 +10,15 @@
  *     it names the next step      rpc_waits.h, offload.h
  *
  * When a check returns false, the step must return. A step is "offloaded" if it runs in a pool
- * thread instead of the event loop (offload.h). A step may begin the response, and then offload the
- * step that completes it.
+ * thread instead of the event loop (offload.h). Only offloaded steps may block. A step may begin
+ * the response, and then offload the step that completes it.
  *
- * Only offloaded steps may block. A "claim" is a reservation in the memory budget that large
- * requests and responses share (front/memory.h).
+ * Large requests and responses share a memory budget (front/memory.h). An RPC's reservation in that
+ * budget is called a "claim".
  *
  * A "transport" delivers the requests and sends the responses, for example over gRPC (transport.h).
- * It takes output only when its client can receive it, so a slow client stalls its own RPCs and
- * uses no additional memory. */
+ * The transport takes an RPC's output only when the client is ready for more. A slow client
+ * therefore stalls its own RPCs, and uses no additional memory. */
 #ifndef ETCD_RPC_RPC_H
 #define ETCD_RPC_RPC_H
 
@@ -102,10 +102,10 @@ struct rpc_method {
     /* True if the call may wait indefinitely, as for a lock. The gateway ends such a call when the
      * client closes its side of the connection. A stopping server does not wait for such a call. */
     bool may_wait_for_ever;
-    /* NULL unless the requests on a stream of this method may run concurrently, as lease renewals
-     * do. In that case it is pipeline_add (pipeline.h), which starts a separate RPC for each
-     * request, and `handle` runs in that RPC. Each request must have one response, and be
-     * independent of the others. */
+    /* The step that lets the requests on a stream run concurrently, as lease renewals do. It is
+     * pipeline_add (pipeline.h) for such a method, and NULL for all others. pipeline_add starts a
+     * separate RPC for each request, and `handle` runs in that RPC. Each request must have one
+     * response, and be independent of the others. */
     rpc_step *pipeline;
 };
 
@@ -202,8 +202,9 @@ struct rpc_execution {
     uint64_t users_version;
     bool has_inquired; /* true if the RPC has made an inquiry; only one is allowed */
     bool call_is_read, call_is_linearizable;
-    /* True if the handler was restarted after a linearizable read. Its permission checks then saw
-     * up-to-date users, so it is not restarted again if the users change. */
+    /* True if the handler was restarted after a linearizable read. The restarted handler has
+     * checked permissions against up-to-date users, so a further change of the users causes no
+     * second restart. */
     bool has_current_users;
     struct memory_claim claim;
     rpc_step *with_memory; /* the step to run once `claim` is granted */

@@ -16,7 +16,8 @@
 /* Maximum pause between attempts while this server waits for an operator to add it. It is short
  * because the operator then waits for the server to join. */
 #define JOIN_BACKOFF_WAITING_MS 500
-/* Interval at which a server checks for a shutdown request during such a pause between attempts. */
+/* Interval at which a server checks for a shutdown request while it pauses between attempts to
+ * join. */
 #define JOIN_BACKOFF_STEP_MS 20
 
 _Static_assert(JOIN_BACKOFF_FIRST_MS <= JOIN_BACKOFF_WAITING_MS && JOIN_BACKOFF_WAITING_MS <= JOIN_BACKOFF_MAX_MS,

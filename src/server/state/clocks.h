@@ -1,6 +1,6 @@
 /* clocks.h -- determines the cluster's time. That is normally the leader's wall clock. A majority
  * of the voters may agree that the leader's clock is ahead, or that it is behind. The cluster's
- * time then comes from that majority: of its clocks, the one nearest to the leader's is used.
+ * time is then taken from the voter in that majority whose clock is nearest to the leader's.
  *
  * Members send their wall clock times with their periodic reports of free space (retention.h). Each
  * clock is stored as an offset from this member's monotonic clock, so a member's time can still be
@@ -22,10 +22,10 @@ struct peer_clock {
 };
 
 struct clocks {
-    /* True if this member knows the clocks of so many other voters that those alone form a
-     * majority. Only then are the two offsets below valid. They are bounds on the offsets of those
-     * clocks (struct peer_clock): a majority of the voters have an offset of at most
-     * `latest_offset_ms`, and a majority have one of at least `earliest_offset_ms`. */
+    /* True if this member knows the clocks of a majority of the voters, not counting its own clock.
+     * Only then are the two offsets below valid. They are bounds on peer_clock.offset_ms: a
+     * majority of the voters have an offset of at most `latest_offset_ms`, and a majority have an
+     * offset of at least `earliest_offset_ms`. */
     bool has_majority;
     int64_t latest_offset_ms, earliest_offset_ms;
 

@@ -42,14 +42,13 @@ _Static_assert(BATCH_SPREAD_US < BATCH_WINDOW_MAX_US, "a batch window grows with
 /* Number of buckets in the hash table that finds, by key, the reads that wait for their key to
  * change. */
 #define REQUEST_WAIT_BUCKETS 8192u
-/* After a batch of entries is applied, each changed key is looked up to wake the reads that wait
- * for that key to change. This is the maximum size, in bytes, of a list of changes for which that
- * is done. A larger list wakes all such reads, because the lookups would hold the mutex too
- * long. */
+/* Maximum size, in bytes, of a change list whose keys are looked up one by one, to wake only the
+ * reads that wait for those keys to change. Applying a batch with a larger list wakes all reads
+ * that wait for a change, because the lookups would hold the mutex too long. */
 #define REQUEST_WAKE_BYTES_MAX (4u << 20)
-/* A write keeps waiting after its deadline if a slow link may still be carrying it, or the writes
- * before it. This is the assumed rate of that link in bytes per ms, which is a little under 1
- * Mbit/s shared by two followers. */
+/* Assumed rate of a slow link, in bytes per ms. It corresponds to a little under 1 Mbit/s shared by
+ * two followers. A write keeps waiting after its deadline if, at this rate, that write or earlier
+ * ones could still be in transit. */
 #define REQUEST_SLOW_LINK_BYTES_A_MS 50u
 /* Maximum time for which a write is assumed to be in transit on a slow link. */
 #define REQUEST_TRANSIT_MAX_MS 300000u
@@ -107,14 +106,14 @@ _Static_assert(ELAPSED_PERIOD_MS < COUNTDOWNS_SHORT_MS, "the counter is logged w
 
 /* Number of free bytes below which a member counts as full, however small -max-value-size is. */
 #define SPACE_FULL_MIN_BYTES (4u << 10)
-/* A member does not count as full while 1/N of -max-db-size is free, even if a value of the maximum
- * size would not fit. Here and in the other *_PART macros, N is the macro's value. */
+/* A member does not count as full while 1/SPACE_FULL_PART of -max-db-size is free, even if a value
+ * of the maximum size would not fit. */
 #define SPACE_FULL_PART 8u
 /* When disk space is low, the log's size limit is lowered, but never below this many bytes. */
 #define SPACE_LOG_MIN_BYTES (4u << 20)
-/* The pause between two log compactions ends early once the log has grown by 1/N of the disk space
- * that the log may use. Otherwise a client could write more during one pause than a small disk
- * holds. */
+/* The pause between two log compactions ends early once the log has grown by 1/SPACE_BURST_PART of
+ * the disk space that the log may use. Otherwise a client could write more during one pause than a
+ * small disk holds. */
 #define SPACE_BURST_PART 8u
 /* Minimum growth of the log, in bytes, that ends the pause between two log compactions early. */
 #define SPACE_BURST_MIN_BYTES (1u << 20)
@@ -129,9 +128,9 @@ _Static_assert(ELAPSED_PERIOD_MS < COUNTDOWNS_SHORT_MS, "the counter is logged w
 /* Maximum assumed ratio of the disk space that the history's LMDB pages take to the size of the
  * history's data. */
 #define SPACE_PAGE_OVERHEAD 2u
-/* Number of bytes of the history's free space that are never set aside for the entries that are not
- * applied yet. Without this allowance, those entries could take all of that space. Even a small
- * change would then find none, and the whole history would be dropped. */
+/* Number of bytes of the history's free space that stay available for small changes. The rest of
+ * that space may be set aside for entries that are not applied yet. If those entries could take all
+ * of it, even a small change would not fit, and the whole history would be dropped. */
 #define SPACE_SMALL_CHANGES_BYTES (512u << 10)
 /* Number of bytes that a leader assumes each follower keeps free for deletes. Followers do not
  * report this size. */
@@ -140,8 +139,9 @@ _Static_assert(ELAPSED_PERIOD_MS < COUNTDOWNS_SHORT_MS, "the counter is logged w
  * released when the disk is full. Followers do not report this size. */
 #define SPACE_PEER_BALLAST_BYTES (BALLAST_BYTES_MAX / 2)
 /* Applying an entry makes LMDB copy existing pages. The leader can estimate their worst-case size
- * without reading the store. It uses that estimate if the estimate is at most 1/N of the free disk
- * space. Otherwise it reads the entry's keys to get a better estimate. */
+ * without reading the store. It uses that estimate if the estimate is at most
+ * 1/SPACE_NEGLIGIBLE_PART of the free disk space. Otherwise it reads the entry's keys to get a
+ * better estimate. */
 #define SPACE_NEGLIGIBLE_PART 32u
 
 _Static_assert(SPACE_SETS_RESERVED >= 2, "the history is gone before a member is full");
@@ -149,8 +149,8 @@ _Static_assert(SPACE_SETS_RESERVED >= 2, "the history is gone before a member is
 /* Members report their free space periodically (retention.h). The leader ignores a member's free
  * space once this many reports are missing. */
 #define RETENTION_REPORTS_MISSED 3u
-/* A member sends a free-space report immediately if one of its values has changed by more than 1/N
- * since the last report. */
+/* A member sends a free-space report immediately if one of its values has changed by more than
+ * 1/RETENTION_NEWS_PART of the value in the last report. */
 #define RETENTION_NEWS_PART 8u
 /* Time that the leader allows the other members to apply a large deletion, and to report the space
  * that the deletion frees. */
@@ -168,20 +168,21 @@ _Static_assert(SPACE_SETS_RESERVED >= 2, "the history is gone before a member is
  * on space. The steps begin after RETENTION_WAIT_MS. Each step drops half of the history that those
  * members have no space for, and the interval lets them free its pages. */
 #define RETENTION_STEP_MS 10000u
-/* Sets the minimum size of a revision that counts as oversized. The leader limits the history to
- * each member's "ceiling", which is the largest history that the member recently had space for
- * (retention.h). The ceiling falls as keys and values grow. A revision is oversized if it exceeds
- * both the current ceiling and 1/N of the ceiling before that fall. An oversized revision is kept
- * for a while, despite the ceiling. */
+/* Divisor in the size threshold for an "oversized" revision. The leader limits the history to each
+ * member's "ceiling", which is the largest history that the member recently had space for
+ * (retention.h). The ceiling falls as keys and values grow. A revision is oversized if it is larger
+ * than MAX(current ceiling, ceiling before the fall / RETENTION_LARGE_PART). An oversized revision
+ * is kept for a while, despite the ceiling. */
 #define RETENTION_LARGE_PART 16u
-/* A condition is raised if the history covers less than 1/N of -history-time. */
+/* A condition is raised if the history covers less than 1/RETENTION_FAR_SHORTER_PART of
+ * -history-time. */
 #define RETENTION_FAR_SHORTER_PART 10u
 
 /* ---- wall clocks ---- */
 
-/* Maximum difference between the leader's wall clock and the clocks of a majority, up to which the
- * leader's clock is used as the cluster's time. The tolerance is needed because the other clocks
- * are known only from delayed reports. */
+/* Tolerance for the leader's wall clock. That clock is used as the cluster's time unless it is
+ * ahead of, or behind, the clocks of a majority by more than this time. The tolerance is needed
+ * because the other clocks are known only from delayed reports. */
 #define CLOCKS_TOLERANCE_MS 5000
 /* A wall clock counts as having been reset if it jumps by more than this time, relative to the
  * monotonic clock. A larger difference between the clocks of members also raises a condition. */
@@ -200,8 +201,9 @@ _Static_assert(SPACE_SETS_RESERVED >= 2, "the history is gone before a member is
 /* After sending a chunk of a snapshot, the leader pauses for this multiple of the time that the
  * sending took, plus 1 ms. */
 #define SNAPSHOT_REST_FACTOR 2u
-/* After a chunk could not be sent, the leader waits for 1/N of the time that it allows for the
- * response to a chunk. It then asks the peer how many bytes of the snapshot the peer has. */
+/* After a chunk could not be sent, the leader pauses, and then asks the peer how many bytes of the
+ * snapshot the peer has. The pause is the timeout for a chunk's response, divided by this
+ * number. */
 #define SNAPSHOT_RETRY_PART 8u
 /* Time for which the leader keeps a snapshot file for a silent receiver, which may be restarting.
  * The value is a multiple of the timeout for the response to a chunk. */
@@ -214,7 +216,7 @@ _Static_assert(SPACE_SETS_RESERVED >= 2, "the history is gone before a member is
 /* Maximum pause after a failed attempt to write or receive a snapshot. */
 #define SNAPSHOT_RETRY_MAX_MS 300000u
 /* If a snapshot file did not fit on its receivers' disks, the leader writes a new one once the
- * store has shrunk by 1/N. */
+ * store has shrunk by 1/SNAPSHOT_SHRUNK_PART of its size. */
 #define SNAPSHOT_SHRUNK_PART 32u
 
 _Static_assert(SNAPSHOT_WINDOW_MIN <= SNAPSHOT_WINDOW_FIRST && SNAPSHOT_WINDOW_FIRST <= SNAPSHOT_WINDOW_MAX,
@@ -268,10 +270,10 @@ _Static_assert(SNAPSHOT_WINDOW_MIN <= SNAPSHOT_WINDOW_FIRST && SNAPSHOT_WINDOW_F
 /* Interval at which the leader checks which formats the members support. */
 #define FORMAT_UPGRADE_POLL_MS 100
 
-/* A new cluster of one member, created empty or imported from etcd, stops serving if another
- * cluster connects to this address and expects its own member here (split_brain.h). This is the
- * maximum age of the new cluster at which that happens. The value is chosen to outlast an outage of
- * the other cluster. After this age, such connections cause only a warning. */
+/* Age up to which a new cluster of one member, created empty or imported from etcd, is provisional.
+ * A provisional cluster stops serving if another cluster connects to this address and expects its
+ * own member here (split_brain.h). In an older cluster, such connections cause only a warning. The
+ * value is chosen to outlast an outage of the other cluster. */
 #define PROVISIONAL_MS (UINT64_C(24) * 3600 * 1000)
 /* Time for which a connection from another cluster (split_brain.h) counts as recent, in election
  * timeouts. It is long enough to span an election in that cluster. */

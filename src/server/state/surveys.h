@@ -50,9 +50,9 @@ struct surveys {
 
 /* ---- the surveying member ---- */
 
-/* Begins a survey and returns its number. Numbers are derived from the clock, so they do not repeat
- * after a restart. A late response to a survey from before the restart therefore matches no new
- * survey. */
+/* Begins a survey and returns its number. Numbers are derived from the clock so that they do not
+ * repeat after a restart. Otherwise a late response to a survey from before the restart could match
+ * a new survey. */
 uint64_t surveys_begin(struct shared *s, uint64_t now_us);
 /* Returns the slot of `member` once the survey `number` has an outcome for that member, such as a
  * response or a failure. Returns NULL until then. */

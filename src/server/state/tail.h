@@ -32,9 +32,10 @@ void tail_reset(struct tail *t, raft_index last);
 /* Drops the oldest entries that are on disk (those up to `durable`), until the remaining ones take
  * at most TAIL_WINDOW_BYTES. */
 void tail_trim(struct tail *t, raft_index durable);
-/* Sets `out` to new references to consecutive entries, starting with `first`. It takes as many as
- * are held, up to `max_count` and `max_bytes`, but at least one. Returns their number, which is 0
- * if `first` is not held. */
+/* Fills `out` with new references to consecutive entries, starting with `first`, and sets *bytes to
+ * their total size. It stops at the end of the tail, or before exceeding `max_count` or
+ * `max_bytes`. The first entry is taken even if it is larger than `max_bytes`. Returns the number
+ * of entries, which is 0 if the tail does not hold `first`. */
 unsigned tail_borrow(const struct tail *t, raft_index first, unsigned max_count, uint64_t max_bytes, struct entry **out,
                      uint64_t *bytes);
 /* Drops *count references from tail_borrow, and sets *count to 0. */

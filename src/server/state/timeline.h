@@ -48,8 +48,8 @@ struct timeline {
     raft_time closed_at;
 
     struct members applied; /* the configuration that the store has applied */
-    /* Configuration entries up to this index produce no event when they are applied, because they
-     * predate this start or have already produced one. */
+    /* The index of the last configuration entry that needs no event when it is applied. The entries
+     * up to this index were in the log at startup, or their events have already been recorded. */
     raft_index old_index;
     bool holds[CONDITIONS];
 };

@@ -39,8 +39,8 @@ struct housekeeping {
 /* Returns the time at which housekeeping_plan has work, or `latest` if that is earlier. */
 raft_time housekeeping_due(const struct shared *s, raft_time latest);
 /* Plans the most urgent entry, if there is one. It also transfers leadership, which needs no entry,
- * if this member's store is full or is known to be wrong (quarantined, see state/integrity.h), or
- * if the member is being replaced. */
+ * in three cases: this member's store is full, the store is quarantined (known to be wrong, see
+ * state/integrity.h), or this member is being replaced. */
 void housekeeping_plan(struct shared *s, raft_time now, struct housekeeping *out);
 /* Builds the entry for a plan, or returns NULL for HOUSEKEEPING_NONE. It does not need the
  * mutex. */

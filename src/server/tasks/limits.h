@@ -90,12 +90,12 @@ _Static_assert(COMMIT_BYTES / COMMIT_VALUE_COPIES + APPLY_BYTES_MAX + DECIDED_BY
 /* Maximum size of a message to a peer, in bytes, excluding the log entries or snapshot data that it
  * carries. */
 #define SEND_HEAD_BYTES_MAX 4096u
-/* A thread that releases the mutex may send a due message itself, instead of waking the sender
- * task. This is the maximum size of such a message, in bytes. */
+/* Maximum size, in bytes, of a message that is sent without waking the sender task. If such a
+ * message is due, the thread that releases the mutex may send the message itself. */
 #define SEND_NOW_BYTES_MAX (32u << 10)
-/* Delay after which a sender that has sent entries checks for new messages. By then the entries are
- * probably committed. The sender must then send the new commit index, unless further entries carry
- * it. */
+/* Delay between sending entries and the sender's next check for messages to send. After this delay
+ * the entries are probably committed, and the peer needs the new commit index. The sender sends
+ * that index in a message of its own, unless it has further entries to send. */
 #define SENDER_POLL_MS 2
 /* A member whose address has changed announces the new address at this interval, until all members
  * know that address. */

@@ -47,10 +47,11 @@ void dump_file_set_reserve(struct dump_file *f, uint64_t bytes);
  * removes. */
 int dump_file_create_nameless(struct dump_file *f);
 /* Opens the file if needed, and writes `bytes` at `offset`. On return the data has been sent to the
- * disk, but is not durable yet. Sending it early keeps the later sync short, so that the sync does
- * not delay those of other files. The last few megabytes of the disk are reserved for the log and
- * the store. If the write would need that space, it returns ERR_NO_SPACE, and can be retried. It
- * may also return ERR_IO. */
+ * disk, but is not durable yet. Sending the data early keeps dump_file_sync short, so that it does
+ * not delay the syncs of other files.
+ *
+ * Returns ERR_NO_SPACE if the write would need the last few megabytes of the disk, which are
+ * reserved for the log and the store. Such a write can be retried. The other error is ERR_IO. */
 int dump_file_write(struct dump_file *f, uint64_t offset, struct view bytes);
 /* Writes *bytes at the end of the file like dump_file_write, and empties *bytes. Returns
  * ERR_STOPPED if *cancel is true. */

@@ -9,9 +9,10 @@
 
 #include "store/kv/kv_store.h"
 
-/* Completes e->cost, the disk space that a command needs, before the command is proposed. It first
- * assumes the worst case for the copied pages. Only if that estimate exceeds `negligible` bytes
- * does it look up the command's keys in the store, with at most KV_COST_WORK_MAX of work. */
+/* Adds the estimate of the copied pages to e->cost, the disk space that a command needs. Call it
+ * before the command is proposed. It first assumes the worst case. If that estimate exceeds
+ * `negligible` bytes, it gets a better one by looking up the command's keys in the store, with at
+ * most KV_COST_WORK_MAX of work. */
 void kv_cost_complete(struct kv_store *s, struct entry *e, uint64_t negligible);
 
 /* Estimates the copied pages key by key, for a command that does not list its keys. */

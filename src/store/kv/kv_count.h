@@ -16,8 +16,9 @@ struct key_count {
 };
 
 int kv_count_live(const struct kv_tables *tables, struct key_span keys, uint64_t *out);
-/* Adjusts *count to another revision, earlier or later, using the history rows between the two
- * revisions. The tables must still have those rows. */
+/* Updates *count to the number of keys as of `revision`, which may be earlier or later than
+ * count->revision. It reads the history rows between the two revisions, so the tables must still
+ * have those rows. */
 int kv_count_move(const struct kv_tables *tables, struct key_span keys, raft_index revision, struct key_count *count);
 
 #endif

@@ -32,8 +32,8 @@ bool env_salvage_trusts_free_list(const struct env_salvage *s);
 struct env_row {
     struct view key, value; /* the value is empty if it cannot be read */
     /* True if the row may belong to another table, because it is uncertain which table owns the
-     * row's page. Unless the visit uses ENV_PAGES_LINKED, that other table is never one of the
-     * visit's `lookalikes` (see below). */
+     * row's page. With ENV_PAGES_LINKED, that may be any table. Otherwise, the tables in
+     * env_salvage_visit.lookalikes are ruled out. */
     bool may_be_foreign;
 };
 

@@ -21,7 +21,8 @@
 /* Largest write, in bytes, that goes to the journal. A larger write bypasses the journal and goes
  * directly to LMDB, because writing its data twice would cost more than LMDB's extra flush. */
 #define JOURNAL_WRITE_MAX (JOURNAL_HALF_SIZE / 2)
-/* While disk space is ample, a write of more than this many bytes already bypasses the journal. */
+/* Largest write, in bytes, that goes to the journal while disk space is ample. When space is low,
+ * JOURNAL_WRITE_MAX applies instead. */
 #define JOURNAL_BYPASS_BYTES (192u << 10)
 /* A lower threshold, in bytes, that applies instead of JOURNAL_BYPASS_BYTES if the previous write
  * has bypassed the journal. Each switch from the journal to LMDB costs a checkpoint, and the lower
@@ -43,7 +44,8 @@ _Static_assert(JOURNAL_RECORD_MAX <= JOURNAL_WRITE_MAX, "the largest record can 
  * pages that a deletion rewrites are small compared with such an entry. */
 #define LOG_LARGE_ENTRY_BYTES (64u << 10)
 /* Maximum number of entries whose deletion is recorded in the journal but has not reached LMDB yet.
- * Beyond this limit a checkpoint is made immediately, before it would become slow. */
+ * Exceeding this limit triggers a checkpoint immediately, because a larger backlog would make the
+ * checkpoint slow. */
 #define LOG_DEFERRED_MAX 16000u
 /* Maximum total size, in bytes, of the entries that count towards LOG_DEFERRED_MAX. */
 #define LOG_DEFERRED_BYTES_MAX (8u << 20)
@@ -56,9 +58,9 @@ _Static_assert(LOG_DELETED_MAX <= LOG_DEFERRED_MAX, "the deletions of a small wr
 /* Maximum number of threads that read the log at the same time. A further reader gets
  * ERR_NO_RESOURCES. */
 #define LOG_READERS 32u
-/* Bytes of free LMDB pages that an idle log keeps when it releases disk space. Releasing these
- * pages would hardly help a full disk, and the next deletion of entries needs pages whose disk
- * blocks are allocated. The kept pages are released only if they adjoin other free pages. */
+/* Bytes of free LMDB pages whose disk blocks an idle log keeps when it releases disk space. The
+ * next deletion of entries needs pages with allocated blocks, and releasing so few would hardly
+ * help a full disk. As an exception, such pages are released if they adjoin other free pages. */
 #define LOG_IDLE_KEPT_BYTES (3u << 20)
 
 _Static_assert(RAFT_MEMBERS_MAX + 2 <= LOG_READERS, "the senders, the applier and a snapshot transfer can all read");

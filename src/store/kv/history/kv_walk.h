@@ -1,5 +1,6 @@
 /* kv_walk.h -- scans selected rows of the history forwards, for an undo. Each row is one change of
- * a key. The module also looks up what other rows have done to the same keys. */
+ * a key. For the key of a selected row, the module can also look up other changes of that key
+ * (struct kv_lookup). */
 #ifndef STORE_KV_HISTORY_KV_WALK_H
 #define STORE_KV_HISTORY_KV_WALK_H
 
@@ -37,9 +38,9 @@ struct kv_walk {
 /* Reads the next selected row. Returns ERR_NOT_FOUND at the end. */
 int kv_walk_take(struct kv_walk *w, struct history_row *out);
 
-/* Answers a question about each key that a main scan returns, for example whether another user has
- * changed the key. The result for a key is a struct key_note (key_notes.h), which is computed from
- * the rows of a second scan, `evidence`.
+/* A lookup of information about keys, for example whether another user has changed a key. The keys
+ * come from the caller's own kv_walk, called the "main scan". The result for a key is a struct
+ * key_note (key_notes.h), which is computed from the rows of a second scan, `evidence`.
  *
  * The notes of all keys may not fit in memory. The lookup therefore holds notes only for a
  * "window", the next KV_LOOKUP_KEYS_MAX keys of the main scan, and repeats the second scan for each
