@@ -48,8 +48,9 @@ enum path_match {
     PATH_AND_REST /* at least one more byte follows the route's path; the remainder is in x->rest */
 };
 
-/* The web console that one member has served also sends cross-origin requests to the other members.
- * This enum says which such requests a route accepts: none, GET or POST (page.c). */
+/* The cross-origin requests that a route accepts from the web console: none, GET or POST (page.c).
+ * A browser loads the console from one member, so the console's requests to the other members are
+ * cross-origin. */
 enum page_access { PAGE_NEVER, PAGE_READS, PAGE_WRITES };
 
 struct route {

@@ -1,10 +1,11 @@
 /* login_cache.h -- caches correct passwords, and throttles wrong ones.
  *
- * The cache and the throttling depend on each other. A cached password is accepted immediately. An
- * attacker who gets no immediate response therefore knows that the guess was wrong, and can send
- * the next guess without waiting for bcrypt. For that reason, a password counts as a failure as
- * soon as it misses the cache. The failure is cancelled if bcrypt confirms the password. The same
- * password counts only once, so a client that keeps sending an outdated password delays nobody.
+ * A cached password is accepted immediately, whereas any other waits for bcrypt. If the correct
+ * password is cached, a delay thus tells an attacker that a guess was wrong, and the attacker can
+ * send the next guess before bcrypt has finished. To throttle such guesses too, a password counts
+ * as a failure as soon as it misses the cache. The failure is cancelled if bcrypt confirms the
+ * password. The same password counts only once, so a client that keeps sending an outdated password
+ * delays nobody.
  *
  * Each failure is counted in two leaky buckets:
  * - One for the name at the client's address. While it is full, no password for that name from that

@@ -1,6 +1,6 @@
 /* codec.h -- a bounds-checked cursor over bytes, which encodes and decodes.
  *
- * One function for each structure serves both directions, so that they cannot differ:
+ * One function both encodes and decodes a structure, so the two formats cannot differ:
  *     codec_u64(c, &m->term);     writes m->term when encoding, fills it when decoding
  *
  * The first error is sticky, and later calls do nothing (decoding then yields zeros): check once,

@@ -19,9 +19,9 @@
 
 /* Maximum number of server addresses that raftctl accepts. */
 #define CLIENT_SERVERS_MAX 32
-/* Number of unresponsive members that raftctl can try within -timeout. It applies to requests that
- * a member serves without waiting, such as a status query. The timeout for one such request is at
- * most -timeout divided by this number. */
+/* A "probe" is a request that a member serves without waiting, such as a status query. The timeout
+ * of a probe is at most -timeout divided by this number, so that raftctl can try this many
+ * unresponsive members within -timeout. */
 #define CLIENT_PROBES_PER_TIMEOUT 4
 /* Pause after raftctl has tried all servers without success, before it tries them again. */
 #define CLIENT_ROUND_PAUSE_US 100000

@@ -1,8 +1,9 @@
 /* export_auth.h -- writes the users, roles and authentication setting of a backup in the form that
  * etcd stores them (import_auth.h). Nobody gets access that raftd would have denied:
  *
- * - Authentication is enabled if the cluster required users, even if only -users did so. The users
- *   of that file are not in a backup, so they are exported only if the caller supplies them.
+ * - Authentication is enabled if the cluster required clients to log in as users. This includes a
+ *   cluster whose users were all defined in the -users file. A backup does not contain the users of
+ *   that file, so they are exported only if the caller supplies them.
  * - etcd has no tokens, so a user who has only a token cannot log in until it is given a password.
  * - etcd grants permissions only to roles, so a user's direct permissions become a generated role.
  * - etcd has no rate limits.

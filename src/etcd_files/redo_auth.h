@@ -33,10 +33,11 @@ void redo_auth_load(struct redo_auth *a, struct bbolt *file); /* on failure, set
 bool redo_auth_is_admin(const struct redo_auth *a, struct redo_caller caller);
 enum redo_verdict redo_auth_check(const struct redo_auth *a, struct redo_caller caller, struct auth_permission wanted);
 
-/* These functions return whether a request changes users, roles or the authentication setting, and
- * apply such a request. `request` is a field of etcd's InternalRaftRequest. They do not check the
- * caller's permissions. */
+/* Returns whether `request` changes users, roles or the authentication setting. `request` is a
+ * field of etcd's InternalRaftRequest. */
 bool redo_auth_is_change(struct pb_item request);
+/* Applies a request for which redo_auth_is_change returns true. Neither function checks the
+ * caller's permissions. */
 enum redo_verdict redo_auth_apply(struct redo_auth *a, struct pb_item request);
 
 /* Visits the pairs of the named bucket like bbolt_walk, but in any order. */

@@ -23,8 +23,8 @@
  * sets *why and returns ERR_INVALID or ERR_PERMISSION. */
 int peer_tls_load(struct peer_tls_options *o, const char *peer, struct tls_context **out, struct validity *dates,
                   struct why *why);
-/* Makes new connections use `c`, and takes ownership of it. NULL disables peer TLS, which is
- * allowed only while no other thread uses it. */
+/* Makes new connections use `c`, and takes ownership of it. Passing NULL disables peer TLS. Do that
+ * only while no other thread uses peer TLS. */
 void peer_tls_use(struct tls_context *c);
 bool peer_tls_is_enabled(void);
 

@@ -8,8 +8,9 @@
 #include "net/certificate.h"
 #include "net/socket.h"
 
-/* Certificates and keys that connections share. A connection keeps those that it was opened with,
- * so the context may be freed or replaced while the connection exists. */
+/* A context holds the certificates and keys that connections share. Each connection keeps the
+ * certificates and keys that it was opened with, so a context may be freed or replaced while its
+ * connections exist. */
 struct tls_context;
 struct tls_files {
     /* A PEM certificate followed by its chain; NULL if this end has none. */

@@ -10,8 +10,8 @@
  * in recordings. For the value 0, which is not a message type, the list is empty. */
 const struct raft_field *message_fields(enum raft_message_type type);
 
-/* Appends the fixed part of a message. In the frame of an append, it is followed by the unchanged
- * bytes of `count` entries (entry.h). */
+/* Appends the fixed part of a message to `out`. In an AppendEntries frame, the message's entries
+ * follow the fixed part, with their encoding (entry.h) unchanged. */
 void message_encode(const struct raft_message *in, struct bytes *out);
 
 /* A decoded message with its entries. Each receiver thread has one such struct, and reuses it for
@@ -29,11 +29,14 @@ struct incoming *incoming_new(void);
 void incoming_clear(struct incoming *in); /* releases the entries, keeps the memory */
 void incoming_free(struct incoming *in);
 
-/* Decodes a frame's payload into *in. On ERR_MALFORMED or ERR_CORRUPT, *in is cleared. The
- * following are malformed: an unknown type, missing or extra bytes, more than RAFT_APPEND_MAX
- * entries, entries whose index does not follow prev.index or whose term decreases or exceeds the
- * message's, a configuration that does not decode, ids of 2^53 or more, terms or indexes of 2^62 or
- * more. */
+/* Decodes a frame's payload into *in. On ERR_MALFORMED or ERR_CORRUPT, *in is cleared. A message is
+ * malformed if it has:
+ * - an unknown type, or missing or extra bytes
+ * - more than RAFT_APPEND_MAX entries
+ * - entries whose indexes are not consecutive, starting at prev.index + 1
+ * - an entry whose term is below the preceding entry's term, or above the message's term
+ * - a configuration that does not decode
+ * - an id of 2^53 or more, or a term or index of 2^62 or more */
 int message_decode(struct view payload, struct incoming *in);
 
 #endif

@@ -30,9 +30,10 @@
 /* The suffix that a full recording file gets when a new file is begun. */
 #define RECORDING_OLDER       ".1"
 #define RECORDING_HEADER_SIZE 16
-/* The number of leading numbers in an input that are stored as differences from the previous input
- * of the same kind. Each further number is stored as the difference from the preceding number of
- * the same input. */
+/* The number of slots that hold previous numbers, for each kind of input. A number is stored as the
+ * difference from the value in its slot, and then replaces that value. An input's first number uses
+ * the first slot, its second number the second slot, and so on. All numbers beyond the last slot
+ * also use the last slot. */
 #define RECORDING_DELTA_SLOTS 16
 /* The number of kinds of input. Differences are computed only between inputs of the same kind.
  * There is one kind for each function of the core, and two for each message type (with and without

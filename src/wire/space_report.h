@@ -7,7 +7,7 @@
 
 #include "base/bytes.h"
 
-/* Sizes are in bytes. The history's size is counted by a formula that is equal on all members
+/* Sizes are in bytes. All members compute the history's size with the same formula
  * (history_row_bytes in history.h). */
 struct space_report {
     /* The maximum size of history that the member can retain. A larger history would take space

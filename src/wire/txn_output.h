@@ -2,8 +2,8 @@
  *
  * The output is a list of items. Each READ step (txn.h) that runs adds the records of its range, up
  * to its limit, and then a RANGE_END item. A SKIP step that runs adds a BRANCH item if its `branch`
- * is not 0. That item shows which branch the transaction has taken. The bytes never leave the
- * process. */
+ * is not 0. That item shows which branch the transaction has taken. The encoded output never
+ * leaves the process. */
 #ifndef WIRE_TXN_OUTPUT_H
 #define WIRE_TXN_OUTPUT_H
 

@@ -1,6 +1,6 @@
 /* last_uses.h -- determines when each user last sent a request to any member. Each member knows
- * only its own requests. It reports them when another member queries its activity, which is called
- * a survey (activity_response.c). */
+ * only the requests that it has received. One member therefore queries all members for their
+ * activity. That query is called a "survey" (activity_response.c). */
 #ifndef API_USERS_LAST_USES_H
 #define API_USERS_LAST_USES_H
 

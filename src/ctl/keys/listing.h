@@ -17,8 +17,9 @@ struct listing {
 
 /* Fetches the whole listing, honouring -at and -stale. */
 void listing_open(struct listing *l, struct ctl *ctl, const struct operand *prefix);
-/* Like listing_open, but reads the keys as of the revision or time `at`, and returns a failure
- * instead of exiting. The listing is open only if the result is OUTCOME_DONE. */
+/* Like listing_open, but reads the keys as of the revision or time `at`. If the request fails, this
+ * function returns the outcome instead of exiting. It still exits if the listing is interrupted
+ * partway. The listing is open only if the result is OUTCOME_DONE. */
 enum outcome listing_open_at(struct listing *l, struct ctl *ctl, const struct operand *prefix, const struct when *at);
 /* Sets *out to the next key, in key order, or returns false at the end. The record is valid until
  * the next call. For a key with a lease, ttl_ms is the lease's TTL. */

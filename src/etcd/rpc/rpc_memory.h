@@ -32,9 +32,9 @@ size_t rpc_response_bytes(const struct rpc *r);
 void rpc_count_bytes(struct rpc *r);
 /* Returns whether all RPCs together exceed the budget by RPC_OVER_BUDGET_MAX_BYTES or more. */
 bool rpc_memory_is_exhausted(const struct rpc *r);
-/* Returns whether there is memory for a response of `size` bytes. Call it after a write has been
- * applied. If not, it fails the RPC with RPC_RESPONSE_DROPPED. That happens only if the response is
- * larger than the RPC's claim, and all RPCs together far exceed the budget. */
+/* Returns whether there is memory for a response of `size` bytes to a write that has already been
+ * applied. If memory is lacking, it fails the RPC with RPC_RESPONSE_DROPPED. That happens only if
+ * the response is larger than the RPC's claim, and all RPCs together far exceed the budget. */
 bool rpc_may_keep_write_response(struct rpc *r, size_t size);
 /* Returns whether there is memory for the input that the RPC has received. If not, it fails the RPC
  * with "too many requests". */

@@ -29,8 +29,9 @@ _Static_assert(SERVICE_IDENTITY_MS < SERVICE_DEADLINE_MS, "a server that stays s
 #define SERVICE_LEADERLESS_PAUSE_MS 10
 /* Interval at which a write that does not fit checks whether disk space has become free. */
 #define SERVICE_SPACE_PAUSE_US 2000u
-/* Maximum number of times that a write that does not fit checks for space again while a measurement
- * of the disk, or an LMDB commit, is pending. Either may show more free space. */
+/* Maximum number of times that a write checks again for space after it did not fit. The write waits
+ * for a pending measurement of the disk or a pending LMDB commit, because either may show more free
+ * space. */
 #define SERVICE_SPACE_TRIES 50
 /* Delay before a reconfiguration that cannot proceed yet is tried again. */
 #define SERVICE_RECONFIG_PAUSE_MS 5
@@ -88,8 +89,8 @@ _Static_assert(SERVICE_DEADLINE_MS > SERVICE_SPACE_TRIES * SERVICE_SPACE_PAUSE_U
  * batch in bytes, unless a single key-value pair is larger. Entries of this size bypass the log's
  * journal, because writing their bytes twice costs more than the flushes that the journal saves. */
 #define BULK_BATCH_BYTES (512u << 10)
-/* Maximum number of batches of one bulk write that are in flight. Four batches of half the size
- * were too few to keep the link to a distant peer busy. */
+/* Maximum number of batches of one bulk write that are in flight. A smaller window, of four batches
+ * with half of BULK_BATCH_BYTES each, did not keep the link to a distant peer busy. */
 #define BULK_BATCHES 8u
 /* Maximum number of keys with a TTL in one batch. The limit is needed because the leader starts to
  * track those TTLs while it holds the mutex. */

@@ -23,8 +23,9 @@
  * - The member has been short of space for RETENTION_WAIT_MS.
  * - The history exceeds the member's "ceiling". The ceiling is the largest history that the member
  *   recently had space for, before it became short (struct standing). In this case the history is
- *   trimmed immediately. The member applies the log in order, so it could never reach a later
- *   compaction entry if the entries before it did not fit on its disk. */
+ *   trimmed immediately, because a later compaction could come too late. The member applies the log
+ *   in order, so it would be stuck at the first entry that does not fit on its disk, and would
+ *   never reach the compaction entry. */
 #ifndef SERVER_STATE_RETENTION_H
 #define SERVER_STATE_RETENTION_H
 
@@ -90,9 +91,9 @@ struct retention {
     raft_term led_in; /* the term in which this member leads, or 0 if it is not the leader */
     raft_time led_since;
     struct standing standing; /* the leader's record of its own free space */
-    /* The largest capacity and growth that a majority has, if the leader counts as part of that
-     * majority. Only the followers' values are considered. With five voters, these are the second
-     * highest values among the four followers. */
+    /* The largest capacity and growth that enough followers have to form a majority together with
+     * the leader. The leader's own values are not considered. With five voters, these are the
+     * second highest values among the four followers. */
     struct space_report with_self;
     /* The largest capacity and growth that a majority has, if that majority consists only of
      * followers. With five voters, these are the third highest values among the four followers. */
@@ -100,13 +101,14 @@ struct retention {
     raft_id poorest; /* the follower whose capacity is the value in with_self.capacity */
     /* The lowest standing.allowance that is in force for any member. */
     struct history_bound allowance;
-    /* The lowest ceiling of any member. Keys and values share the disk with the history, so each
-     * ceiling is first lowered by the bytes that they have gained since it was recorded, or raised
-     * by the bytes that they have lost. */
+    /* The lowest ceiling of any member, adjusted to the current size of the keys and values, which
+     * share the disk with the history. If that size has grown since a ceiling was recorded, the
+     * ceiling is lowered by the difference. If the size has shrunk, the ceiling is raised. */
     struct history_bound ceiling;
-    /* The size in bytes above which a single revision is oversized, because it alone exceeds a
-     * member's ceiling. That member has to apply the revision before any compaction that removes
-     * it, so trimming would not help. The retainer therefore keeps such a revision for a while. */
+    /* The size in bytes above which a single revision counts as oversized. Such a revision exceeds
+     * a member's ceiling by itself. Trimming would not help that member, which must apply the
+     * revision before it can apply the compaction that removes the revision. The retainer therefore
+     * keeps an oversized revision for a while. */
     uint64_t revision_max;
 
     /* The term in which retention_displace last asked the retainer to discard the whole history.

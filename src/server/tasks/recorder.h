@@ -1,11 +1,13 @@
 /* recorder.h -- writes every input of the Raft core to a file (raftd -record), from which
  * server/replay.h replays them.
  *
- * Each input is copied to a buffer under the mutex, which takes a few dozen nanoseconds regardless
- * of the disk. If writing the file fails or is too slow, inputs are omitted, a log line reports
- * that, and the recording resumes from the core's current state. A failed assertion first writes
- * out the buffer, so the input that caused it is the last one in the file. The file is never
- * synced, so the last half minute may be missing after a power failure. */
+ * Each input is copied to a buffer under the mutex. The copy takes a few dozen nanoseconds, and
+ * never waits for the disk. If writing the file fails or is too slow, inputs are omitted, a log
+ * line reports that, and the recording resumes from the core's current state.
+ *
+ * If an assertion fails, the buffer is written out before the process ends. The input that caused
+ * the failure is therefore the last one in the file. The file is never synced, so the last half
+ * minute may be missing after a power failure. */
 #ifndef SERVER_TASKS_RECORDER_H
 #define SERVER_TASKS_RECORDER_H
 

@@ -102,8 +102,9 @@ struct kv_tables {
     int (*find)(void *context, struct view key, unsigned flags, struct record *out);
     /* Finds the first key that is attached to `lease`. NULL in tables that never revoke a lease. */
     int (*find_leased)(void *context, uint64_t lease, struct view *key);
-    /* Changes the key that the last `find` has searched for or found. If this callback is NULL, a
-     * command's changes go only to the change list, and `find` does not see them. */
+    /* Writes `change`. Its key must be the one that the last `find` searched for or returned. If
+     * this callback is NULL, a command's changes go only to the change list, and `find` does not
+     * see them. */
     int (*write)(void *context, const struct key_change *change);
     /* Replaces the record of the last `find` with one that differs only in the start time of its
      * TTL (started_ms). This callback is NULL if `write` is. */

@@ -91,8 +91,8 @@ struct env_reader {
     MDB_cursor *cursor;    /* the cursor that env_reader_cursor provides */
     unsigned id;           /* its index in env.readers */
     struct env_file *file; /* NULL: the reader is not open */
-    /* The id of the oldest LMDB transaction whose state this reader may be seeing. The reader may
-     * actually see a later state. Guarded by env.lock. */
+    /* A lower bound for the id of the LMDB transaction whose committed state this reader sees.
+     * Guarded by env.lock. */
     uint64_t since;
     /* A number that identifies the committed state that this reader sees. If the reader is opened
      * again and the number is unchanged, it sees the same data. The number is never 0. */
@@ -234,9 +234,9 @@ typedef int env_writer(void *context, MDB_txn *txn);
 int env_write(struct env *e, env_writer *write, void *context);
 
 /* These functions replace mdb_cursor_put and mdb_cursor_del, and use little memory regardless of
- * the transaction's size. They return a code for env_error, which may translate to ERR_AGAIN.
- * Afterwards the cursor must be repositioned. The call invalidates views into all tables, so `key`
- * and `value` must not be such views. */
+ * the transaction's size. Pass their result to env_error, which may return ERR_AGAIN (see
+ * env_write_end). Afterwards the cursor must be repositioned. The call invalidates views into all
+ * tables, so `key` and `value` must not be such views. */
 int env_put(struct env *e, MDB_cursor *c, MDB_val *key, MDB_val *value, unsigned flags);
 int env_delete(struct env *e, MDB_cursor *c);
 
