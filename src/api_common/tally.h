@@ -6,10 +6,10 @@
  * those counts. One request, one kilobyte and one millisecond each add the same weight, so a name
  * can be heavy by any of the three measures.
  *
- * A name without a row takes over the lightest row of its bucket. It inherits that row's weight but
- * not its counts, so counts are never too high. A name keeps its row if it has more than a quarter
- * of its bucket's weight. If the other names are spread evenly over the 64 buckets, that is 0.4% of
- * the total weight.
+ * A name without a row takes over the lightest row of its bucket. The name inherits the row's
+ * weight but not the row's counts, so counts are never too high. A name with more than a quarter of
+ * its bucket's weight is never evicted. If the other names are spread evenly over the 64 buckets, a
+ * name therefore needs only 0.4% of the total weight to keep its row.
  *
  * The last minute (the window) is divided into time slices. A tally has no clock, so its owner
  * calls tally_advance to begin each slice. */

@@ -41,8 +41,8 @@ void key_set_clear(struct key_set *set);
 /* Returns the first key at or after `from` that is not in the set. */
 struct key_bound key_set_reach(const struct key_set *set, struct key_bound from);
 
-/* Appends those ranges of the set that may overlap `keys` to `extents`, an array of struct
- * key_extent. Call it for several sets to collect their union. */
+/* Finds the ranges of the set that may overlap `keys`, and appends them to `extents`, which is an
+ * array of struct key_extent. Call it for several sets to collect their union. */
 void key_set_collect(const struct key_set *set, struct key_extent keys, struct bytes *extents);
 /* Sorts an array from key_set_collect, and returns whether its extents together cover `keys`. */
 bool key_extents_cover(struct bytes *extents, struct key_extent keys);

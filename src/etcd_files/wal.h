@@ -1,8 +1,9 @@
 /* wal.h -- reads etcd's write-ahead log (WAL), which is a sequence of segment files.
  *
  *     segment    frames, followed by zeros if the file is preallocated
- *     frame      u64, little-endian: the record's size in 7 bytes, then 0x80 + the padding's size
- *                if there is padding; the record; padding to a multiple of 8 bytes
+ *     frame      an 8-byte header, a record, and padding to a multiple of 8 bytes
+ *     header     the record's size in 7 bytes, little-endian. The last byte is 0x80 + the
+ *                padding's size, or 0 if there is no padding
  *     record     protobuf: 1 type, 2 CRC-32C of the data of all records so far, 3 data
  *
  * All views point into the segments, which the caller keeps in memory. */

@@ -28,8 +28,9 @@ bool link_is_open(const struct link *l);
 /* Copies the secret for use in later connections. A new link has no secret. */
 void link_set_secret(struct link *l, const struct secret *secret);
 /* Sets a description of the member that this end expects to reach. If a server of another cluster
- * responds instead, link_open sends this description to that server. The server can then detect
- * that it occupies the expected member's address. *e is not copied, and must outlive the link. */
+ * responds instead, link_open sends it the description. From the description, that server can
+ * detect that its own address belongs to a member of this cluster. *e is not copied, and must
+ * outlive the link. */
 void link_set_expectation(struct link *l, const struct expectation *e);
 
 /* Connects, sends the hello and waits for the welcome. Any error closes the link. On ERR_REFUSED,

@@ -40,8 +40,8 @@ _Static_assert(RAFT_MEMBERS_MAX - 1 + NODE_NON_MEMBERS <= RAFT_PEERS_MAX,
 #define RECEIVER_NON_MEMBER_IDLE_MS 5000
 /* Pause before a receiver accepts the next connection, after file descriptors have run out. */
 #define RECEIVER_NO_FILES_PAUSE_MS 50
-/* Minimum interval between log lines about rejected connections, because a server that lacks the
- * cluster secret (-secret) keeps retrying. */
+/* Minimum interval between log lines about rejected connections. A server that lacks the cluster
+ * secret (-secret) keeps retrying, and would otherwise flood the log. */
 #define RECEIVER_REFUSAL_LOG_MS 10000
 /* While a long message is arriving or being decoded, a receiver tells the Raft core that its peer
  * is alive. It does so this many times per election timeout. */
@@ -57,8 +57,8 @@ _Static_assert(RAFT_MEMBERS_MAX - 1 + NODE_NON_MEMBERS <= RAFT_PEERS_MAX,
  * real limit. The thread sanitizer allows no larger value. */
 #define LOG_MAX_SIZE ((uint64_t)256 << 30)
 #endif
-/* Number of LMDB read transactions that may be open on the store, in addition to one per worker
- * thread and NODE_PAUSED_RANGES. */
+/* Number of additional LMDB read transactions that may be open on the store. The total limit is the
+ * number of worker threads + NODE_PAUSED_RANGES + NODE_EXTRA_READERS. */
 #define NODE_EXTRA_READERS 80
 /* Maximum number of range reads that keep an LMDB read transaction open while they are paused, for
  * example to wait for a slow client (service_range.h). */
@@ -76,8 +76,8 @@ _Static_assert(SERVICE_RENEWAL_FREE_BYTES < KV_RESERVE_MIN, "the store's reserve
 
 /* ---- waiting ---- */
 
-/* Maximum time past a write's deadline for which the write waits for the applier, if its entry is
- * already committed. */
+/* Maximum extension of a write's deadline. A write whose entry is already committed keeps waiting
+ * for the applier after the deadline, for at most this long. */
 #define NODE_APPLIER_WAIT_MAX_MS 300000u
 /* Interval at which a member that is shutting down checks whether its leadership transfer and its
  * clients' requests have ended. */
@@ -85,8 +85,9 @@ _Static_assert(SERVICE_RENEWAL_FREE_BYTES < KV_RESERVE_MIN, "the store's reserve
 /* Interval at which the only voter of a cluster checks, at startup, whether it has become the
  * leader. */
 #define NODE_LEAD_POLL_MS 1
-/* Interval at which a new cluster checks for a shutdown request while it waits at startup. That
- * brief wait is for connections from an older cluster (state/split_brain.h). */
+/* At startup, a member of a new cluster waits briefly for connections from an older cluster
+ * (state/split_brain.h). This is the interval at which the member checks for a shutdown request
+ * during that wait. */
 #define NODE_LISTEN_POLL_MS 10
 /* Minimum interval at which the main thread checks which conditions hold, in order to record them
  * as events. A condition that holds for less time may not appear in GET /events. */

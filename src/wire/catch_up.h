@@ -41,7 +41,8 @@ struct catch_up_batch {
     size_t reader_count;
     /* The position at which the scan starts. A reader whose `from` is earlier gets nothing. */
     struct history_position begin;
-    raft_index needed; /* the store must have published this entry */
+    /* The index of the entry that the store must have published before the scan can run. */
+    raft_index needed;
     /* True to also read the record that each change has replaced. */
     bool with_previous;
     uint64_t rows_max, bytes_max; /* the scan ends when it reaches either limit */

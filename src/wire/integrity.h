@@ -35,7 +35,7 @@ int hash_report_decode(struct view in, struct hash_report *out);
 struct hash_mismatch {
     raft_id from, to;
     raft_term term;       /* the leader's term */
-    struct hash_at yours; /* as reported by the receiver */
+    struct hash_at yours; /* the index and hash that the member `to` has reported */
     uint64_t ours;        /* the majority's hash at the same index */
 };
 void hash_mismatch_encode(const struct hash_mismatch *in, struct bytes *out);

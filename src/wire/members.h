@@ -71,8 +71,9 @@ void members_config(const struct members *m, struct raft_config *out);
 /* Moves the member `id`, which must exist, from `list` to `removed`. `now_ns` is a Unix time. */
 void members_remove(struct members *m, raft_id id, uint64_t now_ns);
 /* Records `member`, an element of m->list, as removed, and reuses the element for a learner whose
- * server has not started yet. That learner gets the new id `unused`. It keeps the name, the peer
- * address, and whether it is meant to become a voter. */
+ * server has not started yet. The learner gets the new id `unused`. The learner inherits the
+ * removed member's name and peer address, and is meant to become a voter unless the removed member
+ * was a permanent learner (`stays_learner`). */
 void members_vacate(struct members *m, struct member *member, raft_id unused, uint64_t now_ns);
 /* Changes the id of `member`, an element of m->list, and updates any other member whose `replaces`
  * holds the old id. */

@@ -23,9 +23,9 @@ struct row_runs_writer {
     struct row_run run;  /* the current run, which has not been written yet */
     uint64_t ordinal;    /* the argument `ordinal` of the last row_runs_add */
 };
-/* Adds a row. Rows must be added in history order. `ordinal` counts all rows of the history that
- * the caller has scanned, added or not. If it is 1 more than in the previous call, the row extends
- * the current run. */
+/* Adds a row. Rows must be added in history order. `ordinal` is the row's sequence number in the
+ * caller's scan of the history; rows that the caller skips are numbered too. If `ordinal` is 1 more
+ * than in the previous call, the row extends the current run. */
 void row_runs_add(struct row_runs_writer *w, struct history_position position, uint64_t ordinal);
 void row_runs_finish(struct row_runs_writer *w);
 

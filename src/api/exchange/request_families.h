@@ -30,7 +30,9 @@ enum request_family {
 };
 #define REQUEST_FAMILIES (FAMILY_WATCH + 1)
 
-/* Sets `types` to the request type of each family, and adds any new type to `counts`. */
+/* Registers each family in `counts` as a request type, which is the category by which requests are
+ * counted (api_common/counts.h). A type that is already registered is reused. Sets types[family] to
+ * the family's type. */
 void request_families_define(struct counts *counts, const struct request_type *types[REQUEST_FAMILIES]);
 
 #endif

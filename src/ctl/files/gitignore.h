@@ -1,6 +1,6 @@
-/* gitignore.h -- queries git for the paths that it ignores in a directory. If git fails, raftctl
- * exits with EXIT_LOCAL_ERROR. If it continued, raftctl apply could upload an ignored file that
- * contains a secret. */
+/* gitignore.h -- queries git for the ignored paths in a directory. If git fails, raftctl exits with
+ * EXIT_LOCAL_ERROR. Continuing without git's result would be unsafe, because "raftctl apply" could
+ * upload an ignored file that contains a secret. */
 #ifndef CTL_FILES_GITIGNORE_H
 #define CTL_FILES_GITIGNORE_H
 

@@ -12,10 +12,10 @@
 #include "server/service/service.h"
 
 /* The next four functions read the store as of the log index r->read_index or later, and set the
- * revision in r->header. They return false if the RPC has failed. They also return false if the
- * read has to be repeated, because it needs a pool for longer reads or must wait for memory. The
- * calling step is then run again later, from its start, so it must change nothing before its
- * read. */
+ * revision in r->header. They return false if the RPC has failed, or if the read has to be
+ * repeated. A read is repeated if it must wait for memory, or if it exceeds the work limit of its
+ * thread pool and must move to a pool for longer reads. The calling step is then run again later,
+ * from its start, so the step must change nothing before its read. */
 /* Runs the read-only transaction in r->txn_steps, and puts the records it reads in r->fetched. */
 bool rpc_read_steps(struct rpc *r);
 bool rpc_read_leased(struct rpc *r, uint64_t lease); /* puts the lease's keys in r->fetched */

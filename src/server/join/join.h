@@ -14,11 +14,12 @@
  * peer ports use TLS, all requests go to them. A client port is then contacted only to learn the
  * server's peer address. */
 struct join_request {
-    /* This server's options. If the cluster was restored from a backup, they must require the kind
-     * of client credentials that the backup's cluster required. */
+    /* This server's options. A cluster that was restored from a backup requires the same kind of
+     * client credentials as the original cluster. The join fails unless these options require such
+     * credentials too. */
     const struct options *options;
-    /* The node that reports a condition if one of `targets` runs etcd, or NULL if the node is not
-     * open yet. */
+    /* This server's node (server/node.h), or NULL if it is not open yet. If one of `targets` turns
+     * out to run etcd, a condition is raised on this node. */
     struct node *node;
     struct secret secret;
     const char *targets;   /* HOST:PORT[,...]: client ports or peer ports of any members */

@@ -21,9 +21,10 @@
  * T3  The search misses no successful renewal. It sees all entries of earlier terms. A renewal in
  *     the current term requires the key's countdown and restarts it, and the renewal's entry is
  *     never proposed in another term.
- * T4  Before the format upgrade that introduces the elapsed-time counter, long TTLs were renewed
- *     without a log entry. The counter starts at 0 after that upgrade, so it counts no time from
- *     before those renewals. Records from before the upgrade have the start time 0.
+ * T4  Time before the format upgrade that introduces the elapsed-time counter never counts against
+ *     a TTL. Until that upgrade, long TTLs were renewed without a log entry, so a record does not
+ *     show its last renewal. Such a record has the start time 0, and the counter starts at 0 after
+ *     the upgrade.
  * T5  Time before a restore never counts against a TTL (metadata.times_from_ms), because a backup,
  *     or the member on which raftd recover runs, may lack renewals.
  * T6  A key cannot be renewed once its expiry has been proposed. The leader ends the countdown
@@ -154,9 +155,10 @@ bool countdowns_may_log_renewal(const struct shared *s, raft_term term);
 uint64_t countdowns_left_ms(struct shared *s, raft_time now, const struct record *r);
 
 /* countdowns_visit_slot calls `visit` for each countdown in the timer wheel's slot for `tick`. The
- * visitor receives a record that has only a name and a TTL, and the expiry time `end`. That time is
- * at most COUNTDOWNS_SLOT_MS before tick * COUNTDOWNS_SLOT_MS. The wheel wraps around, so `end` may
- * also be later than that by a multiple of COUNTDOWNS_SLOTS ticks. */
+ * visitor receives a record that has only a name and a TTL, and the expiry time `end`. Normally
+ * `end` lies between (tick - 1) * COUNTDOWNS_SLOT_MS and tick * COUNTDOWNS_SLOT_MS. The wheel wraps
+ * around after COUNTDOWNS_SLOTS ticks, so the slot also holds countdowns that expire one or more
+ * full turns later. */
 typedef void countdown_visitor(void *context, const struct record *r, raft_time end);
 void countdowns_visit_slot(const struct shared *s, uint64_t tick, countdown_visitor *visit, void *context);
 

@@ -37,8 +37,9 @@ bool deliver_is_bulk(enum frame_type type, size_t size);
  * The result is false while the store has no entry of the current term, because the member does not
  * know yet which entries it lacks. */
 bool deliver_caught_up(const struct shared *s);
-/* Returns whether the entries that deliver_caught_up requires include some that are applied but not
- * yet published. An LMDB commit then brings the member closer to being caught up. */
+/* Returns whether an LMDB commit would bring this member closer to being caught up
+ * (deliver_caught_up). That is the case if the entries that the member is waiting for are applied,
+ * but not yet published. */
 bool deliver_awaits_commit(const struct shared *s);
 
 /* Returns whether this member has been removed from the cluster. It then no longer stands for

@@ -38,10 +38,11 @@ struct peer;
 struct reported_hash {
     raft_term term; /* the term of the report; reports from older terms are ignored */
     bool compared;
-    /* `index` is the log index at which the peer's hash, `theirs`, was compared with this member's
-     * hash, `ours`. If the hashes already had the same difference at an older checkpoint, the three
-     * fields describe that checkpoint instead. A checkpoint is an index whose hash the members keep
-     * for longer than usual. */
+    /* A comparison of two hashes at the log index `index`: the peer's hash, `theirs`, and this
+     * member's hash, `ours`. Their "difference" is theirs - ours. The fields normally describe the
+     * newest comparison. If the hashes had the same nonzero difference at the peer's last
+     * checkpoint, the fields describe that checkpoint instead. A checkpoint is an index whose hash
+     * the members keep for longer than usual. */
     raft_index index;
     uint64_t theirs, ours;
     /* The newest index at which the two hashes were compared. At that index they differed by the
@@ -49,9 +50,9 @@ struct reported_hash {
     raft_index last;
     /* The oldest index at which the hashes are known to have had this same difference. */
     raft_index from;
-    /* For each other peer, the first index since `from` at which that peer's hash was found to
-     * equal this member's hash, or 0 if there is none. The elements are in the order of
-     * shared.peers. */
+    /* The evidence that other peers agree with this member. agreed[i] is the first index, at or
+     * after `from`, at which shared.peers[i] was found to have the same hash as this member. It is
+     * 0 if there is no such index. */
     raft_index agreed[RAFT_MEMBERS_MAX];
     /* The number of consecutive reports whose hash differed from this member's. */
     unsigned apart;

@@ -3,9 +3,10 @@
  *
  * In etcd, a server cannot add itself to a cluster. A leader that was started as etcd therefore
  * admits a peer address in only two cases:
- * - An administrator has added a member with that address, or has had the leader ask the server
- *   there to join (an invitation).
- * - The leader's own --initial-cluster lists the address, and it has not been removed since. */
+ * - An administrator has added a member with that address, or has invited the server at that
+ *   address. For an invitation, the leader asks the server to join.
+ * - The leader's own --initial-cluster lists the address, and no member with that address has been
+ *   removed. */
 #ifndef SERVER_STATE_JOIN_POLICY_H
 #define SERVER_STATE_JOIN_POLICY_H
 

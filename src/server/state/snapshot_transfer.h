@@ -44,8 +44,8 @@ struct dump {
 
 /* The leader's side of a transfer. There is one for each peer. */
 struct snapshot_out {
-    /* True if the peer needs a snapshot and is responding, and the comparison of the members'
-     * stores does not suggest that the leader's store is wrong (integrity_is_disputed).
+    /* True if the leader should send the peer a snapshot: the peer needs one, and is responding.
+     * The field stays false while the leader's own store may be wrong (integrity_is_disputed).
      * snapshot_poll sets it. */
     bool wanted;
     /* True if the peer needs the snapshot because it lacks entries that the leader has compacted.
@@ -120,8 +120,8 @@ const struct member *snapshot_blocked_member(const struct shared *s);
 /* Returns whether the snapshot file should be written again. That is the case if it was too large
  * for its receivers, and the store has shrunk since. */
 bool snapshot_is_oversized(const struct shared *s);
-/* Returns the pause after a failed attempt to write or receive a snapshot, which lasted `took`
- * ms. */
+/* Returns the pause after a failed attempt to write or receive a snapshot. `took` is the duration
+ * of that attempt, in ms. */
 raft_time snapshot_retry_delay(raft_time took);
 
 /* Asks the Raft core whether `p` needs a snapshot, and updates p->out. */

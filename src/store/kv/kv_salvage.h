@@ -37,8 +37,9 @@ struct kv_salvage_counts {
 struct kv_salvage;
 
 /* Opens the corrupt store at `path`, even if kv_store_set_aside has renamed it. Returns ERR_CORRUPT
- * or ERR_FORMAT if its metadata is lost, because it is then unknown whether the store required
- * authentication. The other errors are as for kv_store_open. */
+ * or ERR_FORMAT if the store's metadata is lost. Such a store cannot be salvaged safely, because
+ * only the metadata shows whether authentication was required. The other errors are as for
+ * kv_store_open. */
 int kv_salvage_open(const char *path, struct kv_salvage **out, struct kv_position *position, struct why *why);
 void kv_salvage_close(struct kv_salvage *s); /* `s` may be NULL */
 

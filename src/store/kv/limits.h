@@ -57,20 +57,21 @@ _Static_assert(KV_RESERVE_MIN < KV_SIZE_MIN, "the smallest store has space besid
 /* Minimum interval between two measurements of the free disk space, in milliseconds, while more
  * than KV_DISK_NEAR_BYTES are free. */
 #define KV_DISK_POLL_MS 100u
-/* The open transaction is committed early if it takes more than 1/N of the remaining space. */
+/* Divisor that limits the size of the open transaction. The transaction is committed early if it
+ * takes more than (remaining space / KV_EARLY_PART). */
 #define KV_EARLY_PART 16u
 
 _Static_assert(KV_DISK_RESERVE < KV_DISK_NEAR_BYTES, "every set checks the disk before the reserve is reached");
 
-/* If the free pages exceed 1/N of the pages in use, they are released to the file system even if
- * the disk has space. Otherwise overwrites with values of mixed sizes would slowly grow the
- * file. */
+/* Divisor that limits the free pages in the file. If they exceed (pages in use / KV_FREE_PART),
+ * they are released to the file system even if the disk has space. Otherwise overwrites with values
+ * of mixed sizes would slowly grow the file. */
 #define KV_FREE_PART 2u
 /* Pages can be released to the file system only some commits after they were freed. So when a
  * commit frees at least this many bytes, the store makes extra commits, even without entries. */
 #define KV_RETURN_MIN_BYTES (64u << 10)
-/* Maximum number of unsuccessful commits that the store makes only to release freed pages to the
- * file system. The store then gives up. */
+/* Maximum number of extra commits (see KV_RETURN_MIN_BYTES) after which no page could be released
+ * to the file system. When this number is reached, the store stops making extra commits. */
 #define KV_RETURN_TRIES 10u
 
 /* ---- commits ---- */
@@ -78,8 +79,8 @@ _Static_assert(KV_DISK_RESERVE < KV_DISK_NEAR_BYTES, "every set checks the disk 
 /* A commit that frees more than this many bytes is followed by an empty commit, which makes the
  * freed pages reusable without waiting for the next entry. */
 #define KV_EMPTY_COMMIT_MIN (16u << 20)
-/* After writing each piece of a snapshot or backup, the thread sleeps this many times as long as
- * the piece has taken, to leave the disk to the log. */
+/* Ratio of sleeping time to writing time for a snapshot or backup. The writing thread sleeps after
+ * each piece, to leave the disk to the log. */
 #define KV_DUMP_REST_FACTOR 2u
 /* Maximum duration of one sleep between two pieces of a snapshot or backup, in milliseconds. */
 #define KV_DUMP_REST_MS 200u
@@ -180,9 +181,9 @@ _Static_assert(KV_REPLAY_FIRST_ROWS <= KV_REPLAY_ROWS_MAX, "the windows of a rep
  * copies. */
 #define KV_COST_FEW_KEYS 4u
 
-/* When the history is scanned for lagging watches (kv_catch_up.h), each changed key is compared
- * with the ranges of the watches whose prefixes match. This is the maximum average number of
- * comparisons for each row that the scan may read. A scan that has used them all ends early. */
+/* Limit on the key comparisons in a scan of the history for lagging watches (kv_catch_up.h). The
+ * scan compares each changed key with the ranges of the watches whose prefixes match. It ends early
+ * after KV_COMPARISONS_A_ROW * catch_up_batch.rows_max comparisons. */
 #define KV_COMPARISONS_A_ROW 8u
 
 /* ---- history searches ---- */
