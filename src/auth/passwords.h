@@ -1,9 +1,9 @@
 /* passwords.h -- hashes and checks passwords with bcrypt, for both APIs.
  *
- * bcrypt takes about 60 ms, so it runs in a thread pool. Its queue is bounded, and serves the
- * client addresses round-robin. A check takes just as long if the name has no password, so its
- * duration reveals nothing. login_cache.h lets most logins skip bcrypt, and delays a client after
- * too many failures.
+ * bcrypt takes about 60 ms, so it runs in a thread pool. The pool's queue is bounded, and serves
+ * the client addresses round-robin. A check takes the same time whether or not the named user
+ * exists and has a password, so the duration reveals nothing. login_cache.h lets most logins skip
+ * bcrypt, and delays a client after too many failures.
  *
  * Only the event loop's thread may use these functions. */
 #ifndef AUTH_PASSWORDS_H

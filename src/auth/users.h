@@ -110,8 +110,8 @@ bool users_identify(struct users *users, struct view credentials, const struct c
 bool users_record_use(struct users *users, struct user *u);
 /* Returns whether authentication is enabled and the credentials are valid. After a failed
  * permission check, use this function to choose between the errors "unauthenticated" and
- * "permission denied". Do not infer this from PERMISSION_STATUS, which every authenticated user
- * has: if authentication has just been disabled, every client has that permission. */
+ * "permission denied". A check for PERMISSION_STATUS is no substitute. Every authenticated user has
+ * that permission, but so does every other client if authentication has just been disabled. */
 bool users_is_authenticated(struct users *users, const struct user *u);
 /* Returns whether a client with these credentials and this certificate would be an administrator if
  * authentication were enabled. It considers tokens and certificates, but verifies no password. */

@@ -77,8 +77,8 @@ struct options {
     uint64_t record_size;
     const char *backup_dir, *backup_command; /* NULL: no scheduled backups, or no command */
     uint64_t backup_every_ms, backup_keep, backup_keep_daily, backup_keep_weekly;
-    /* True if raftd has set the environment variable RES_OPTIONS (the resolver's timeouts) itself,
-     * because the operator had not. -backup-command then does not inherit the variable. */
+    /* True if the environment variable RES_OPTIONS (the resolver's timeouts) was unset at startup.
+     * raftd then sets the variable for its own use, and does not pass it on to -backup-command. */
     bool has_set_res_options;
     const char *secret, *users; /* paths of the files; NULL: none */
     /* A hash of the users file as it was last read, and of tls_client_ca. */
@@ -133,9 +133,9 @@ struct options {
     /* True if this member joins again as a new member after it has been removed. */
     bool joins_after_removal;
     const char *forming; /* the -cluster list; NULL if the server emulates another API */
-    /* How long a newly created cluster of one member waits at startup before it serves clients. In
-     * this time it may learn that its server still belongs to an older cluster
-     * (server/state/split_brain.h). */
+    /* The time for which a newly created cluster of one member waits at startup before it serves
+     * clients. The wait gives an older cluster time to connect, if that cluster still has a member
+     * at this address (server/state/split_brain.h). */
     uint64_t listen_ms;
     enum log_level log_level;
     enum log_format log_format;

@@ -3,9 +3,10 @@
  *
  * etcd's own buckets (import_auth.h describes auth, authRoles and authUsers):
  *
- *     key     u64 revision, "_", u64 number of the change in it, and "t" for a deletion
- *             -> struct bucket_key_value, which for a deletion has only the key;
- *             or an empty value, for the revision to which an etcd restore has jumped
+ *     key     u64 revision, "_", u64 number of the change in that revision
+ *             -> struct bucket_key_value
+ *             For a deletion, "t" follows the number, and the struct has only its `key` set.
+ *             If an etcd restore has bumped the revision, the new revision has an empty value.
  *     lease   u64 id -> struct bucket_lease
  *     meta    scheduledCompactRev, finishedCompactRev -> a revision as in `key`
  *

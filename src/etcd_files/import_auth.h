@@ -1,5 +1,6 @@
 /* import_auth.h -- reads the users and roles of a snapshot of etcd, and its authentication setting,
- * as records of wire/auth/auth.h. They are held in memory, as every member will hold them.
+ * as records of wire/auth/auth.h. The import keeps all these records in memory, as every member
+ * does.
  *
  *     auth       authEnabled -> one byte; authRevision -> u64, big-endian
  *     authRoles  name -> protobuf with the fields 1 name and 2 permission (repeated).
@@ -7,8 +8,8 @@
  *     authUsers  name -> protobuf with the fields 1 name, 2 bcrypt hash, 3 role (repeated) and
  *                4 options. The options have the field 1 no password.
  *
- * An item that raftd cannot hold is left out and counted, because omitting it grants nobody a
- * permission. */
+ * A user, role or permission that raftd cannot store is left out and counted. This is safe, because
+ * an omission never gives anybody more access. */
 #ifndef ETCD_FILES_IMPORT_AUTH_H
 #define ETCD_FILES_IMPORT_AUTH_H
 

@@ -33,10 +33,10 @@
 /* The time limit for receiving a request is HTTP_BODY_MS, plus 1 ms for each HTTP_BYTES_A_MS bytes
  * received. For example, 64 000 bytes add one second. */
 #define HTTP_BYTES_A_MS 64
-/* Rate, in bytes per millisecond, at which a slow client is assumed to read from its own socket
- * buffer. The server cannot observe that reading, so it uses this rate to estimate how long it
- * takes. The manual promises to tolerate clients that read 30 KB/s. This rate is lower, to allow
- * for clients that read unevenly. */
+/* Assumed reading rate of a slow client, in bytes per millisecond. The server cannot see a client
+ * read from the client's own socket buffer, so it estimates the reading time from this rate. The
+ * manual promises to tolerate clients that read 30 KB/s. This rate is lower, to allow for clients
+ * that read unevenly. */
 #define HTTP_READ_BYTES_A_MS 25
 /* Interval at which a stopping server checks whether all requests have finished. */
 #define HTTP_DRAIN_POLL_MS 2
@@ -138,14 +138,15 @@ _Static_assert(RESPONSE_SMALL_BYTES < RESPONSE_THREAD_BUFFER_BYTES, "a small ans
 /* Maximum time for which a claim waits for memory before its request is rejected. It is less than
  * the 5 s after which etcdctl gives up. */
 #define MEMORY_WAIT_MS 3000
-/* Number of transferred bytes that let a client hold its claim for 1 ms longer, which makes one
- * second per megabyte. The time for holding a claim is limited only while other claims are waiting.
- * The base limit is HTTP_STALL_MS if the client is sending, or HTTP_STREAM_STALL_MS if it is
- * reading. */
+/* Transfer rate, in bytes per millisecond, that extends the time limit of a claim. While other
+ * claims are waiting, a client may hold its claim for HTTP_STALL_MS if it is sending, or for
+ * HTTP_STREAM_STALL_MS if it is reading. Each MEMORY_BYTES_A_MS bytes transferred add 1 ms to that
+ * limit, so a megabyte adds one second. There is no limit while no claim is waiting. */
 #define MEMORY_BYTES_A_MS 1000
-/* Minimum duration of a series of rejected claims for which the member reports a condition. */
+/* The member reports a condition (raftctl status) once it has kept rejecting claims for this
+ * long. */
 #define MEMORY_REFUSALS_PERSIST_MS 10000
-/* Time without a rejected claim after which such a series has ended. */
+/* A series of rejected claims ends once no claim has been rejected for this long. */
 #define MEMORY_REFUSALS_GAP_MS 60000
 
 _Static_assert(HTTP_PRESSED_MS + HTTP_TICK_MS < MEMORY_WAIT_MS, "a wait outlasts a sender that has stalled");
@@ -174,8 +175,8 @@ _Static_assert(HTTP_PRESSED_MS + HTTP_TICK_MS < MEMORY_WAIT_MS, "a wait outlasts
 /* Idle time after which a pool thread exits. A few seconds suffice to make thread starts rare. */
 #define POOL_IDLE_MS 10000
 
-/* "Pushers" are the threads that write the output of watches to the clients' sockets (stream.h).
- * There is one for every two CPUs, but at least this many, and at most POOL_THREADS_MAX. */
+/* Minimum number of "pushers", the threads that write the output of watches to the clients' sockets
+ * (stream.h). There is one pusher for every two CPUs, up to POOL_THREADS_MAX. */
 #define PUSHERS_MIN 2
 /* Maximum number of sockets in one batch that the event loop passes to a pusher. */
 #define PUSHER_BATCH_CLIENTS 32

@@ -77,7 +77,7 @@ void memory_clear(struct memory *m);
  * available. Any thread that owns the claim may call this function. */
 bool memory_try(struct memory *m, struct memory_claim *c, uint64_t bytes);
 /* Like memory_try, but succeeds only if half of the budget stays free. Use it to claim a generous
- * estimate, which saves measuring the true size while memory is plentiful. */
+ * estimate of a size. The caller then has to measure the true size only if this call fails. */
 bool memory_try_spare(struct memory *m, struct memory_claim *c, uint64_t bytes);
 /* Raises the claim to wait.bytes, blocking until wait.until_ms at the latest. Only a worker may
  * call this function. Returns false if the claim is rejected. */

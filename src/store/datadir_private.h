@@ -17,8 +17,9 @@ struct datadir {
     /* The status of the log's two files when datadir_check_files first saw them, for detecting that
      * one was replaced. st_ino is 0 until then. */
     struct stat log_data, log_journal;
-    /* The path of one more file that must stay in place while the member runs, or "" if there is
-     * none. It is the file that ties this data to etcd's directory (cmd/as_etcd/member_dir.h). */
+    /* The path of the marker file, or "" if there is none. The marker is a file in etcd's directory
+     * that has the same ID as raftd's data (cmd/as_etcd/member_dir.h). It must stay in place while
+     * the member runs. */
     char marker[PATH_MAX];
     /* The status of the file `marker` when first seen, for detecting that it was replaced. */
     struct stat marker_status;

@@ -19,8 +19,8 @@
 struct record {
     struct view key, value;
     uint64_t revision; /* the index of the entry that last changed it; 0: the key does not exist */
-    uint64_t created;  /* the revision at which it was created; 0 means `revision` */
-    uint64_t version;  /* 1 at creation, and incremented by each write; 0 means 1 */
+    uint64_t created;  /* the revision that created the key; 0 is treated as `revision` */
+    uint64_t version;  /* 1 at creation, and incremented by each write; 0 is treated as 1 */
     uint64_t lease;    /* the id of the lease that the key is attached to; 0: none */
     uint64_t ttl_ms;   /* the record's own TTL; 0: none */
     /* The time at which the record's TTL last started, if the record has a TTL. The time is a value

@@ -103,8 +103,9 @@ struct exchange {
     unsigned write_tries;
     /* The index up to which the client of a watch already has all changes (watch.c). */
     uint64_t watch_since;
-    /* The query parameter `seen` of a transaction, or 0 if it is absent. The transaction fails if a
-     * key with its prefix has been written after this revision (txn.c). */
+    /* The revision in the query parameter `seen` of a transaction, or 0 if that parameter is
+     * absent. The transaction fails if a key that begins with the parameter `prefix` has been
+     * written after this revision. Keys with a TTL or a lease are ignored (txn.c). */
     uint64_t txn_seen;
     /* A copy of the key in the first line of a transaction's body, which has one operation per
      * line. The field `key` points to this copy (txn.c). */

@@ -1,5 +1,6 @@
 /* permissions_text.h -- converts the user names and permissions of /users to and from text. The
- * text is ASCII without spaces, whatever bytes a client of the etcd API has chosen. */
+ * text is always ASCII without spaces, even for names and keys with arbitrary bytes, which the etcd
+ * API allows. */
 #ifndef API_USERS_PERMISSIONS_TEXT_H
 #define API_USERS_PERMISSIONS_TEXT_H
 

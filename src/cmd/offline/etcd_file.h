@@ -27,9 +27,9 @@ struct reader *etcd_file_reader(struct etcd_file *f);
 /* Returns a summary of the import. Call it when reading has ended, before printing anything
  * else. */
 const struct import_info *etcd_file_finish(struct etcd_file *f);
-/* Prints a warning if the file has no checksum. Also warns if raftd once exported the data and etcd
- * has changed it since, because the exported tokens, rate limits and lease owners are then not
- * restored. */
+/* Prints a warning if the file has no checksum. Also prints a warning if the data came from a raftd
+ * export and was later changed by etcd. In that case, a restore omits the exported tokens, rate
+ * limits and lease owners. */
 void etcd_file_print_warnings(const struct import_info *info);
 /* Prints what a restore leaves out and what it imports, and then calls etcd_file_print_warnings. */
 void etcd_file_print_notes(const struct import_info *info);

@@ -9,8 +9,8 @@
 #include "base/bytes.h"
 #include "etcd/rpc/rpc.h"
 
-/* The error message, sent with GRPC_INVALID, for a request without credentials. Clients compare the
- * whole message, and then log in. */
+/* The error message, sent with GRPC_INVALID, for a request without credentials. The text must not
+ * change, because clients log in when they receive exactly this message. */
 #define ETCD_NO_TOKEN "user name is empty"
 
 /* Returns whether the user has the permission for the key, or for the range if `range_end` is not
@@ -32,8 +32,9 @@ void rpc_log_refusal(const struct rpc *r);
 void rpc_deny(struct rpc *r);
 void rpc_refuse_unauthenticated(struct rpc *r);
 void rpc_refuse(struct rpc *r); /* calls whichever of those two functions applies */
-/* Fails the RPC with GRPC_UNAVAILABLE. Use it instead of rpc_refuse while this member's users may
- * be out of date, because it has lost its store or is still joining (service_auth_is_known). */
+/* Fails the RPC with GRPC_UNAVAILABLE. Use it instead of rpc_refuse if this member has lost its
+ * store or is still joining (service_auth_is_known). The member's user table may then be out of
+ * date. */
 void rpc_refuse_for_now(struct rpc *r);
 /* Returns whether the RPC has failed because of the client's certificate. Only a new connection can
  * present a different certificate. */

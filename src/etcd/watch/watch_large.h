@@ -19,7 +19,8 @@
 #include "etcd/watch/watch_stream.h"
 
 enum large_result {
-    /* The watch needs another time slice. This is also the result after the last byte. */
+    /* The watch needs another time slice. The slice that produces the last byte of the revision
+     * also returns this value, and sets w->large to NULL. */
     LARGE_GOES_ON,
     LARGE_WAITING,   /* the feed must read the history first, and then wakes the watch */
     LARGE_COMPACTED, /* the rest of the revision is no longer available from the feed */

@@ -1,12 +1,12 @@
-/* peer_http.h -- serves HTTP on the peer port. The requests below are normally redirected to the
- * client port. They are served here if the client port emulates another system (base/profile.h),
- * and therefore lacks their routes. They are also served here if members know only each other's
- * peer URLs, as in etcd.
+/* peer_http.h -- serves HTTP on the peer port. A server normally redirects the requests below to
+ * its client port. It serves them on the peer port if its client port emulates another system
+ * (base/profile.h), because that port then lacks these routes. It also does so if members know only
+ * each other's peer URLs, as in etcd.
  *
  *   GET /cluster/identity        {"cluster":ID,"id":ID,"name":NAME}; cluster is 0 before joining
  *   POST /cluster/members        a server joins; a follower responds 307 with the leader's port
  *   POST /cluster/invitation     a leader invites this server to join its cluster
- *   DELETE /cluster/members/ID   a member requests the leader to remove the member ID
+ *   DELETE /cluster/members/ID   a member asks the leader to remove the member with this ID
  *   PUT /cluster/members/ID      a former leader requests to become a learner
  *
  * POST /cluster/claim is never redirected to the client port. It is like POST /cluster/members, but

@@ -44,11 +44,13 @@ bool service_auth_is_known(struct node *n);
  * case if another member is the leader, or if this member is the leader and has yet to apply the
  * entries of earlier terms. */
 bool service_auth_may_lag(struct node *n);
-/* The users have a version number, which increases with each change to them (auth_version). These
- * functions record the version against which a client's permissions were checked. The first does so
- * for the writes of the current thread, and the second for the call `c`. A write fails with LOST if
- * its version is older than the version that the leader inherited from earlier terms. The
- * permission check has then missed a user change, which may have been acknowledged before the
+/* These functions record the version of the users against which a client's permissions were
+ * checked. That version increases with each user change (auth_version).
+ * service_auth_vouch_for_thread covers the writes of the current thread, and
+ * service_auth_vouch_for_call covers the call `c`.
+ *
+ * A write fails with LOST if a leader of an earlier term changed the users after the recorded
+ * version. The permission check has missed that change, which may have been acknowledged before the
  * client sent its request. The caller must therefore check the permissions again. */
 void service_auth_vouch_for_thread(uint64_t version);
 void service_auth_vouch_for_call(struct service_call *c, uint64_t version);

@@ -13,11 +13,11 @@ bool service_has_applied_join(const struct shared *s);
 bool service_has_applied_own_term(const struct shared *s);
 /* If this member is the leader, waits until it has applied an entry of the current term. */
 void service_await_own_term(struct node *n, raft_time until);
-/* service_vouched_version returns the version of the user table against which the current thread
- * has checked its client's permissions. The version increases with each change to the users, and a
- * thread records it with service_auth_vouch_for_thread. The result is SERVICE_OF_NO_CLIENT if the
- * thread has recorded none. */
+/* The result of service_vouched_version for a thread that has recorded no version. */
 #define SERVICE_OF_NO_CLIENT UINT64_MAX
+/* Returns the version of the user table against which the current thread has checked its client's
+ * permissions. The version increases with each change to the users, and a thread records it with
+ * service_auth_vouch_for_thread. */
 uint64_t service_vouched_version(void);
 /* Returns whether a client's permissions must be checked again. `version` is the version of the
  * user table against which they were checked. The result is true if an earlier leader has changed
@@ -36,8 +36,8 @@ enum service_code service_may_begin(const struct shared *s);
  * - The store has the format of a release before 0.3.0.
  * - The store has not yet applied the entry that added this member. Such a store may be too old to
  *   show that authentication has been enabled.
- * All code that serves clients may therefore assume that there is a history, and that commands
- * carry their time and user (the envelope). */
+ * Because older formats fail this check, code that serves clients may assume that there is a
+ * history, and that commands carry their time and user (the envelope). */
 bool service_serves_keys(const struct shared *s);
 /* Decides whether to retry a write that has failed with `code`. If the code is NO_LEADER or LOST,
  * it pauses briefly and returns true. It returns false instead if `until` has passed, or if this

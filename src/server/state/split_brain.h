@@ -13,8 +13,8 @@
  * and reports calls as a warning.
  *
  * A call may also result from a mistyped address. A cluster that has already served clients
- * therefore needs more evidence. It yields only if the caller expects a member at this address that
- * was running before this cluster was created.
+ * therefore does not yield to every call. The caller describes the member that it expects at this
+ * address. The cluster yields only if that member was created before the cluster itself.
  *
  * The details depend on how the provisional cluster was created:
  * - A bootstrapped cluster yields to calls from leaders and candidates, because even a minority of
@@ -65,8 +65,9 @@ struct split_brain {
     raft_time verify_at;
 };
 
-/* Sets *out to this cluster's description of the member `id`. If a server of another cluster now
- * runs at that member's address, it uses the description to decide whether to yield. */
+/* Sets *out to this cluster's description of the member `id`. A server of another cluster may now
+ * be running at that member's address. Such a server uses the description to decide whether to
+ * yield. */
 void split_brain_expect(const struct shared *s, raft_id id, struct expectation *out);
 
 bool split_brain_is_provisional(const struct shared *s);
@@ -75,9 +76,9 @@ void split_brain_record_call(struct shared *s, raft_time now, const struct forei
 /* Returns SERVICE_OK if keys may be served, and otherwise SERVICE_FENCED or
  * SERVICE_RESTORED_APART. */
 enum service_code split_brain_check_keys(const struct shared *s);
-/* Returns whether this member must reject both key requests and new members. A second member would
- * make its cluster established, so that it would no longer yield. The result is true if this member
- * is fenced, or if it has yielded to a cluster that is still serving. */
+/* Returns whether this member is fenced, or has yielded to a cluster that is still serving. Such a
+ * member must reject key requests. It must also reject new members, because a cluster with a second
+ * member is established and no longer yields. */
 bool split_brain_is_contested(const struct shared *s, raft_time now);
 /* Returns the cause and the remedy. Call it only if split_brain_check_keys has failed. */
 struct why split_brain_explain(const struct shared *s);

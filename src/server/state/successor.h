@@ -15,9 +15,9 @@ struct shared;
 /* Returns the responding voter to which the leader should try to transfer leadership next, or 0 if
  * no voter is eligible. */
 raft_id successor_best(const struct shared *s, raft_time now);
-/* For a leader that lacks the disk space to write a snapshot file, returns a voter that has enough
- * space. Returns 0 if there is no such voter, or if no member is waiting for that file. Each voter
- * is chosen at most once in SNAPSHOT_RETRY_MAX_MS. */
+/* Chooses a successor for a leader that lacks the disk space to write a snapshot file. Returns a
+ * voter that has enough space for the file. Returns 0 if there is no such voter, or if no member is
+ * waiting for the snapshot. A voter is not chosen again until SNAPSHOT_RETRY_MAX_MS has passed. */
 raft_id successor_for_snapshot(const struct shared *s);
 
 /* Begins a leadership transfer to `voter`. If `voter` is 0, the core chooses one. */

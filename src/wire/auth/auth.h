@@ -53,8 +53,9 @@ int auth_mode_check(enum auth_mode of_backup, const struct options *o, struct wh
 /* The values are the same as in etcd. AUTH_WRITE does not include AUTH_READ. */
 enum auth_access { AUTH_READ = 0, AUTH_WRITE = 1, AUTH_READWRITE = 2 };
 
-/* Access to a key range, which is given as in etcd: `key` alone if `end` is empty, all keys from
- * `key` on if `end` is a single zero byte, and otherwise key..end. */
+/* Access to a key range, which is given as in etcd. If `end` is empty, the range is `key` alone. If
+ * `end` is a single zero byte, the range is all keys from `key` on. Otherwise it is the keys from
+ * `key` up to but excluding `end`. */
 struct auth_permission {
     enum auth_access access;
     struct view key, end;

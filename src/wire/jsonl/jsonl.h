@@ -43,9 +43,10 @@ void jsonl_append_deletion(struct bytes *out, const struct record *r);
 /* These functions append a transaction line that sets or deletes a key unconditionally. */
 void jsonl_append_forced(struct bytes *out, const struct record *r);
 void jsonl_append_forced_deletion(struct bytes *out, struct view key);
-/* The state for writing the line of jsonl_append incrementally. jsonl_append_head writes key, etag
- * and ttl. Each call of jsonl_append_value then appends about `max` bytes of the value, from the
- * offset `sent` on. The last call ends the line and returns true. */
+/* The progress of a value that is written in pieces. To write the same line as jsonl_append in
+ * pieces, first call jsonl_append_head, which writes key, etag and ttl. Then call
+ * jsonl_append_value repeatedly. Each call appends about `max` bytes of the value, from the offset
+ * `sent` on. The last call ends the line and returns true. */
 struct jsonl_value {
     struct view value;
     size_t sent;
