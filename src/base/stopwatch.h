@@ -49,8 +49,9 @@ static inline void stopwatch_switch(struct stopwatch *w, enum time_use use, uint
     w->use = use;
 }
 
-/* Charges the time since the previous switch to `use`, without reading the clock. Use it after a
- * step so short that it may count as part of the next wait. */
+/* Switches the stopwatch to `use` without reading the clock. The time since the previous switch is
+ * charged to `use` as well, and not to the previous category. Call it only if that time is too
+ * short to matter. */
 static inline void stopwatch_switch_from_last(struct stopwatch *w, enum time_use use)
 {
     w->use = use;

@@ -21,8 +21,8 @@
 /* Bytes by which a request may exceed ETCD_REQUEST_BYTES. They suffice for a Txn that names the
  * longest key three times: to compare, put and read it. */
 #define ETCD_REQUEST_KEYS_BYTES (16u << 10)
-/* The options may allow values or Txns that are larger than ETCD_REQUEST_BYTES. The maximum size of
- * a request is then that larger size plus this margin. */
+/* Bytes that a request may have in addition to the largest value or Txn that the options allow.
+ * This margin applies only if that value or Txn is larger than ETCD_REQUEST_BYTES. */
 #define ETCD_REQUEST_MARGIN_BYTES (512u << 10)
 
 _Static_assert(ETCD_REQUEST_BYTES <= OPTIONS_VALUE_SIZE_DEFAULT,
@@ -73,9 +73,10 @@ _Static_assert(3 * ETCD_TXN_DEPTH_MAX < GATEWAY_DEPTH_MAX, "the gateway takes th
 
 /* ---- memory of RPCs ---- */
 
-/* Bytes by which all RPCs together may exceed the budget before large messages need a claim. Beyond
- * this limit, a large request, or a large response to a write, is accepted only if it has a claim.
- * The budget can be exceeded at all because small RPCs and streams make no claim. */
+/* Maximum bytes by which all RPCs together may exceed the memory budget while large messages are
+ * accepted without a claim. Beyond this limit, a large request, or a large response to a write,
+ * needs a claim. Small RPCs and streams never make a claim, which is why memory use can exceed the
+ * budget. */
 #define RPC_OVER_BUDGET_INPUT_BYTES (128u << 20)
 /* Maximum bytes by which all RPCs together may exceed the budget. Beyond it, all requests are
  * rejected. */
@@ -214,9 +215,9 @@ _Static_assert(WATCH_AMPLE_HELD_BYTES < RPC_OVER_BUDGET_INPUT_BYTES, "turns get 
 #define LEASE_TTL_MAX_S ((int64_t)(RECORD_TTL_MAX_MS / 1000))
 /* TTL of the lease that is created for a Lock or Campaign call that supplies none, as in etcd. */
 #define LOCK_OWN_LEASE_S 60
-/* To use a lease, a user may need write permission for all of its keys. This is the maximum number
- * of keys that are checked one by one. Further keys are compared with the ranges that the user may
- * write. Once one key is found in such a range, the other keys in that range are skipped. */
+/* Maximum number of a lease's keys whose permissions are checked one by one. To use a lease, a user
+ * may need write permission for all of its keys. The remaining keys are checked by range: if a key
+ * lies in a range that the user may write, the check skips to the end of that range. */
 #define LEASE_SINGLE_KEYS_MAX 8
 /* Maximum work, in bytes (base/budget.h), that the event loop spends on checking the permissions
  * for a lease's keys. It is enough for 32 keys. A longer check moves to a pool thread. */

@@ -30,8 +30,8 @@ struct export_pairs {
 
     /* Private: */
     const char *scratch;
-    /* The backup's file, from which the backup's keys and values are read. If this field is NULL,
-     * the keys and values are copied to the file `values` instead. */
+    /* The dump file of the backup that is being exported. The keys and values are read from this
+     * file. If this field is NULL, they are copied to the file `values` instead. */
     struct dump_file *dump;
     struct dump_file *values; /* a temporary file */
     struct bytes unwritten;   /* bytes for `values` that are not written yet */

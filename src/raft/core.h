@@ -125,9 +125,10 @@ struct progress {
     enum raft_progress_state state;
     raft_index match, next;
     /* The read round with which the leader is checking whether the peer has lost entries, or 0 if
-     * no such check is in progress. A check begins when the peer rejects an append below `match`,
-     * which may also be just an old, delayed response. The peer's response to the new round shows
-     * which it is (progress_contradicted). */
+     * no such check is in progress. A check begins when the peer rejects an append below `match`.
+     * That rejection may just be an old, delayed response, so the leader starts a new round. If
+     * such a rejection also arrives for the new round, the peer has lost entries
+     * (progress_contradicted). */
     uint64_t question;
     /* True if the peer has lost entries that it had acknowledged, and counts in no quorum. */
     bool forgot;

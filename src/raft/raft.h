@@ -99,8 +99,8 @@ enum raft_message_type {
 struct raft_message {
     enum raft_message_type type;
     raft_id from, to;
-    /* The sender's term. A pre-vote request, and a response that grants it, instead carry the term
-     * in which the sender of the request wants to be elected. */
+    /* The sender's term, except in a pre-vote. A pre-vote request carries the term in which the
+     * precandidate wants to be elected. A response that grants the pre-vote repeats that term. */
     raft_term term;
     union {
         struct {

@@ -23,8 +23,8 @@
  * as a file, and is then loaded next to the old store. The space also protects the history, which
  * is trimmed if the free space is less than the history's size. */
 #define BACKUP_STORE_COPIES 2u
-/* Backups also leave space for the log and the history to grow to their configured sizes, but at
- * most 1/N of the disk. */
+/* Backups also leave free disk space for the log and the history to grow to their configured sizes.
+ * That space is at most the size of the disk divided by this number. */
 #define BACKUP_GROWTH_DISK_PART 4u
 
 /* ---- raftd verify ---- */

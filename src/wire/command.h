@@ -45,7 +45,8 @@ enum command_op {
     /* The leader raises the compact revision to `compact_revision`. The maximum is the store's
      * revision plus 1, which drops the whole history, including the changes of the current
      * revision. In that case this entry's index becomes the store's revision, although no key
-     * changes. Otherwise reads would report a compacted revision, at which no watch could begin. */
+     * changes. If the store kept its old revision, reads would report a compacted revision, at
+     * which no watch could begin. */
     COMMAND_AUTO_COMPACT = 12,
     /* A client raises the compact revision. The outcome is ABSENT if `compact_revision` is above
      * the store's revision, or is not above the revision of an earlier COMPACT. */

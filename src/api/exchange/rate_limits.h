@@ -8,9 +8,9 @@
 #include "api/exchange/exchange.h"
 
 /* Checks the rate limits before the handler runs. Returns true if the handler may run, and false if
- * the request has been deferred. A deferred request is rejected with status 429 within
- * HTTP_TICK_MS. It is restarted instead if it turns out to release a lock or lease, which may
- * exceed the limits (auth/throttle.h). */
+ * the request has been deferred. A deferred request is normally rejected with status 429 within
+ * HTTP_TICK_MS. However, a request that releases a lock or lease is allowed to exceed the limits
+ * (auth/throttle.h). A deferred request that turns out to be such a release is restarted. */
 bool rate_limits_admit(struct exchange *x);
 /* Charges the user's rate limit for the part of a write's body that arrived after
  * rate_limits_admit. Call it when the request has ended. */

@@ -30,9 +30,10 @@ struct long_read {
     LIST_ENTRY(long_read) link; /* in shared.long_reads */
 };
 
-/* A description of what a read must see in the store. Only `index` is required: the store must have
- * published that entry, which may need an LMDB commit. The optional fields say which revisions and
- * keys are read. The commit is skipped if that data is already published. */
+/* A description of what a read must see in the store. Only `index` is required. The read normally
+ * waits until the store has published that entry, which may need an LMDB commit. The optional
+ * fields say which revisions and keys are read. If those revisions or keys are already published,
+ * the read does not wait for a commit. */
 struct read_need {
     raft_index index; /* the read must reflect this applied entry and all earlier entries */
     /* The oldest and newest revision that are read. Both are 0 if the read includes the current

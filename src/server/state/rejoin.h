@@ -6,8 +6,9 @@
  * removal [thesis 4.1]. The safety of writes does not depend on the rules here, which only protect
  * running members from being replaced.
  *
- * Because a single entry replaces the ID, the member's name is in every configuration, even after a
- * crash. A name that appears only among the removed members was therefore removed on purpose. */
+ * A single entry replaces the ID, so a rejoin never leaves a configuration without the member's
+ * name, even after a crash. If a name appears only among the removed members, that member must
+ * therefore have been removed on purpose, and may not rejoin. */
 #ifndef SERVER_STATE_REJOIN_H
 #define SERVER_STATE_REJOIN_H
 

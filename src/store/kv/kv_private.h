@@ -120,10 +120,12 @@ struct kv_store {
         MDB_txn *txn; /* NULL if everything that was applied is committed to LMDB */
         struct kv_cursors cursors;
         struct kv_state state; /* after the last entry applied */
-        struct record found;   /* the record at the cursor, for a write of that key */
-        uint64_t found_hash;   /* the hash of `found`; 0: the key is absent */
-        uint64_t bytes;        /* the size of the records that were set */
-        uint64_t changes;      /* records that were set or deleted */
+        /* The record that the last lookup found. The next write of that key replaces or deletes
+         * this record. */
+        struct record found;
+        uint64_t found_hash; /* the hash of `found`; 0: the key is absent */
+        uint64_t bytes;      /* the size of the records that were set */
+        uint64_t changes;    /* records that were set or deleted */
         struct kv_row_reader row_reader;
         struct kv_row_writer row_writer;
     } open; /* the open transaction; for the applier only */
@@ -152,8 +154,8 @@ struct kv_store {
      * - `file_size` is the part of the file that LMDB uses.
      * - `file_growth` is how much the file may still grow under ulimit -f, or UINT64_MAX for no
      *   limit.
-     * - `file_run` is the longest run of adjacent free pages if the file can hardly grow any more
-     *   (kv_file_is_near_limit), and otherwise 0. */
+     * - `file_run` is the longest run of adjacent free pages. It is 0 unless
+     *   kv_file_is_near_limit returns true. */
     atomic_ullong file_size, file_growth, file_run;
     atomic_ullong file_limit;      /* the file size limit (ulimit -f) */
     atomic_ullong pending;         /* bytes that the open transaction may add to the file */
@@ -224,8 +226,9 @@ int kv_record_head(struct view key, const MDB_val *data, struct record *out, uin
 int kv_record_verify(const struct record *r, uint64_t hash);
 /* Decodes and verifies a record, with kv_record_head and kv_record_verify. */
 int kv_record_split(struct view key, const MDB_val *data, struct record *out);
-/* Finds the first key from `from` on that is attached to `lease`, or that has its own TTL if
- * `lease` is 0. *key is valid until the next use of the index. */
+/* Searches the lease index for the first key at or after `from` that is attached to `lease`. A
+ * `lease` of 0 selects the keys that have their own TTL. *key is valid until the next use of the
+ * index. */
 int kv_record_find_leased(struct kv_cursors *c, uint64_t lease, struct view from, struct view *key);
 /* Updates the lease index for a key whose record changes from `old` to `next`. */
 int kv_record_update_index(struct key_cursor *index, const struct record *old, const struct record *next);
@@ -314,8 +317,10 @@ void kv_update_pending(struct kv_store *s);
 /* Releases free pages after a commit, if the disk needs the space. `used_before` is the store's
  * size before the commit, including its history. */
 void kv_return_pages(struct kv_store *s, uint64_t used_before);
-/* Returns whether the file can hardly grow any more, so that new data must fit in its free
- * pages. */
+/* Returns whether the file is near its maximum size, so that new data must fit in its free pages.
+ * This is the case if ulimit -f allows less than 2 * KV_DISK_RESERVE bytes of growth. On a file
+ * system that cannot release free pages, it is also the case if less than KV_DISK_NEAR_BYTES of the
+ * disk is free. */
 bool kv_file_is_near_limit(const struct kv_store *s);
 
 /* ---- kv_quarantine.c ---- */

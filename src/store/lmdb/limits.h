@@ -27,7 +27,8 @@
 #define ENV_AHEAD_MIN (64u << 10)
 /* Maximum size of one extension of the file, in bytes. */
 #define ENV_AHEAD_MAX (1u << 20)
-/* Each extension is 1/N of the file's size, within ENV_AHEAD_MIN and ENV_AHEAD_MAX. */
+/* The size of an extension is the used size of the file divided by this number, but at least
+ * ENV_AHEAD_MIN and at most ENV_AHEAD_MAX. */
 #define ENV_AHEAD_PART 8
 
 _Static_assert(ENV_AHEAD_MAX >= ENV_AHEAD_MIN && ENV_AHEAD_MAX % ENV_AHEAD_MIN == 0, "the file grows in whole steps");

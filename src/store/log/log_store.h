@@ -111,9 +111,9 @@ static inline bool log_write_has_entries(const struct log_write *w)
 }
 int log_store_write(struct log_store *s, const struct log_write *w);
 
-/* Returns the index from which the log is kept so far, when the goal is to delete all entries
- * before `keep_from`. The result is `keep_from` if a further write would delete nothing. Otherwise
- * it is the index of the log's first entry. Only the writer task may call this function. */
+/* Reports the progress of deleting the entries before `keep_from`, which may take several writes.
+ * Returns `keep_from` if a further write would delete nothing. Otherwise returns the index of the
+ * log's first entry. Only the writer task may call this function. */
 raft_index log_store_kept_from(const struct log_store *s, raft_index keep_from);
 
 /* Returns whether one half of the journal is waiting for a checkpoint. If log_store_checkpoint is
