@@ -34,8 +34,8 @@ struct calls {
     struct node *node;
     struct loop *loop;
     /* The result buffer that all calls share. Its field `stamp` identifies the member and its
-     * leader, and is filled in when calls begin. If a call succeeds at its first attempt, the only
-     * part of the stamp that it updates is stamp.index. */
+     * leader, and is filled in when calls begin. A call that succeeds at its first attempt updates
+     * only stamp.index, and leaves the rest of the stamp unchanged. */
     struct service_result *result;
     LIST_HEAD(call_list, call) open;
     /* The open calls that wait for a key to change (call_begin_wait). There may be thousands, so
@@ -71,10 +71,11 @@ void call_begin_wait(struct call *call);
 /* Ends an open call without calling `ended`. A write may still be applied. */
 void call_abandon(struct call *call);
 
-/* Records that the event loop has read the store in this iteration. A read that waits for the disk
- * delays all clients, so the event loop then checks whether it has had a major page fault. Such a
- * fault suggests that the store is larger than the memory. calls_store_is_cold then returns true
- * for CALLS_COLD_MS, and reads should run in worker threads during that time. */
+/* calls_record_read records that the event loop has read the store in this iteration. The loop
+ * later checks whether it has had a major page fault, which suggests that the store is larger than
+ * the memory. After such a fault, calls_store_is_cold returns true for CALLS_COLD_MS. During that
+ * time, reads should run in worker threads, because waiting for the disk in the event loop delays
+ * all clients. */
 void calls_record_read(struct calls *all);
 bool calls_store_is_cold(const struct calls *all);
 

@@ -12,9 +12,9 @@
  * the server does, and that it is not a DNS rebinding attack. This is the first check of every
  * request. */
 bool screen_head(struct http_request *r);
-/* screen_stopping rejects the request if the server is stopping. request_begin makes the same
- * check, but some requests never reach it: those without a handler, and etcd's health checks.
- * screen_refuse_stopping sends that rejection unconditionally. */
+/* screen_stopping rejects the request if the server is stopping. Use it for requests that bypass
+ * request_begin, which makes the same check: requests without a handler, and etcd's health checks.
+ * screen_refuse_stopping sends the same rejection unconditionally. */
 bool screen_stopping(struct http_request *r);
 void screen_refuse_stopping(struct http_request *r);
 /* Rejects a request that a page of another site has sent, unless -cors allows that site. Call it

@@ -16,7 +16,8 @@ struct slow_key {
 
 /* The part of a struct ended_request that is kept for a slow request. */
 struct slow_request {
-    const char *api, *call; /* `api` and `name` of the request's type */
+    /* The names of the API and of the request's type (`api` and `name` in struct request_type). */
+    const char *api, *call;
     char ip[ADDRESS_IP_MAX];
     char user[CERTIFICATE_NAME_SIZE]; /* "" if the user is unknown */
     struct slow_key key, range_end;

@@ -60,9 +60,9 @@ _Static_assert(LOG_LINE_BYTES <= LOG_QUEUE_BYTES, "the longest line fits into th
 
 /* Minimum delay, in milliseconds, before the next attempt after a thread has failed to start. */
 #define THREAD_RETRY_MS 100
-/* Time, in milliseconds, for which a shortage of threads is reported (thread_starts_fail) after a
- * thread has failed to start. It is longer than the callers' retry delay, so a lasting shortage of
- * threads is reported without gaps. */
+/* How long, in milliseconds, thread_starts_fail returns true after a thread has failed to start.
+ * This time exceeds the callers' retry delay, so a lasting shortage of threads is reported without
+ * gaps. */
 #define THREAD_FAILING_MS 2000
 
 _Static_assert(THREAD_RETRY_MS < THREAD_FAILING_MS, "a lasting shortage shows without a gap");

@@ -2,7 +2,7 @@
  * later can restore. It has the keys with their revisions and versions, the leases, and the users
  * and roles. It has no history: the snapshot is compacted up to its revision.
  *
- * etcd has no TTLs for single keys, so each such key gets a lease of its own. export_auth.h
+ * etcd has no TTLs for single keys, so each key with a TTL gets a lease of its own. export_auth.h
  * describes how users are mapped. An extra bucket, which etcd ignores (buckets.h), lets an import
  * reverse both conversions.
  *
@@ -21,8 +21,9 @@
 
 struct export_options {
     struct reader *backup; /* the backup, of which only the header has been read */
-    /* The file that `backup` reads, if that is a dump. It must stay open until export_close. If
-     * this is NULL, the keys and values are copied to a temporary file. */
+    /* The dump file from which `backup` reads, or NULL if the backup is not in a dump file. The
+     * file must stay open until export_close. Without a dump file, the export copies the keys and
+     * values to a temporary file. */
     struct dump_file *dump;
     const char *scratch; /* the path prefix for temporary files */
     /* A random number, so that no client can predict the generated lease IDs. */

@@ -2,9 +2,9 @@
  * keys, its leases, and its users and roles.
  *
  * The snapshot is a bbolt file (bbolt.h). etcdctl snapshot save appends a SHA-256, which the file
- * member/snap/db lacks. buckets.h describes the content. If raftd has exported the snapshot, and
- * etcd has not changed it, the import also restores the data that etcd cannot express, which the
- * export has put in an "extra bucket".
+ * member/snap/db lacks. buckets.h describes the content. A snapshot that raftd has exported also
+ * has an "extra bucket", with the data that etcd cannot express. The import restores that data too,
+ * unless etcd has changed the snapshot since the export.
  *
  * The changes of keys are in chronological order, whereas a dump needs the last change of each key,
  * in key order. The import sorts the keys together with the file offsets of their values, and reads
@@ -23,8 +23,8 @@ enum import_step { IMPORT_CHECKSUM, IMPORT_REVISIONS, IMPORT_KEYS };
 struct import_options {
     int fd; /* a regular file; the caller keeps ownership */
     uint64_t size;
-    /* Unless this is NULL, the snapshot is the rest of this input, and `fd` and `size` are
-     * unused. */
+    /* A stream whose remaining bytes are the snapshot, or NULL. If a stream is given, `fd` and
+     * `size` are unused. */
     struct reader *stream;
     const struct redo_source *redo; /* WAL entries to apply to the file's data; may be NULL */
     const char *scratch;            /* the path prefix for temporary files */

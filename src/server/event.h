@@ -12,8 +12,8 @@
 /* Maximum size of an event's log line, in bytes. It suffices for three addresses and some text. */
 #define EVENT_LINE_MAX 640
 
-/* The data with which a log line shows member names instead of IDs. An ID is shown as a number if
- * `members` is NULL or does not contain it. */
+/* The context that event_format needs to show member names instead of IDs. An ID is shown as a
+ * number if `members` is NULL or has no member with that ID. */
 struct event_names {
     const struct members *members;
     const char *self; /* this member's peer address */

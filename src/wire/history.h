@@ -124,9 +124,9 @@ typedef void undo_visitor(void *context, enum undo_action action, const struct u
 
 struct undo_plan {
     uint64_t keys[UNDO_ACTIONS]; /* the number of keys for each action */
-    /* The space that the undo needs. The store's current data grows by at least `min_bytes`, if its
-     * pages end up full, and by at most `bytes`. Writing all restored records needs `written_bytes`
-     * of free disk space. */
+    /* The space that the undo needs. The store's current data grows by between `min_bytes` and
+     * `bytes`. The lower bound assumes that the store's pages end up full. Writing all restored
+     * records needs `written_bytes` of free disk space. */
     uint64_t bytes, min_bytes, written_bytes;
 };
 

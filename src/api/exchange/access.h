@@ -52,8 +52,9 @@ bool access_may_key(struct exchange *x, enum permission_type permission, struct 
  * read was waiting. The memory of the key that was passed to the last check must still be valid. */
 bool access_still_holds(struct exchange *x);
 /* Waits until this member has the leader's user changes, as an inquiry does. A failed permission
- * check does that by itself. Use this function where no check fails, because a missing permission
- * only omits data from the response. Call it only in a worker thread. */
+ * check waits in the same way by itself. Use this function in a handler that omits data from the
+ * response, instead of failing, when the user lacks a permission. Call it only in a worker
+ * thread. */
 void access_catch_up(struct exchange *x);
 /* Rejects the request as access_may would. It is for a handler that has found by itself, with
  * users_may, that the user lacks the permission. */

@@ -6,10 +6,10 @@
 #include "store/disk/dump_file.h"
 
 /* Writes a backup of the data directory `path`, including its users, to `file`, which must be empty
- * and open for writing. The backup includes every entry of the log, as raftd recover would, because
- * the member cannot know which of the last entries were committed. The entries that the store lacks
- * are applied to a temporary copy of the store, in a directory whose path is `scratch` followed by
- * ".store". */
+ * and open for writing. The member cannot know which of its last log entries were committed. To
+ * lose none that were, the backup includes every entry of the log, as raftd recover does. The
+ * entries that the store lacks are applied to a temporary copy of the store, in a directory whose
+ * path is `scratch` followed by ".store". */
 int datadir_backup(const char *path, const char *scratch, struct dump_file *file, struct why *why);
 
 #endif

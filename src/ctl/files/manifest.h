@@ -20,9 +20,9 @@ struct manifest {
 
 void manifest_open(struct manifest *m, struct directory *directory, const struct operand *prefix);
 bool manifest_has(const struct manifest *m, const struct directory_entry *entry);
-/* Adds a file to this export. Call it before writing the file. The file is not added if it already
- * has this value but no earlier export wrote it. Such a file belongs to someone else, and must
- * never be pruned. */
+/* Adds the file `name`, whose content will be `value`, to this export. Call it before writing the
+ * file. The file is not added if it already has that content although no earlier export wrote it.
+ * Such a file belongs to someone else, and must never be pruned. */
 void manifest_add(struct manifest *m, struct view name, struct view value);
 /* Writes a manifest that lists the files of both this export and earlier ones. If the export fails
  * halfway, a later export can then still prune all of them. Call it before changing any file. */

@@ -34,9 +34,9 @@ struct recipe_keys {
 /* Sets *out to the key range for `name`. If the name is too long or the user lacks the permission
  * for the range, it fails the RPC and returns false, and *out then needs no recipe_keys_clear. */
 bool recipe_keys_init(struct recipe_keys *out, struct rpc *r, struct view name, enum permission_type permission);
-/* Returns whether the user has both `permission` and read permission for the key range. If not, the
- * handler must return. The RPC has then failed, or its handler will be run again after an
- * inquiry. */
+/* Returns whether the user has both `permission` and read permission for the key range. A result of
+ * false means that the RPC has either failed or been deferred for an inquiry, after which its
+ * handler runs again. In both cases, the handler must return. */
 bool recipe_may(struct rpc *r, const struct recipe_keys *keys, enum permission_type permission);
 void recipe_keys_clear(struct recipe_keys *keys);
 
@@ -50,8 +50,8 @@ struct view recipe_first_of(struct view range_response);
 void recipe_if(struct bytes *txn, const struct etcd_compare *condition);
 void recipe_then(struct bytes *txn, const char *op, const void *request);
 
-/* Copies the response header of a successful internal request to the RPC. If the internal request
- * failed, it fails the RPC with that error and returns false. */
+/* Checks the outcome of an internal request. On success, copies the response header to the RPC and
+ * returns true. Otherwise, fails the RPC with the internal request's error and returns false. */
 bool recipe_check_outcome(struct rpc *r, const struct internal_request_outcome *outcome);
 
 /* recipe_relay serves a method that consists of one internal request. It takes ownership of the

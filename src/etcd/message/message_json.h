@@ -2,9 +2,10 @@
  * field tables (messages.h).
  *
  * In the JSON form, bytes are base64, 64-bit numbers are strings, and enums are names. A request
- * may also use plain numbers for 64-bit numbers and enums, any notation of a number
- * (json_numbers.h) or of base64, an array of numbers for bytes, and field names in lowerCamelCase.
- * Unknown fields are ignored. Any thread may call these functions. */
+ * may also use other forms. Enums and 64-bit numbers may be plain numbers, and a number may be in
+ * any notation (json_numbers.h). Bytes may be in any variant of base64, or an array of numbers.
+ * Field names may be in lowerCamelCase. Unknown fields are ignored. Any thread may call these
+ * functions. */
 #ifndef ETCD_MESSAGE_MESSAGE_JSON_H
 #define ETCD_MESSAGE_MESSAGE_JSON_H
 
@@ -27,9 +28,10 @@ int message_list_from_json(const struct pb_field *fields, struct view json, size
                            struct why *why);
 /* Appends the message as one JSON object, without a line break. */
 void message_to_json(const struct pb_field *fields, struct view message, struct bytes *out);
-/* These convert a message to JSON in parts. Each part must consist of whole protobuf fields, in the
- * order of the table `fields`. *last_field is the number of the last field converted so far, and
- * must initially be 0. */
+/* message_part_to_json converts the next part of a message to JSON, and message_end_json closes the
+ * JSON object after the last part. Each part must consist of whole protobuf fields, in the order of
+ * the table `fields`. *last_field is the number of the last field converted so far, and must
+ * initially be 0. */
 void message_part_to_json(const struct pb_field *fields, struct view part, unsigned *last_field, struct bytes *out);
 void message_end_json(const struct pb_field *fields, unsigned last_field, struct bytes *out);
 

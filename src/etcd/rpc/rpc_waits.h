@@ -25,12 +25,12 @@ void rpc_write(struct rpc *r, const struct service_write *w, rpc_step *next);
 void rpc_write_steps(struct rpc *r, rpc_step *next); /* writes the transaction in r->txn_steps */
 /* rpc_suspend makes the RPC wait for an event that the handler tracks itself, such as obtaining a
  * lock. The handler must have attached its state with rpc_keep, and may send responses during the
- * wait. Once it has responded or failed the RPC, it calls rpc_resume, which ends the RPC and frees
- * that state. */
+ * wait. After sending the final response or failing the RPC, the handler calls rpc_resume, which
+ * ends the RPC and frees that state. */
 void rpc_suspend(struct rpc *r);
 void rpc_resume(struct rpc *r);
-/* Returns whether recent reads of the store have had to wait for the disk. rpc_get reads in the
- * event loop, so it would then probably delay all clients. */
+/* Returns whether recent reads of the store have had to wait for the disk. If so, rpc_get would
+ * probably wait too. That would delay all clients, because rpc_get reads in the event loop. */
 bool rpc_reads_are_cold(const struct rpc *r);
 
 #endif

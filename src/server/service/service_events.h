@@ -18,8 +18,10 @@ struct service_event {
     const char *cause;            /* NULL if there is none */
     char member[MEMBER_NAME_MAX]; /* the member that the event concerns */
     uint64_t index;               /* the index of a membership change, or else 0 */
-    enum condition condition;     /* CONDITIONS if the event is not about a condition */
-    struct why message;           /* empty for a cleared condition */
+    /* The condition that the event concerns. Other events have the out-of-range value
+     * CONDITIONS. */
+    enum condition condition;
+    struct why message; /* empty for a cleared condition */
 };
 
 struct service_events {

@@ -19,8 +19,8 @@ struct change_lists {
     struct changes **lists;
     size_t begin, end, capacity;
     uint64_t bytes; /* the total size of the lists */
-    /* The value of `last` + 1 at the latest call of change_lists_after. It shows whether watches
-     * are reading the lists: once `base` has reached this index, the lists count as unread. */
+    /* The first entry that was not yet listed when a watch last asked for a list
+     * (change_lists_after). The lists count as being read only while this index is above `base`. */
     raft_index next_unread;
     bool awaited; /* true if the event loop is to be woken when the next list is added */
 };

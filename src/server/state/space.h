@@ -104,10 +104,9 @@ struct space {
     struct space_promises promises; /* updated by the thread that adds an entry to the log */
     /* The first entry that was added to `promises` since startup, or 0 if there is none. */
     raft_index first_promised;
-    /* The number of bytes of copied pages that is too small to be worth a precise estimate.
-     * kv_cost_complete first makes a worst-case estimate of the pages that an entry copies. It
-     * reads keys to refine that estimate only if the estimate exceeds this value. This field is
-     * read without the mutex. */
+    /* A threshold, in bytes, for estimating the pages that an entry copies. kv_cost_complete first
+     * makes a worst-case estimate. If the estimate exceeds this threshold, kv_cost_complete reads
+     * keys to refine it. This field is read without the mutex. */
     _Atomic uint64_t negligible;
 
     /* The snapshotter task measures the free disk space every second, and passes the result to
@@ -121,9 +120,9 @@ struct space {
 
     /* When the writer retries a log write that found no space; 0: no write is failing. */
     raft_time retry_write_at;
-    /* When the writer retries a write of only the term and vote. Such a write needs almost no
-     * space, so it does not wait for `retry_write_at`. It is delayed, until this time, only after a
-     * write of the term and vote has itself failed. */
+    /* When the writer retries a failed write of only the term and vote; 0: no delay. Such a write
+     * needs almost no space, so it does not wait for `retry_write_at`. The failure of a write that
+     * has entries sets this field to 0. */
     raft_time retry_save_at;
 
     /* When the applier retries after the store, or a snapshot, has run out of space. It is 0 if no

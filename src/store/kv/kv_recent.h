@@ -3,8 +3,9 @@
  *
  * The table holds the last change of each key since the last LMDB commit. It has the changes of all
  * entries up to the index that kv_recent_upto returns, and that index never decreases. Each log
- * entry is added only once. If an error rolls back the transaction, its changes stay in the table
- * until the entries are applied again. A value that a client has read therefore stays visible.
+ * entry is added only once. If an error rolls back the transaction, clients may already have read
+ * its changes. To keep those changes visible, the table retains them until the entries are applied
+ * again.
  *
  * The table cannot hold the changes of a bulk write or of a restore, and its memory is limited.
  * After an entry that does not fit, the table accepts no more changes until that entry has been
@@ -41,7 +42,8 @@ raft_index kv_recent_add(struct kv_recent *r, struct entry *const *entries, cons
                          size_t offset);
 /* Records that read transactions which begin after this call show everything up to `index`. */
 void kv_recent_committed(struct kv_recent *r, raft_index index);
-/* Works like kv_recent_committed, but for a store that a snapshot has replaced. */
+/* Empties the table after a snapshot has replaced the store. Read transactions that begin after
+ * this call show everything up to `index`. */
 void kv_recent_restart(struct kv_recent *r, raft_index index);
 raft_index kv_recent_upto(struct kv_recent *r);
 /* Returns how recent the table is. In the result, `applied` is the index up to which the table has

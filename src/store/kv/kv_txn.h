@@ -17,8 +17,9 @@ struct kv_applying;
  * earlier step, or a past revision. */
 int kv_txn_apply(struct kv_applying *a, struct view steps);
 
-/* Works like kv_txn_apply, for steps without PUT and DELETE, which need no entry. `metadata` is
- * that of the store to which the tables belong. Sets all fields of *result. */
+/* Runs a read-only transaction, which has no PUT or DELETE step and needs no log entry. Appends the
+ * steps' output to *output, and sets all fields of *result. `metadata` must come from the same
+ * store as `tables`. Returns the same errors as kv_txn_apply. */
 int kv_txn_read(const struct kv_tables *tables, struct view steps, const struct metadata *metadata,
                 struct bytes *output, struct command_result *result);
 

@@ -1,5 +1,5 @@
-/* kv_undo.h -- applies a COMMAND_UNDO. kv_history_plan_undo (kv_history.h) finds the changes to
- * undo beforehand. */
+/* kv_undo.h -- applies a COMMAND_UNDO. Before the command is proposed, kv_history_plan_undo
+ * (kv_history.h) finds the changes that it will undo. */
 #ifndef STORE_KV_HISTORY_KV_UNDO_H
 #define STORE_KV_HISTORY_KV_UNDO_H
 
