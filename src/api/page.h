@@ -8,9 +8,9 @@
 #include "api/exchange/exchange.h"
 #include "api/routes.h"
 
-/* Returns whether to admit a cross-origin request from the console. The request's Origin header
- * must name a member of this cluster, and `access` must allow the request's method. If so, the
- * function adds the CORS headers that let the console read the response. */
+/* Returns whether to admit a cross-origin request from the console. A request is admitted if its
+ * Origin header names a member of this cluster, and `access` allows its method. For an admitted
+ * request, the function adds the CORS headers that let the console read the response. */
 bool page_admit(struct exchange *x, enum page_access access);
 
 #endif

@@ -10,8 +10,8 @@
 /* Maximum number of new calls that the event loop passes to the service at once, so that they share
  * a batch. */
 #define CALLS_BEGUN_TOGETHER 256
-/* After the event loop has waited for a page of the store from disk, reads run in worker threads
- * for this time. */
+/* Time for which reads run in worker threads, instead of in the event loop. The period starts when
+ * the event loop has had to wait for a page of the store from disk. */
 #define CALLS_COLD_MS 1000
 /* Maximum number of finished calls that are kept for reuse. */
 #define CALLS_SPARES_MAX 256
@@ -25,8 +25,8 @@
 
 /* ---- watches in one iteration of the event loop ---- */
 
-/* Maximum time that one iteration of the event loop spends on watches, before WATCHES_EVENT_US is
- * added. */
+/* Base time limit for serving watches in one iteration of the event loop. The full limit also
+ * includes WATCHES_EVENT_US for each socket event. */
 #define WATCHES_TURN_US 200
 /* Additional time for watches, for each socket event in the previous iteration. The addition lets
  * watches keep up with many writers. */
@@ -47,12 +47,13 @@
 /* Maximum total size, in bytes, of the change lists that are kept in memory because slow watches
  * have read only part of them. */
 #define FEED_HELD_BYTES (16u << 20)
-/* Once the change lists kept for slow watches have reached this many bytes, free heap memory is
- * returned to the system after those lists are freed. The gaps in the heap would otherwise stay
- * resident. */
+/* Threshold for returning free heap memory to the system, in bytes of change lists that are kept
+ * for slow watches. If the lists reach this size, malloc_trim is called after they are freed. The
+ * gaps in the heap would otherwise stay resident. */
 #define FEED_TRIMMED_MIN_BYTES (8u << 20)
-/* Number of watches that must end before free heap memory is returned to the system. It is measured
- * as a drop in the number of open watches. This many watches occupy about 2 MB. */
+/* Threshold for returning free heap memory to the system, in watches. malloc_trim is called when
+ * the number of open watches has fallen this far below its peak. This many watches occupy about
+ * 2 MB. */
 #define WATCHES_TRIMMED_MIN 4096u
 /* Maximum number of log entries that are cached for watches to read values from. */
 #define FEED_ENTRIES 16u

@@ -19,7 +19,7 @@
 #define HEARTBEAT_DEFAULT_MAX_MS 100
 /* Maximum of the default -history-size, which is derived from -max-db-size. */
 #define HISTORY_DEFAULT_MAX_BYTES ((uint64_t)1 << 30)
-/* -history-size may be at most -max-db-size divided by this number. */
+/* Minimum ratio of -max-db-size to -history-size. */
 #define HISTORY_PART 4
 /* Default of -log-max-entries: the number of log entries at which the older half is compacted. */
 #define LOG_MAX_ENTRIES 200000
@@ -108,7 +108,7 @@ _Static_assert(STOP_DRAIN_MS + STOP_LAST_RESPONSES_MS < STOP_MS, "time is left t
 /* Maximum number of files in a group that is reloaded together, such as a certificate and its
  * key. */
 #define FILE_WATCH_PATHS 4
-/* A member warns about a certificate from this long before it expires. */
+/* Time before a certificate's expiry at which a member starts to warn, in seconds. */
 #define CERTIFICATE_WARNING_S (14 * 86400)
 
 _Static_assert(FILES_POLL_MS < 1000 && START_INVITED_MS < 1000, "they are given as tv_nsec");

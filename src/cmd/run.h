@@ -20,7 +20,9 @@ int start_check_identity(const struct options *o, const struct identity *i, stru
 /* Logs a warning if the -tls-cert certificate does not name -host. This is not an error, because
  * clients may connect through a proxy or use another name. */
 void start_check_certificate(const struct options *o, const struct tls_context *tls);
-/* Logs a message if clients have unrestricted access although the operator may not expect it. */
+/* Logs a message if clients need no credentials, but the settings suggest that the operator expects
+ * access control. The two cases are TLS without client authentication, and an ignored environment
+ * variable of etcd, such as ETCD_CLIENT_CERT_AUTH. */
 void start_check_admission(struct users *users, const struct options *o);
 /* Returns ERR_INVALID if -backup-dir is inside DATADIR. */
 int start_check_backup_dir(const struct options *o, const char *datadir, struct why *why);

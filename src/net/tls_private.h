@@ -19,8 +19,8 @@ SSL_CTX *tls_new_ssl_context(int lowest_version);
 /* Loads the certificate and its key. Error messages refer to the key file as `key_label`. */
 int tls_load_pair(SSL_CTX *ssl, const struct tls_files *f, const char *key_label, struct why *why);
 struct tls_ca_option {
-    /* Text for error messages. `label` is their name for the CA file, and `how_to_revoke` is their
-     * advice on revoking certificates. */
+    /* Two phrases for error messages. `label` names the CA file, and `how_to_revoke` tells the
+     * operator how to revoke certificates. */
     const char *label, *how_to_revoke;
 };
 /* Loads a CA file. Returns ERR_INVALID if the file is unusable or contains a revocation list. */

@@ -21,8 +21,9 @@
 #define RAFT_BUMP_MIN ((uint64_t)4 * RAFT_UNFINISHED_MAX)
 /* The core stores the terms of the log as runs, where a run is a sequence of entries with the same
  * term. This is the number of runs that the table of terms normally holds. When the table is full,
- * the oldest runs are treated as compacted if they have been applied. Otherwise the table grows,
- * and the core's state can then not be saved for a recording (raft_save). */
+ * the oldest applied runs are treated as compacted. If too few runs have been applied, the table
+ * grows instead. raft_save cannot save the core's state for a recording while there are more runs
+ * than this. */
 #define RAFT_TERM_RUNS_MAX 1024
 /* Maximum log index. No real log reaches it, and adding a count to a lower index cannot
  * overflow. */
@@ -73,9 +74,8 @@ _Static_assert(RAFT_KEEP_TAIL <= RAFT_KEEP_BEHIND_MAX, "a slow peer is kept no l
  * while it was receiving a snapshot. */
 #define RAFT_SNAPSHOT_TIMEOUTS 100
 
-/* After the leader's process has exited, the voters start elections one after another, so that they
- * do not split the vote. They do so at intervals of 1/N of the election timeout, where N is this
- * value. */
+/* Number of turns into which the election timeout is divided. After the leader's process has
+ * exited, the voters start elections one turn apart, so that they do not split the vote. */
 #define RAFT_TURN_PART 20
 
 /* ---- the core's state ---- */

@@ -25,7 +25,7 @@
 #define FORMAT_USERS      6u /* adds revision bumps, the hash key and users */
 
 /* Returns the log index after which a restored cluster continues. `last` is the last index in the
- * data that it has taken over from the old cluster. The result is far above `last`, because the old
+ * data that was restored from the old cluster. The result is far above `last`, because the old
  * cluster may have issued later revisions. Clients use revisions as fencing tokens, so revisions
  * must never decrease. */
 raft_index metadata_index_above(raft_index last, uint64_t wall_ms);
@@ -133,14 +133,14 @@ void metadata_record_restore(struct metadata *m, raft_index index);
  * later, and all zeros for earlier formats. */
 void metadata_upgrade_format(struct metadata *m, unsigned format, raft_index index, uint64_t time_ms,
                              struct hash_key key);
-/* The times of entries can be out of order, because an entry gets its time before its log index,
- * and the clocks of leaders differ slightly. If an entry's time precedes metadata.latest_ms by at
- * most this many milliseconds, the entry counts as made at latest_ms, so that times ascend with
- * revisions.
+/* Maximum amount by which an entry's time may precede metadata.latest_ms and still count as normal,
+ * in milliseconds. Times can be out of order because an entry gets its time before its log index,
+ * and because the clocks of leaders differ slightly. An entry within the limit counts as made at
+ * latest_ms, so that times ascend with revisions.
  *
- * A larger difference means that a clock was wrong. latest_ms then moves back to the entry's time.
- * Otherwise a clock that was once far ahead would determine the time of all later entries. Formats
- * before FORMAT_USERS use a larger limit (metadata.c). */
+ * A larger difference means that a clock was wrong, and latest_ms moves back to the entry's time.
+ * This keeps a clock that was once far ahead from determining the time of all later entries.
+ * Formats before FORMAT_USERS use a larger limit (metadata.c). */
 #define METADATA_DISORDER_MS 1000u
 /* Updates m->latest_ms and m->elapsed_ms from the wall-clock time and the elapsed-time counter in
  * an entry's envelope. Either value is 0 if the envelope does not have it. */

@@ -49,7 +49,8 @@ struct reader {
      * fields are unused. */
     struct metadata rows_read;
     struct auth_totals auth_read;
-    /* The position that the next history row must have, unless it begins a new revision. */
+    /* The expected position of the next history row, for checking the order of the rows. The first
+     * row of a later revision is also accepted. */
     struct history_position next_row;
     bool staged;            /* true if the records that follow belong to an unfinished restore */
     uint64_t before_staged; /* the number of records before those of the unfinished restore */
@@ -62,11 +63,12 @@ struct reader *reader_new(reader_source *source, void *context, uint64_t size);
 struct reader *reader_of_view(struct view all);
 void reader_free(struct reader *r);
 
-/* reader_has_bbolt returns whether the input is a bbolt file, such as an etcd snapshot
- * (etcd_files/import.h). It consumes no input. */
+/* The magic number that identifies a bbolt file. */
 #define READER_BBOLT_MAGIC 0xed0cdaedu
 /* Bytes from the start of the file to the end of the magic number. */
 #define READER_BBOLT_MAGIC_END 20u
+/* Returns whether the input is a bbolt file, such as an etcd snapshot (etcd_files/import.h). It
+ * consumes no input. */
 bool reader_has_bbolt(struct reader *r);
 /* Reads the header of a backup, which is either JSON Lines or a dump. A dump may have a SHA-256
  * appended. */

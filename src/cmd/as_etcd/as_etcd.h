@@ -50,7 +50,8 @@ void as_etcd_print_version(void);
  * raftd's data. */
 int as_etcd_prepare(const struct as_etcd *e, const struct options *o, struct why *why);
 
-/* These translate the parsed flags into *o, for as_etcd_parse. The second handles the URL flags. */
+/* Helpers of as_etcd_parse, which translate the parsed flags into *o. as_etcd_translate_urls
+ * handles the flags that contain URLs. */
 int as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why);
 int as_etcd_translate_urls(struct as_etcd *e, struct options *o, struct why *why);
 

@@ -35,8 +35,8 @@ struct member_dir {
     struct path top;     /* etcd's --data-dir */
     struct path current; /* the location of raftd's files before the start */
     struct path datadir; /* the location of raftd's files after the start */
-    /* Where the data that the member will serve is before the start, or "" if there is no such
-     * data. */
+    /* The directory that holds the data to be served, before the start moves anything. It is "" if
+     * there is no such data. */
     struct path source;
     uint64_t marker_id, data_id; /* the IDs in the marker and with the data; 0 if missing */
     bool is_stale;               /* true if the data in `current` has lost its marker */
@@ -50,9 +50,11 @@ int member_dir_inspect(struct member_dir *m, const char *top, struct why *why);
 /* Sets stale data aside, and moves `source` to `datadir`. Returns ERR_LOCKED if a member is running
  * on the stale data. If a crash interrupts the function, the next start completes its work. */
 int member_dir_arrange(const struct member_dir *m, struct why *why);
-/* Stores a marker's ID with data that has none. It uses the existing marker, or creates one if no
- * member has served the data yet. It also creates the guard if the marker exists. It creates
- * `datadir` if that is missing, so call it after any import of etcd's data. */
+/* Ties raftd's data to the marker, by storing the marker's ID with the data. Data that already has
+ * an ID keeps it. A missing marker is created only if no member has served the data yet. If the
+ * marker exists, the guard is created too.
+ *
+ * The function creates `datadir` if that is missing, so call it after any import of etcd's data. */
 int member_dir_mark(const struct member_dir *m, struct why *why);
 
 /* Returns raftd's data directory if `path` is a --data-dir that contains one, and otherwise `path`.

@@ -23,8 +23,8 @@ struct client_options {
     const char *cert_file, *key_file; /* the client certificate and its key, or NULL */
     char token[TOKEN_SIZE];           /* "" if there is no token */
     const char *token_file;           /* read again when a member rejects the token */
-    /* The text that replaces "raftctl" in commands that are suggested to the user, so that they
-     * reach this cluster. */
+    /* The start of a command line that selects this cluster. It replaces the word "raftctl" in
+     * commands that are suggested to the user. */
     const char *invocation;
     uint64_t timeout_ms;
     bool suggests_stale; /* true to suggest -stale if a read finds no majority */

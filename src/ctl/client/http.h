@@ -108,8 +108,9 @@ struct http_response {
 void http_set_path(struct http_request *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void http_add_to_path(struct http_request *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void http_request_clear(struct http_request *r);
-/* These make the request conditional. In order, they require that the key has this ETag, that it
- * does not have this ETag, or that it does not exist. */
+/* These functions make the request conditional. http_set_if_match requires that the key has this
+ * ETag, and http_set_if_none_match that it does not. http_set_if_absent requires that the key does
+ * not exist. */
 void http_set_if_match(struct http_request *r, uint64_t etag);
 void http_set_if_none_match(struct http_request *r, uint64_t etag);
 void http_set_if_absent(struct http_request *r);

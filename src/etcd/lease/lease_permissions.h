@@ -14,9 +14,9 @@
  * Attaching such a key is therefore rejected, except for users who may write every key, and so
  * could revoke the lease anyway.
  *
- * An owner who is defined in the users file, and not in the store, cannot be locked out in this
- * way. Such an owner can use the lease as long as the owner may write at least one key, attached or
- * not.
+ * There is an exception for an owner who is defined in the users file, and not in the store. Such
+ * an owner needs no permission for the lease's keys, and so cannot be locked out. Write permission
+ * for any key at all is sufficient.
  *
  * The check is a separate read that precedes the use of the lease, so the two are not atomic. */
 #ifndef ETCD_LEASE_LEASE_PERMISSIONS_H
@@ -44,8 +44,8 @@ bool lease_permissions_is_ownerless(const struct rpc *r, const struct record *le
  * recently. If it does not grant access, the function checks the lease's current keys. */
 void lease_permissions_require_for_renewal(struct rpc *r, uint64_t id, rpc_step *next);
 /* Checks the user's permission for the keys of the lease `id`, before a revocation. If the user
- * owns the lease, permission for its published keys suffices. This check also passes some users
- * other than the owner, so the caller must still check who owns the lease. */
+ * owns the lease, permission for its published keys suffices. Another user who may write all of the
+ * lease's keys also passes this check. The caller must therefore still check who owns the lease. */
 void lease_permissions_require_for_revocation(struct rpc *r, uint64_t id, rpc_step *next);
 /* Checks that the user may attach keys to the leases that a request names. These are the leases of
  * all puts in the request's transaction (r->txn_steps), in any of its branches. */
@@ -53,8 +53,8 @@ void lease_permissions_require_for_steps(struct rpc *r, rpc_step *next);
 
 /* Sets *may_use to whether the user may use the lease whose record is `lease`. It reads the store,
  * so call it in a pool thread (rpc/offload.h). If it returns false, the caller must return
- * immediately. The RPC has then failed, or the caller will be run again with a higher work
- * limit. */
+ * immediately. In that case either the RPC has failed, or the read must be repeated and the calling
+ * function will be run again (rpc/rpc_reads.h). */
 bool lease_permissions_read(struct rpc *r, const struct record *lease, bool *may_use);
 
 #endif

@@ -14,7 +14,7 @@
 struct key_watch {
     /* The code that uses the watch sets these three fields, and zeroes the others. */
     struct watches *watches;
-    void (*on_due)(struct key_watch *w); /* must call key_watch_next */
+    void (*on_due)(struct key_watch *w); /* normally calls key_watch_next */
     void *owner;
 
     bool is_open;

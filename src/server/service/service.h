@@ -50,8 +50,8 @@ enum service_code {
     SERVICE_CONFLICT,  /* the current state forbids the request; see `text` */
     /* This member's store is corrupt or has diverged, and is not in use; `text` says why. */
     SERVICE_QUARANTINED,
-    /* This member was restored from a backup, and serves no keys because it has found that another
-     * cluster exists in its place. */
+    /* This member was restored from a backup, but has found that the old cluster is still running.
+     * The member therefore serves no keys (state/split_brain.h). */
     SERVICE_RESTORED_APART,
     /* This server serves no keys, because it was started with an empty data directory at the
      * address of another cluster's member. */
@@ -81,8 +81,8 @@ struct service_preview {
     unsigned voters, learners;
     unsigned reachable; /* the voters that currently respond */
     /* `quorum` is the number of voters that form a majority. `can_lose` is the number of further
-     * voters that may fail before the quorum is lost. Only voters that are reachable and have free
-     * space count towards it. */
+     * voters that may fail before the quorum is lost. `can_lose` treats voters that are unreachable
+     * or lack free space as already failed. */
     unsigned quorum, can_lose;
 };
 
@@ -318,9 +318,9 @@ bool service_read_catch_up(struct node *n, const atomic_bool *is_cancelled, stru
  * a leader, none of its threads is stalled, it has not stopped serving in favour of another cluster
  * (state/split_brain.h), and its store is neither quarantined (found to be wrong) nor full. */
 bool service_follows(struct node *n);
-/* Returns whether clients that know several servers should use another one. That is the case if
- * this server has not joined a cluster yet, or has stopped serving in favour of another cluster
- * that can serve them. */
+/* Returns whether clients should switch to another server, if they know one. That is the case if
+ * this server has not joined a cluster yet. It is also the case if this server has stopped serving
+ * in favour of another cluster, and that cluster can serve clients. */
 bool service_is_outside_cluster(struct node *n);
 /* Returns whether this member's store is quarantined and the member is the only voter. No other
  * member can then replace the store, so only an operator can end the quarantine. In that case the
@@ -433,13 +433,13 @@ struct service_member {
     uint64_t created_ns; /* when the member was added, in nanoseconds since 1970 */
     /* True if `match` and `lag` are known. The leader knows them for all members, and any other
      * member only for itself. If the flag is false, `last_contact_ms` and `active` are based on the
-     * last message from the member. While there is no leader, all voters send messages to each
-     * other. */
+     * last message from the member. Followers exchange messages only while there is no leader, so
+     * that message may be old. */
     bool tracked;
     uint64_t match, lag;
     int64_t last_contact_ms; /* -1 if there has been no contact */
-    /* The minimum time for which a missing member has been silent. It is set only if the member has
-     * not responded since the last contact with the previous leader, and is otherwise 0. */
+    /* A lower bound on how long the member has been silent. It is set only for a member that has
+     * been silent since before the last contact with the previous leader, and is otherwise 0. */
     uint64_t unheard_ms;
     bool active;
     /* True if the member lacks space. It then does not count towards the majority that must have
@@ -504,8 +504,8 @@ struct service_reconfig {
     char client[ADDRESS_MAX], peer[ADDRESS_MAX]; /* "" leaves an address unchanged */
     /* The API that `client` emulates (base/profile.h). */
     enum profile profile;
-    /* True if the server may only join as an expected member that has its name. The result is
-     * NOT_FOUND until there is such a member. */
+    /* True if the server may join only after a member with the same name has been added
+     * (RECONFIG_EXPECT). Until then, the result is NOT_FOUND. */
     bool waits;
     /* True if the server asks to replace the member of the same name (state/rejoin.h). */
     bool rejoins;
@@ -550,8 +550,9 @@ struct service_invitation {
     char leader[ADDRESS_MAX];
     bool learner;
     uint64_t replaces; /* the member that this server replaces, or 0 */
-    /* The kind of client credentials that the cluster must require because it was restored from a
-     * backup. The joining server inherits this requirement. */
+    /* The kind of client credentials that the original cluster required, if this cluster was
+     * restored from a backup. This cluster must not require weaker ones. The joining server
+     * inherits this requirement. */
     enum auth_mode backup_auth;
 };
 uint64_t service_invited(struct node *n, const struct service_invitation *i, struct service_result *r);
@@ -619,8 +620,8 @@ struct service_status {
     uint64_t disk_free, disk_size; /* for the file system of DATADIR; the size is 0 if unknown */
     /* The value of `store_used` at which writes that set keys are rejected. */
     uint64_t store_quota;
-    /* The kind of client credentials that the cluster must require because it was restored from a
-     * backup. */
+    /* The kind of client credentials that the original cluster required, if this cluster was
+     * restored from a backup. This cluster must not require weaker ones. */
     enum auth_mode backup_auth;
     /* The extent and size of the history, which `store_used` does not include. `compact_revision`
      * is 0 while there is no history. `compact_time_ms` is 0 if the history reaches back to the

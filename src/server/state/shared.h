@@ -78,11 +78,11 @@ struct shared {
         struct secret secret;
         bool has_peer_tls;
         uint64_t cluster; /* 0 until the server is a member of a cluster */
-        /* The configuration entry that added this member. */
+        /* The index of the configuration entry that added this member. */
         raft_index joined;
         bool is_restored; /* true if raftd restore created the cluster with this member */
-        /* The kind of client credentials that the cluster must require because it was restored from
-         * a backup. */
+        /* The kind of client credentials that the original cluster required, if this cluster was
+         * restored from a backup. This cluster must not require weaker ones. */
         enum auth_mode backup_auth;
         /* The number of servers in the -cluster list from which this member is creating a new
          * cluster. The main thread sets it to 0 once that is complete. */
@@ -112,8 +112,8 @@ struct shared {
         /* The member is ready for clients once this index is published (deliver.c). Written by
          * receivers. */
         raft_index catch_up_to;
-        /* The wall clock time that corresponds to time 0 of the tasks' monotonic clock, in
-         * nanoseconds, as of startup. */
+        /* The wall clock minus the tasks' monotonic clock, in nanoseconds, measured at startup.
+         * Adding it to a monotonic time gives the wall clock time. */
         uint64_t wall_ns;
     } lifecycle;
 

@@ -1,9 +1,9 @@
 /* backup_command.h -- runs the program of -backup-command once, as a child process.
  *
  * No shell is involved. The program runs in its own session, with raftd's environment and none of
- * raftd's file descriptors. No function waits for it more than briefly, so it delays neither a
- * backup nor a shutdown. If raftd exits first, even because of SIGKILL, the program's process group
- * is killed. */
+ * raftd's file descriptors. These functions never block for long, so a slow program delays neither
+ * a backup nor a shutdown. If raftd exits first, even because of SIGKILL, the program's process
+ * group is killed. */
 #ifndef SERVER_TASKS_BACKUP_COMMAND_H
 #define SERVER_TASKS_BACKUP_COMMAND_H
 
@@ -27,8 +27,8 @@ struct backup_command {
     /* A pipe whose closing, for example by raftd's exit, kills the program's process group. */
     int lifeline[2];
     int output; /* a pipe from the program's stdout and stderr */
-    /* The last non-empty line of the output, where programs report the cause of a failure. Only the
-     * end of a longer line is kept. */
+    /* The last non-empty line of the output, where programs report the cause of a failure. If the
+     * line does not fit, only its end is kept. */
     char line[BACKUP_COMMAND_LINE_SIZE];
     bool has_line_ended;
 };

@@ -29,8 +29,8 @@ void auth_mirror_free(struct auth_mirror *m); /* `m` may be NULL */
 /* Replaces the mirror's content with the store's. */
 int auth_mirror_load(struct auth_mirror *m, struct kv_store *kv);
 /* Updates the mirror from changes->auth, the user records that a batch of entries has written, and
- * empties changes->auth. Call it when the store has just applied the entries of `changes` for the
- * first time. */
+ * empties changes->auth. Call it just after the store has applied the batch. Do not call it again
+ * if the batch is reapplied after a rollback. */
 int auth_mirror_apply(struct auth_mirror *m, struct kv_store *kv, struct changes *changes);
 
 /* ---- reading; server/service/service_auth.h describes the corresponding functions ---- */

@@ -60,8 +60,8 @@ struct key_cursor {
 };
 
 /* The next three functions position the cursor at a key, unless they return ERR_NOT_FOUND. After
- * ERR_CORRUPT, c->key holds the known part of the corrupt key, and key_cursor_next continues after
- * it. */
+ * ERR_CORRUPT, c->key holds the known part of the corrupt key, and key_cursor_next continues with
+ * the following key. */
 int key_cursor_find(struct key_cursor *c, struct view key);  /* to exactly `key` */
 int key_cursor_seek(struct key_cursor *c, struct view from); /* to the first key >= `from` */
 int key_cursor_next(struct key_cursor *c);                   /* from the current key to the next */
@@ -86,8 +86,10 @@ int key_cursor_delete(struct key_cursor *c);
 
 void key_cursor_close(struct key_cursor *c); /* the struct can be used again afterwards */
 
-/* ---- single rows, for copying from a corrupt store (kv_salvage.h). The rows may be corrupt, and
- * their table must have a prefix_size of 0 ---- */
+/* ---- decoding single rows ----
+ *
+ * These functions are used to copy keys out of a corrupt store (kv_salvage.h). They accept corrupt
+ * rows. The table must have a prefix_size of 0. */
 
 struct key_row {
     uint64_t parent;     /* the id of the link that leads to this row; 0: the row is a head */

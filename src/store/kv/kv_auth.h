@@ -7,8 +7,8 @@
 #include "store/kv/kv_applying.h"
 
 /* Applies the change in `encoded` (wire/auth/auth_change.h). Stores the outcome in a->result->auth.
- * Each record that it writes is also appended to a->changes->auth. Returns ERR_CORRUPT if the
- * change cannot be decoded, and passes on any error from a->tables. */
+ * Also appends each written record to a->changes->auth. Returns ERR_CORRUPT if the change cannot be
+ * decoded, and passes on any error from a->tables. */
 int kv_auth_apply(struct kv_applying *a, struct view encoded);
 
 #endif

@@ -1,5 +1,5 @@
-/* kv_command.h -- the effect of each command on the keys: the state machine without its tables,
- * which the caller provides (kv_tables.h). */
+/* kv_command.h -- applies commands to the keys. This is the logic of the state machine. The caller
+ * provides the tables in which the keys are stored (kv_tables.h). */
 #ifndef STORE_KV_KV_COMMAND_H
 #define STORE_KV_KV_COMMAND_H
 

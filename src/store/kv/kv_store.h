@@ -220,10 +220,11 @@ int kv_store_end_quarantine(struct kv_store *s);
  * an empty store that is quarantined with `reason`. A call interrupted by a crash can be
  * repeated. */
 int kv_store_set_aside(const char *path, const char *reason, struct why *why);
-/* Reverses kv_store_set_aside, so that the next kv_store_open uses the original store again. For
- * example, an intact store may have been marked as unreadable because a log entry crashed the
- * process. The function also works if the store has been marked but not yet renamed. The store
- * stays quarantined. Returns 0 if there is nothing to reverse. */
+/* Reverses kv_store_set_aside, so that the next kv_store_open uses the original store again. This
+ * is useful if an intact store was taken to be corrupt, for example because a log entry crashed the
+ * process. The function also works if the quarantine's marker file calls the store unreadable, but
+ * the store has not been renamed yet. The store stays quarantined. Returns 0 if there is nothing to
+ * reverse. */
 int kv_store_take_back(const char *path, struct why *why);
 /* Checks the structure of all pages, unless the store uses more than max_bytes. Returns true if a
  * page is invalid or unreadable, and sets *page to its number. Call it before any other thread uses
@@ -249,9 +250,9 @@ int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned max,
  * returns ERR_NOT_FOUND on success, and never 0. */
 int kv_store_scrub_auth(struct kv_store *s, unsigned *checked);
 /* kv_store_scrub_history verifies the history rows and their old records, like kv_store_scrub. A
- * pass over the whole history begins with a zeroed struct, and ends at the revision that the store
- * had at its start. After ERR_CORRUPT, the corruption is in the revision pass->corrupt or in the
- * next revision with changes, and the next call continues after pass->corrupt. */
+ * pass over the whole history begins with a zeroed struct, and ends at the revision that was
+ * current when the pass began. After ERR_CORRUPT, the corruption is in the revision pass->corrupt
+ * or in the next revision with changes, and the next call continues after pass->corrupt. */
 struct kv_history_pass {
     struct history_position next;
     raft_index last, corrupt;

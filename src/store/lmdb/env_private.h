@@ -27,8 +27,8 @@ struct env_file *env_file_use(struct env *e);
 void env_file_release(struct env_file *f);
 /* Ends the reader's LMDB transaction permanently, instead of keeping it for renewal. */
 void env_reader_clear(struct env_reader *r);
-/* Moves an open reader without a cursor to the last visible commit of its file. After an error, the
- * caller may only end the reader with env_read_end. */
+/* Moves an open reader to the last visible commit of its file. The reader must have no cursor.
+ * After an error, the caller may only end the reader with env_read_end. */
 int env_reader_renew(struct env *e, struct env_reader *r);
 /* Writes a record like env_meta_put, but needs no open environment, and returns LMDB's code. */
 int env_put_meta(MDB_txn *txn, const char *name, struct view value);
