@@ -3,31 +3,11 @@
 #include <sys/stat.h>
 
 #include "cmd/limits.h"
+#include "cmd/offline/log_apply.h"
 #include "store/datadir.h"
 #include "store/disk/file.h"
 #include "store/kv/kv_store.h"
 #include "store/log/log_store.h"
-#include "wire/entry.h"
-
-/* Returns ERR_AGAIN if the store has rolled the batch back, and it must be repeated. */
-static int apply_batch(struct kv_store *kv, struct log_store *log, raft_index first, raft_index last, struct why *why)
-{
-    struct command_result results[RECOVER_BATCH_ENTRIES];
-    struct entry *entries[RECOVER_BATCH_ENTRIES];
-    unsigned count = 0;
-    int err = log_store_read(log, first, last, RECOVER_BATCH_BYTES, RECOVER_BATCH_ENTRIES, entries, &count);
-
-    if (err != 0)
-        return why_set(why, err, "the log cannot be read: %s", err_text(err));
-    err = kv_store_apply(kv, entries, count, results, NULL, NULL);
-    if (err == 0)
-        err = kv_store_commit(kv);
-    if (err != 0)
-        kv_store_explain(kv, err, why);
-    while (count > 0)
-        entry_unref(entries[--count]);
-    return err;
-}
 
 static int apply_log(struct kv_store *kv, struct log_store *log, struct why *why)
 {
@@ -37,17 +17,14 @@ static int apply_log(struct kv_store *kv, struct log_store *log, struct why *why
 
     if (err != 0)
         return why_set(why, err, "the log cannot be read: %s", err_text(err));
-    while (err == 0 || err == ERR_AGAIN) {
-        err = kv_store_position(kv, &position);
-        if (err != 0)
-            return why_set(why, err, "the store cannot be read: %s", err_text(err));
-        if (position.applied.index == state.last || log_is_superseded(&state, position.applied))
-            return 0;
-        if (!log_holds(&state, position.applied))
-            return why_set(why, ERR_CORRUPT, "the store is older than the beginning of the log: use another member");
-        err = apply_batch(kv, log, position.applied.index + 1, state.last, why);
-    }
-    return err;
+    err = kv_store_position(kv, &position);
+    if (err != 0)
+        return why_set(why, err, "the store cannot be read: %s", err_text(err));
+    if (log_is_superseded(&state, position.applied))
+        return 0;
+    if (!log_holds(&state, position.applied))
+        return why_set(why, ERR_CORRUPT, "the store is older than the beginning of the log: use another member");
+    return log_apply(&(struct log_apply){.log = log, .kv = kv, .last = state.last}, &position, why);
 }
 
 /* A data directory does not record whether its member had -users or -tls-client-ca. */

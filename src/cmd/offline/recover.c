@@ -21,6 +21,7 @@
 #include "base/text.h"
 #include "cmd/as_etcd/member_dir.h"
 #include "cmd/limits.h"
+#include "cmd/offline/log_apply.h"
 #include "cmd/offline/new_cluster.h"
 #include "cmd/offline/salvage.h"
 #include "cmd/offline/skipped_entries.h"
@@ -272,45 +273,18 @@ static void print_next_step(struct recovery *r, const char *datadir)
 
 /* ---- a new cluster ---- */
 
-static int apply_batch(struct recovery *r, raft_index last, struct why *why)
-{
-    struct command_result results[RECOVER_BATCH_ENTRIES];
-    struct entry *entries[RECOVER_BATCH_ENTRIES];
-    unsigned count = 0;
-    int err = log_store_read(r->log, r->position.applied.index + 1, last, RECOVER_BATCH_BYTES, RECOVER_BATCH_ENTRIES,
-                             entries, &count);
-
-    if (err != 0)
-        return why_set(why, err, "the log cannot be read: %s", err_text(err));
-    err = kv_store_apply(r->kv, entries, count, results, NULL, NULL);
-    if (err == 0)
-        err = kv_store_commit(r->kv);
-    if (err != 0)
-        kv_store_explain(r->kv, err, why);
-    for (unsigned i = 0; err == 0 && r->corrupt != NULL && i < count; i++)
-        salvage_record_entry(&r->report, entries[i], &results[i]);
-    while (count > 0)
-        entry_unref(entries[--count]);
-    if (err != 0)
-        return err;
-    err = kv_store_position(r->kv, &r->position);
-    return err == 0 ? 0 : why_set(why, err, "the store cannot be read: %s", err_text(err));
-}
-
 /* Applies the entries of the log that the store lacks. */
 static int apply_log(struct recovery *r, struct why *why)
 {
-    const raft_index last = r->before != 0 ? r->before - 1 : r->state.last;
-    int err = r->position.quarantined ? kv_store_end_quarantine(r->kv) : 0;
+    const struct log_apply order = {.log = r->log,
+                                    .kv = r->kv,
+                                    .last = r->before != 0 ? r->before - 1 : r->state.last,
+                                    .report = r->corrupt != NULL ? &r->report : NULL};
+    const int err = r->position.quarantined ? kv_store_end_quarantine(r->kv) : 0;
 
     if (err != 0)
         return why_set(why, err, "the quarantine of the store cannot be lifted: %s", err_text(err));
-    while (r->position.applied.index < last) {
-        err = apply_batch(r, last, why);
-        if (err != 0 && err != ERR_AGAIN)
-            return err;
-    }
-    return 0;
+    return log_apply(&order, &r->position, why);
 }
 
 /* Exchanges two directories atomically, so the command can be repeated after a crash. */

@@ -1,0 +1,41 @@
+#include "cmd/offline/log_apply.h"
+
+#include "cmd/limits.h"
+#include "wire/entry.h"
+
+/* Returns ERR_AGAIN if the store has rolled the batch back, and it must be repeated. */
+static int apply_batch(const struct log_apply *a, struct kv_position *position, struct why *why)
+{
+    struct command_result results[RECOVER_BATCH_ENTRIES];
+    struct entry *entries[RECOVER_BATCH_ENTRIES];
+    unsigned count = 0;
+    int err = log_store_read(a->log, position->applied.index + 1, a->last, RECOVER_BATCH_BYTES, RECOVER_BATCH_ENTRIES,
+                             entries, &count);
+
+    if (err != 0)
+        return why_set(why, err, "the log cannot be read: %s", err_text(err));
+    err = kv_store_apply(a->kv, entries, count, results, NULL, NULL);
+    if (err == 0)
+        err = kv_store_commit(a->kv);
+    if (err != 0)
+        kv_store_explain(a->kv, err, why);
+    for (unsigned i = 0; err == 0 && a->report != NULL && i < count; i++)
+        salvage_record_entry(a->report, entries[i], &results[i]);
+    while (count > 0)
+        entry_unref(entries[--count]);
+    if (err != 0)
+        return err;
+    err = kv_store_position(a->kv, position);
+    return err == 0 ? 0 : why_set(why, err, "the store cannot be read: %s", err_text(err));
+}
+
+int log_apply(const struct log_apply *a, struct kv_position *position, struct why *why)
+{
+    while (position->applied.index < a->last) {
+        const int err = apply_batch(a, position, why);
+
+        if (err != 0 && err != ERR_AGAIN)
+            return err;
+    }
+    return 0;
+}
