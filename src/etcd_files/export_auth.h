@@ -1,14 +1,15 @@
 /* export_auth.h -- writes the users, roles and authentication setting of a backup in the form that
- * etcd stores them (import_auth.h). Nobody gets access that raftd would have denied:
+ * etcd stores them (import_auth.h). Except for "root" (see below), nobody gets access that raftd
+ * would have denied:
  *
  * - Authentication is enabled if the cluster required clients to log in as users. This includes a
  *   cluster whose users were all defined in the -users file. A backup does not contain the users of
  *   that file, so they are exported only if the caller supplies them.
- * - etcd has no tokens, so a user who has only a token cannot log in until it is given a password.
+ * - etcd has no permanent tokens, so a user who has only a token needs a password to log in.
  * - etcd grants permissions only to roles, so a user's direct permissions become a generated role.
  * - etcd has no rate limits.
  *
- * There is one exception. With authentication enabled, etcd expires leases and checks its health as
+ * With authentication enabled, etcd expires leases and checks its health as
  * the administrator "root". If there is no such administrator, the export adds one without a
  * password, and a client certificate with that name can then use it.
  *

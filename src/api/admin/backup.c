@@ -2,7 +2,7 @@
  *
  * - GET is answered by every member, and the backup contains all writes that were acknowledged
  *   before the request. With ?stale it is what this member has applied. It is a dump
- *   (raftd-protocol(7)), or with `Accept: application/x-ndjson` lines of JSON (jsonl.h).
+ *   (raftd-protocol(7)), or with `Accept: application/x-ndjson` JSON Lines (jsonl.h).
  * - A dump has a Content-Length; lines are chunked. Both end with a checksum. If a backup cannot be
  *   completed, the connection ends before that.
  * - Raftd-Index is the index of the last entry in the backup, Raftd-Cluster the cluster's id.

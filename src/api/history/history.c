@@ -1,4 +1,4 @@
-/* GET /history/KEY and /history/: the changes of keys, the newest first, as lines of JSON.
+/* GET /history/KEY and /history/: the changes of keys, the newest first, as JSON Lines.
  *
  * - A line is that of a watch, with "time", "user" and "client" as far as they are known.
  * - With `summary` there is a line for each revision instead, which counts its changes.

@@ -1,4 +1,4 @@
-/* The subcommand watch. A member sends lines of JSON: changes, and after each group of them a line
+/* The subcommand watch. A member sends JSON Lines: changes, and after each group of them a line
  * with their revision. When a stream breaks, the next server continues after the last revision. */
 #include <err.h>
 #include <signal.h>

@@ -40,7 +40,7 @@ struct wanted_keys {
 };
 
 /* Compares the keys and writes the changes, honouring -diff, -json, -yes, -dry-run, -check, -force
- * and -in-parts. Returns if the cluster then has the wanted keys, and otherwise exits. */
+ * and -in-parts. Exits unless the cluster then has the wanted keys. */
 void difference_apply(struct ctl *ctl, const struct wanted_keys *wanted);
 
 #endif

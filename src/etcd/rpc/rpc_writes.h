@@ -1,4 +1,4 @@
-/* rpc_writes.h -- writes whose responses contain records, and so may need much memory. */
+/* rpc_writes.h -- runs write requests whose responses contain records, and may need much memory. */
 #ifndef ETCD_RPC_RPC_WRITES_H
 #define ETCD_RPC_RPC_WRITES_H
 

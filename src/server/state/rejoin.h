@@ -16,10 +16,11 @@
 
 /* Decides on the request in `c`, by which a server with -rejoin asks to be added. Call it only on
  * the leader. For a rejection, it sets the message in c->r. Returns:
- * - OK if the server is to be added, replacing any member of the same name.
- * - NOT_FOUND if that member cannot be replaced yet, so the server should try again.
- * - BUSY if that member was heard from very recently, and may or may not have stopped since.
- * - CONFLICT if the server may not join. */
+ * - SERVICE_OK if the server is to be added, replacing any member of the same name.
+ * - SERVICE_NOT_FOUND if that member cannot be replaced yet, so the server should try again.
+ * - SERVICE_BUSY if that member was heard from very recently, and may or may not have stopped
+ *   since.
+ * - SERVICE_CONFLICT if the server may not join. */
 enum service_code rejoin_judge(const struct shared *s, raft_time now, struct reconfig *c);
 
 #endif

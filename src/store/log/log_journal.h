@@ -1,5 +1,5 @@
 /* log_journal.h -- a write-ahead journal in front of the log's LMDB tables: a small preallocated
- * file, to which each write is appended with one flush. Private to log_store.c and verify.c.
+ * file, to which each write is appended with one flush. Private to store/log and verify.c.
  *
  * An LMDB commit needs two flushes and several writes; an append to allocated blocks needs one of
  * each. So a write becomes durable here, and a "checkpoint" later moves many writes to LMDB at
