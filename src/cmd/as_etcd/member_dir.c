@@ -233,8 +233,9 @@ static int is_movable(const struct dirent *e)
     return datadir_owns_name(e->d_name) && strcmp(e->d_name, DATADIR_MARKER_ID) != 0;
 }
 
-/* --data-dir may be a mount point, and may contain the operator's files. */
-static int move_each_file(const char *from, const char *to, struct why *why)
+/* --data-dir may be a mount point, and may contain the operator's files. If this function were
+ * inlined, its paths and the caller's would exceed the limit on stack frames. */
+__attribute__((noinline)) static int move_each_file(const char *from, const char *to, struct why *why)
 {
     const struct path source = path_add(from, "/"), target = path_add(to, "/");
     struct dirent **names = NULL;
