@@ -54,10 +54,11 @@ rm m1/filler
 check "it saves a snapshot when it has space again" saves 1 full.db
 
 small_disk "$dir/small" 16
-echo old >small/out.db
+cp survivor.db small/out.db
 matches "convert reports a full disk" 'small/out.db, which needs [0-9]+ bytes.*space.*status 1$' \
     "$("$raftd" convert large.dump small/out.db 2>&1; echo "status $?")"
-equals "and leaves the old file, and no other" "out.db old" "$(ls small) $(cat small/out.db)"
+check "and leaves the old snapshot" cmp survivor.db small/out.db
+equals "and no other file" out.db "$(ls small)"
 matches "on a terminal it shows its progress" $'writing the snapshot: [0-9]+%\r' \
     "$(script -qec "$(printf '%q ' "$raftd" convert large.dump out.db)" /dev/null)"
 finish
