@@ -1,5 +1,6 @@
 /* The lines about slow requests, their limit, and the last ones that are kept. The times are those
  * that the test puts into the requests. */
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -25,6 +26,8 @@ static void begin(enum log_format format)
     api.counts = counts_new(SLOW_MS);
     logger_configure(LOG_LEVEL_INFO, format, "n1");
     log_file = memfd_create("log", MFD_CLOEXEC);
+    /* Without O_APPEND, concurrent writes to a memfd can overwrite each other. */
+    ck_assert_int_eq(fcntl(log_file, F_SETFL, O_APPEND), 0);
     real_stderr = dup(STDERR_FILENO);
     ck_assert_int_ge(dup2(log_file, STDERR_FILENO), 0);
 }

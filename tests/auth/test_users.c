@@ -1,4 +1,5 @@
 /* -users: the file, permissions, and what each route of each profile demands. */
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -458,6 +459,8 @@ static unsigned lines_of(enum profile profile, const char *method, const char *p
     char line[400];
 
     w->fake->response = response;
+    /* Without O_APPEND, concurrent writes to a memfd can overwrite each other. */
+    ck_assert_int_eq(fcntl(fileno(log), F_SETFL, O_APPEND), 0);
     ck_assert_int_ge(dup2(fileno(log), STDERR_FILENO), 0);
     for (unsigned i = 0; i < REPEATS; i++)
         send_request(w, method, path, "Authorization: Bearer a\r\n", NULL);
