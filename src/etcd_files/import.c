@@ -597,3 +597,8 @@ const struct import_info *import_info(const struct import *i)
 {
     return &i->info;
 }
+
+bool import_has_history(const struct dump_header *h)
+{
+    return h->metadata.compact_time_ms != 0;
+}

@@ -27,9 +27,11 @@ struct import_options {
      * `size` are unused. */
     struct reader *stream;
     const struct redo_source *redo; /* WAL entries to apply to the file's data; may be NULL */
-    const char *scratch;            /* the path prefix for temporary files */
-    size_t sort_memory;             /* bytes; 0 means SORTER_MEMORY_BYTES */
-    const atomic_bool *cancel;      /* the import fails once this is true; may be NULL */
+    /* The maximum size of the history in the dump, in bytes; 0: none. It requires `redo`. */
+    uint64_t history_size;
+    const char *scratch;       /* the path prefix for temporary files */
+    size_t sort_memory;        /* bytes; 0 means SORTER_MEMORY_BYTES */
+    const atomic_bool *cancel; /* the import fails once this is true; may be NULL */
     /* Reports the current step and its progress. It is called very often, and may be NULL. */
     void (*on_progress)(void *context, enum import_step step, unsigned percent);
     /* Called for each current record whose key or value is too long for raftd; may be NULL. If
@@ -68,5 +70,8 @@ void import_free(struct import *i); /* `i` may be NULL */
  * those of file.h. */
 struct reader *import_reader(struct import *i);
 const struct import_info *import_info(const struct import *i);
+/* Returns whether the dump of an import has a history, which may be empty. A store that continues
+ * this history can resume the watches of etcd's clients. */
+bool import_has_history(const struct dump_header *h);
 
 #endif

@@ -73,6 +73,17 @@ void metadata_restart(struct metadata *m, raft_index revision, uint64_t time_ms)
     m->kept = (struct history_totals){0, 0};
 }
 
+void metadata_continue_history(struct metadata *m, const struct metadata *earlier)
+{
+    CHECK(m->kept.bytes == 0);
+    CHECK(m->store_revision > earlier->store_revision);
+    m->compact_revision = earlier->compact_revision;
+    m->first = earlier->first;
+    m->compacted = earlier->compacted;
+    m->compact_time_ms = earlier->compact_time_ms;
+    m->kept = earlier->kept;
+}
+
 void metadata_record_restore(struct metadata *m, raft_index index)
 {
     m->times_from_ms = m->elapsed_ms;

@@ -126,6 +126,8 @@ bool metadata_can_follow(const struct metadata *m, raft_index index);
 /* Marks the history as empty, and makes `revision` both the compact revision and the store's
  * revision, with the time `time_ms`. The changes of `revision` itself are not in the history. */
 void metadata_restart(struct metadata *m, raft_index revision, uint64_t time_ms);
+/* Gives a store that has just been restarted at a higher revision the history of `earlier`. */
+void metadata_continue_history(struct metadata *m, const struct metadata *earlier);
 /* Records that a restore has replaced all keys at `index`. The store may have any format. */
 void metadata_record_restore(struct metadata *m, raft_index index);
 /* Records that the entry `index` upgrades the store to the higher format `format`. The entry

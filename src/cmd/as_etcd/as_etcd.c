@@ -175,6 +175,7 @@ static struct etcd_takeover takeover_of(const struct as_etcd *e, const struct op
                                   .wal_dir = flags_get(&e->flags, "wal-dir"),
                                   .datadir = o->datadir,
                                   .name = o->name,
+                                  .history_size = o->has_force_flag ? 0 : o->history_size,
                                   .ignores_members = o->has_force_flag};
 }
 

@@ -48,7 +48,7 @@ static void log_excess(void *context, const struct record *r)
     bytes_clear(&key);
 }
 
-static int import_into(struct datadir *datadir, const char *name, const struct etcd_dir *etcd,
+static int import_into(struct datadir *datadir, const struct etcd_takeover *t, const struct etcd_dir *etcd,
                        struct import_info *facts, struct why *why)
 {
     const struct redo_source source = {
@@ -57,6 +57,7 @@ static int import_into(struct datadir *datadir, const char *name, const struct e
     struct import *import = import_new(&(struct import_options){.fd = etcd->db_fd,
                                                                 .size = etcd->db.size,
                                                                 .redo = &source,
+                                                                .history_size = t->history_size,
                                                                 .scratch = datadir_path(datadir, DATADIR_SCRATCH),
                                                                 .on_over_limit = log_excess,
                                                                 .context = &excesses});
@@ -65,7 +66,7 @@ static int import_into(struct datadir *datadir, const char *name, const struct e
 
     (void)dump_read_header(dump);
     if (dump->err == 0)
-        err = restore_dump(dump, datadir, name, why);
+        err = restore_dump(dump, datadir, t->name, why);
     if (dump->err != 0)
         err = why_set(why, dump->err, "cannot import %.150s: %s", etcd->db_path.text, dump->why.text);
     *facts = *import_info(import);
@@ -123,7 +124,7 @@ static int import_files(const struct etcd_takeover *t, struct etcd_dir *etcd, st
     if (err == 0)
         err = datadir_create(draft.text, "raftd etcd", &datadir, why);
     if (err == 0)
-        err = import_into(datadir, t->name, etcd, &facts, why);
+        err = import_into(datadir, t, etcd, &facts, why);
     datadir_close(datadir);
     if (err == 0)
         err = publish(draft.text, t->datadir, etcd, why);

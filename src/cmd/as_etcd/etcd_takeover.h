@@ -4,6 +4,7 @@
 #define CMD_AS_ETCD_ETCD_TAKEOVER_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "base/err.h"
 
@@ -16,6 +17,9 @@ struct etcd_takeover {
     const char *wal_dir;  /* etcd's log directory (--wal-dir), or NULL for the default */
     const char *datadir;  /* raftd's data directory */
     const char *name;     /* the member's name */
+    /* The maximum size of the imported history, in bytes. It is 0 if the files may lack writes that
+     * clients have seen, so that their watches are cancelled. */
+    uint64_t history_size;
     /* True to import even if etcd's cluster has other members (--force-new-cluster). */
     bool ignores_members;
 };

@@ -42,6 +42,7 @@ struct order {
     const char *name; /* of the member; NULL: any */
     raft_index above;
     bool ignores_auth;
+    bool keeps_history; /* only if no client can have seen a later revision than the backup's */
 };
 
 struct restoration {
@@ -74,6 +75,8 @@ static void make_identity(struct restoration *r, struct raft_pos last)
     r->position.config_index = r->position.applied.index;
     r->position.metadata.format = KV_STORE_FORMAT;
     metadata_restart(&r->position.metadata, r->position.applied.index, clock_wall_ns() / 1000000);
+    if (r->order->keeps_history)
+        metadata_continue_history(&r->position.metadata, &r->backup->header.metadata);
     r->position.metadata.elapsed_ms = r->backup->header.metadata.elapsed_ms;
     r->position.metadata.times_from_ms = r->position.metadata.elapsed_ms;
     r->position.metadata.hash_key = (struct hash_key){clock_random(), clock_random()};
@@ -118,7 +121,9 @@ static int fill_datadir(struct restoration *r, struct why *why)
 int restore_dump(struct reader *dump, struct datadir *datadir, const char *name, struct why *why)
 {
     /* etcd would enforce users with these files, but certificates only by its own flags. */
-    const struct order order = {.name = name, .ignores_auth = dump_auth_mode(&dump->header) != AUTH_MODE_USERS};
+    const struct order order = {.name = name,
+                                .ignores_auth = dump_auth_mode(&dump->header) != AUTH_MODE_USERS,
+                                .keeps_history = import_has_history(&dump->header)};
     struct restoration r = {.order = &order, .backup = dump, .datadir = datadir};
 
     return fill_datadir(&r, why);
