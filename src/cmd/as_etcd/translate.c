@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/checksum.h"
@@ -41,8 +42,9 @@ static int translate_row(struct as_etcd *e, const struct flag *flag, struct opti
     return 0;
 }
 
-static int translate_size(const struct as_etcd *e, const char *flag, struct options *o, const char *option,
-                          struct why *why)
+/* Sets `option` to `factor` times the value of `flag`. */
+static int translate_size(const struct as_etcd *e, const char *flag, unsigned factor, struct options *o,
+                          const char *option, struct why *why)
 {
     const char *value = flags_get(&e->flags, flag);
     uint64_t size = 0;
@@ -51,7 +53,7 @@ static int translate_size(const struct as_etcd *e, const char *flag, struct opti
         return 0;
     if (text_size(value, UINT64_MAX, &size) != 0)
         return why_set(why, ERR_INVALID, "--%s must be a number of bytes, not \"%s\"", flag, value);
-    options_set_nearest(o, option, size);
+    options_set_nearest(o, option, MIN(size, UINT64_MAX / factor) * factor);
     return 0;
 }
 
@@ -211,9 +213,9 @@ int as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why)
     for (const struct flag *flag = flags_table; flag->name != NULL && err == 0; flag++)
         err = translate_row(e, flag, o, why);
     if (err == 0)
-        err = translate_size(e, "quota-backend-bytes", o, "max-db-size", why);
+        err = translate_size(e, "quota-backend-bytes", ETCD_QUOTA_FACTOR, o, "max-db-size", why);
     if (err == 0)
-        err = translate_size(e, "max-request-bytes", o, "max-value-size", why);
+        err = translate_size(e, "max-request-bytes", 1, o, "max-value-size", why);
     if (err == 0)
         err = translate_retention(e, o, why);
     if (err == 0)
