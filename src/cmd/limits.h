@@ -173,4 +173,16 @@ _Static_assert(OPTIONS_VALUE_SIZE_DEFAULT < MMAP_OPEN_BYTES, "usual values come 
  * order to report their size. A measurement takes a few stat calls. */
 #define ETCD_OLD_DATA_POLL_MS 2000
 
+/* ---- raftd preflight: estimates of disk space, which err on the high side ---- */
+
+/* Bytes that a dump needs for a record, in addition to its key and value. */
+#define PREFLIGHT_DUMP_RECORD_BYTES 72u
+/* Bytes that the history needs for a change, in addition to its key and the previous value. */
+#define PREFLIGHT_HISTORY_ROW_BYTES 128u
+/* Bytes that the import's temporary files need for a change or a lease, in addition to its key. */
+#define PREFLIGHT_TEMPORARY_ROW_BYTES 192u
+/* Bytes that a member needs beside its store in order to accept writes: the ballast, the reserve,
+ * and a short log. */
+#define PREFLIGHT_WORKING_BYTES (32u << 20)
+
 #endif

@@ -170,11 +170,13 @@ int main(int argc, char **argv)
     char *const *etcd_words = as_etcd_arguments(argc, argv);
     if (etcd_words != NULL)
         return run_as_etcd(etcd_words, &options);
-    /* Earlier releases took "dev" and "convert" as names of directories, so a DATADIR wins. */
+    /* Earlier releases took these three words as names of directories, so a DATADIR wins. */
     if (argc > 1 && strcmp(argv[1], "dev") == 0 && access("dev/raftd", F_OK) != 0)
         return dev_main(argc - 1, argv + 1);
     if (argc > 1 && strcmp(argv[1], "convert") == 0 && access("convert/raftd", F_OK) != 0)
         return convert_main(argc - 1, argv + 1);
+    if (argc > 1 && strcmp(argv[1], "preflight") == 0 && access("preflight/raftd", F_OK) != 0)
+        return preflight_main(argc - 1, argv + 1);
     if (argc > 1 && strcmp(argv[1], "recover") == 0)
         return recover_main(argc - 1, argv + 1);
     if (argc > 1 && strcmp(argv[1], "replay") == 0)

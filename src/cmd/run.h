@@ -6,6 +6,7 @@
 #include "cmd/options/options.h"
 #include "net/tls.h"
 #include "store/datadir.h"
+#include "store/verify.h"
 
 /* Runs a server, from opening DATADIR until the member stops or is removed. Returns false on
  * failure, and *why then gives the cause unless it has already been logged. */
@@ -14,6 +15,9 @@ bool run_server(struct options *o, struct why *why);
 /* Runs raftd -check, which changes nothing. Prints a line to stderr for each error, or a line to
  * stdout that says what a start would do. Returns the exit status. */
 int start_check(struct options *o);
+/* Performs the part of start_check that opens neither DATADIR nor a port: it checks the
+ * certificates and the other files that the options name. */
+void start_check_files(struct options *o, struct verify *v);
 /* Returns ERR_INVALID if the data directory's identity `i` shows that the member was removed from
  * its cluster, and the options do not make it join again. */
 int start_check_identity(const struct options *o, const struct identity *i, struct why *why);

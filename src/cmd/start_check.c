@@ -359,18 +359,23 @@ static int check_etcd_dir(const struct options *o, struct datadir **d, struct ve
     return m.brings_back ? check_datadir(o, m.source.text, d, v) : 0;
 }
 
+void start_check_files(struct options *o, struct verify *v)
+{
+    security_files_check(o, v);
+    if (o->record != NULL)
+        check_record(o->record, o->datadir, v);
+    if (o->backup_dir != NULL)
+        warn_of_backup_dir(o->backup_dir);
+    check_backups(o, v);
+}
+
 int start_check(struct options *o)
 {
     struct datadir *d = NULL;
     struct verify v = {.on_error = print_error};
     int err;
 
-    security_files_check(o, &v);
-    if (o->record != NULL)
-        check_record(o->record, o->datadir, &v);
-    if (o->backup_dir != NULL)
-        warn_of_backup_dir(o->backup_dir);
-    check_backups(o, &v);
+    start_check_files(o, &v);
     err = o->etcd_dir != NULL ? check_etcd_dir(o, &d, &v) : check_datadir(o, o->datadir, &d, &v);
     if (err != ERR_LOCKED) { /* else the running server uses the ports */
         for (unsigned i = 0; i < o->endpoint_count; i++)

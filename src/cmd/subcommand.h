@@ -1,5 +1,5 @@
-/* subcommand.h -- the commands raftd convert, dev, recover, replay, restore and verify, and their
- * command lines: flags, options with an argument, and operands. */
+/* subcommand.h -- the commands raftd convert, dev, preflight, recover, replay, restore and verify,
+ * and their command lines: flags, options with an argument, and operands. */
 #ifndef CMD_SUBCOMMAND_H
 #define CMD_SUBCOMMAND_H
 
@@ -8,10 +8,11 @@
 #include "base/err.h"
 
 /* The entry points. argv begins with the command's name. Each returns the exit status: 0, 1 or
- * SUBCOMMAND_USAGE. With status 1, the error is printed to stderr, except that verify and replay
- * print each problem that they find to stdout. */
+ * SUBCOMMAND_USAGE. With status 1, the error is printed to stderr, except that preflight, replay
+ * and verify print each problem that they find to stdout. */
 int convert_main(int argc, char **argv);
 int dev_main(int argc, char **argv);
+int preflight_main(int argc, char **argv);
 int recover_main(int argc, char **argv);
 int replay_main(int argc, char **argv);
 int restore_main(int argc, char **argv);

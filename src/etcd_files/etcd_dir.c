@@ -81,14 +81,17 @@ static int lock_and_map(int fd, const char *path, uint64_t *sum, struct view *ou
     return file_failed(why, "lock", path);
 }
 
-static int map_path(const char *path, uint64_t *sum, struct view *out, struct why *why)
+static int map_path(const struct etcd_dir *d, const char *path, uint64_t *sum, struct view *out, struct why *why)
 {
     const int fd = open(path, O_RDONLY | O_CLOEXEC);
     int err = 0;
 
     if (fd < 0)
         return file_failed(why, "open", path);
-    err = lock_and_map(fd, path, sum, out, why);
+    if (d->is_in_use)
+        err = file_explain(why, sum_and_map(fd, sum, out), "read", path);
+    else
+        err = lock_and_map(fd, path, sum, out, why);
     close(fd);
     return err;
 }
@@ -115,18 +118,23 @@ static int open_segments(struct etcd_dir *d, struct why *why)
     d->segment_count = (size_t)count;
     d->segments = xcalloc(d->segment_count + 1, sizeof *d->segments);
     for (size_t i = 0; i < d->segment_count && err == 0; i++)
-        err = map_path(segment_path(d, i).text, &d->checksum, &d->segments[i], why);
+        err = map_path(d, segment_path(d, i).text, &d->checksum, &d->segments[i], why);
     return err;
+}
+
+static void set_paths(struct etcd_dir *d, const char *path, const char *wal_path)
+{
+    memset(d, 0, sizeof *d);
+    d->member_path = path_add(path, "/member");
+    d->db_path = path_add(path, "/member/snap/db");
+    d->wal_path = wal_path != NULL ? path_add(wal_path, "") : path_add(path, "/member/wal");
 }
 
 int etcd_dir_open(struct etcd_dir *d, const char *path, const char *wal_path, struct why *why)
 {
     int err = 0;
 
-    memset(d, 0, sizeof *d);
-    d->member_path = path_add(path, "/member");
-    d->db_path = path_add(path, "/member/snap/db");
-    d->wal_path = wal_path != NULL ? path_add(wal_path, "") : path_add(path, "/member/wal");
+    set_paths(d, path, wal_path);
     d->db_fd = open(d->db_path.text, O_RDONLY | O_CLOEXEC);
     if (d->db_fd >= 0)
         err = lock_and_map(d->db_fd, d->db_path.text, &d->checksum, &d->db, why);
@@ -277,7 +285,9 @@ static int read_wal(struct etcd_dir *d, struct why *why)
             err = wal_read_segment(&d->wal, d->segments[i], &fault);
         else
             err = wal_read_last_segment(&d->wal, d->segments[i], &fault);
-        if (err != 0)
+        const bool is_being_written = d->is_in_use && i + 1 == d->segment_count;
+
+        if (err != 0 && !is_being_written)
             return why_set(why, err, "etcd's WAL is corrupt: %.200s: %s; " SALVAGE, segment_path(d, i).text,
                            fault.text);
     }
@@ -298,7 +308,7 @@ static int map_snapshot(const struct etcd_dir *d, struct view *file, struct why 
     path = path_add(d->member_path.text, name);
     if (s->index == 0 || (s->members.size > 0 && access(path.text, F_OK) != 0))
         return 0;
-    err = map_path(path.text, &unused, file, why);
+    err = map_path(d, path.text, &unused, file, why);
     if (err != 0)
         return err;
     snapshot = field_bytes(*file, SNAP_FILE_SNAPSHOT);
@@ -349,5 +359,29 @@ int etcd_dir_read(struct etcd_dir *d, struct why *why)
                        "%.150s is at entry %" PRIu64 ", but etcd's WAL covers entries %" PRIu64 " to %" PRIu64
                        "; " SALVAGE,
                        d->db_path.text, d->applied, d->wal.snapshot.index, wal_last_index(&d->wal));
+    return err;
+}
+
+int etcd_dir_read_running(struct etcd_dir *d, const char *path, const char *wal_path, struct why *why)
+{
+    struct view file = {NULL, 0};
+    int err = 0;
+
+    set_paths(d, path, wal_path);
+    d->db_fd = -1;
+    d->is_in_use = true;
+    if (faccessat(AT_FDCWD, d->db_path.text, R_OK, AT_EACCESS) != 0)
+        return why_set(why, ERR_NOT_FOUND, "cannot read etcd's database %.200s: %s; check --data-dir", d->db_path.text,
+                       strerror(errno));
+    err = open_segments(d, why);
+    if (err == 0 && d->segment_count == 0)
+        err = why_set(why, ERR_NOT_FOUND, "etcd's WAL is missing from %.200s; check --wal-dir", d->wal_path.text);
+    if (err == 0)
+        err = read_wal(d, why);
+    if (err == 0)
+        err = map_snapshot(d, &file, why);
+    if (err == 0)
+        err = check_v2_keys(d, field_bytes(field_bytes(file, SNAP_FILE_SNAPSHOT), SNAPSHOT_V2_STORE), why);
+    unmap(file);
     return err;
 }

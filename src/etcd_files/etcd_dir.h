@@ -13,6 +13,7 @@
 #include "store/disk/file.h"
 
 struct etcd_dir {
+    bool is_in_use; /* true if etcd may be running, so that no file is locked */
     struct path member_path, db_path, wal_path;
     /* The database file, or -1 if there is none. The file is locked, which makes a starting etcd
      * wait. */
@@ -39,5 +40,9 @@ int etcd_dir_open(struct etcd_dir *d, const char *path, const char *wal_path, st
  * member and `ignores_members` is false. */
 int etcd_dir_read(struct etcd_dir *d, struct why *why);
 void etcd_dir_close(struct etcd_dir *d);
+
+/* Reads only the WAL, without locks, while etcd may be running. Returns ERR_REFUSED if this etcd
+ * has v2 keys. Call it instead of etcd_dir_open, and call etcd_dir_close even after an error. */
+int etcd_dir_read_running(struct etcd_dir *d, const char *path, const char *wal_path, struct why *why);
 
 #endif

@@ -70,6 +70,14 @@ uint64_t cost_in_leaf(const struct record *r, uint64_t page_size)
     return bytes_of_row(row, page_size, PAGES_HALF_EMPTY);
 }
 
+uint64_t cost_when_loaded(const struct record *r, uint64_t page_size)
+{
+    const struct row in_index = {r->key.size, NUMBER_BYTES};
+    const uint64_t bytes = bytes_of_key(extended_row(r), page_size, PAGES_FULL);
+
+    return bytes + (record_expires(r) && !r->is_lease ? bytes_of_key(in_index, page_size, PAGES_HALF_EMPTY) : 0);
+}
+
 static void count_record(struct cost *cost, const struct record *r, uint64_t page_size)
 {
     const struct row plain = {r->key.size, VALUE_HEAD + r->value.size};

@@ -32,6 +32,9 @@ void cost_count_records(struct cost *cost, const struct command *c, uint64_t pag
 /* Returns how much one record adds to cost.written, if its key and value fit in a leaf page of
  * LMDB's B-tree. Returns 0 for a larger record. */
 uint64_t cost_in_leaf(const struct record *r, uint64_t page_size);
+/* Returns the bytes that a record takes in a store that is loaded from a dump. The keys arrive in
+ * order and fill their pages, whereas the lease index has another order. */
+uint64_t cost_when_loaded(const struct record *r, uint64_t page_size);
 /* Returns the bytes of a whole leaf page plus its share of the branch pages. This is an upper bound
  * for cost_in_leaf. */
 uint64_t cost_of_leaf(uint64_t key_size, uint64_t page_size);

@@ -80,6 +80,7 @@ static int replace_by_file(struct as_etcd *e, struct why *why)
         if (flags_get(&given, flag->name) != NULL && strcmp(flag->name, "config-file") != 0)
             bytes_printf(&e->ignored, " %s (outside the configuration file)", flag->name);
     flags_init(&e->flags);
+    e->flags.errors = given.errors;
     const int err = flags_read_file(&e->flags, flags_get(&given, "config-file"), why);
     flags_clear(&given);
     return err;

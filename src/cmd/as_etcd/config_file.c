@@ -11,6 +11,7 @@
 
 struct config {
     struct flags *flags;
+    const char *path;
     yaml_document_t document;
     size_t line; /* of the node that was read last, for errors */
 };
@@ -22,6 +23,15 @@ static const yaml_node_t *node_at(struct config *c, int index)
     CHECK(node != NULL);
     c->line = node->start_mark.line + 1;
     return node;
+}
+
+/* Works like flags_collect, and adds the position in the file to a reported error. */
+static int collect(const struct config *c, int err, const struct why *cause)
+{
+    struct why why = {""};
+
+    why_set(&why, err, "%s:%zu: %s", c->path, c->line, cause->text);
+    return flags_collect(c->flags, err, &why);
 }
 
 /* Empty for null, and for a node that is not a scalar. */
@@ -94,9 +104,13 @@ static int read_tls_section(struct config *c, const yaml_node_t *node, struct se
             continue;
         snprintf(name, sizeof name, "%s%.*s", prefix, (int)key.size, (const char *)key.data);
         const struct flag *flag = flags_find(view_of_text(name));
+        int err = 0;
+
         if (flag == NULL)
-            return why_set(why, ERR_INVALID, "unknown TLS setting \"%s\": correct or remove it", name + strlen(prefix));
-        if (read_value(c, flag, value, why) != 0)
+            err = why_set(why, ERR_INVALID, "unknown TLS setting \"%s\": correct or remove it", name + strlen(prefix));
+        else
+            err = read_value(c, flag, value, why);
+        if (collect(c, err, why) != 0)
             return ERR_INVALID;
     }
     return 0;
@@ -131,14 +145,14 @@ static int read_document(struct config *c, struct why *why)
     if (root->type != YAML_MAPPING_NODE)
         return why_set(why, ERR_INVALID, "expected YAML settings such as \"name: default\"");
     for (const yaml_node_pair_t *p = root->data.mapping.pairs.start; p < root->data.mapping.pairs.top; p++)
-        if (read_setting(c, p, why) != 0)
+        if (collect(c, read_setting(c, p, why), why) != 0)
             return ERR_INVALID;
     return 0;
 }
 
 int flags_read_file(struct flags *f, const char *path, struct why *why)
 {
-    struct config c = {.flags = f, .line = 1};
+    struct config c = {.flags = f, .path = path, .line = 1};
     struct why cause = {""};
     yaml_parser_t parser;
     FILE *file = fopen(path, "re");

@@ -54,6 +54,14 @@ void flags_record_unknown(struct flags *f, struct view name)
     text_percent_encode(&f->unknown, name);
 }
 
+int flags_collect(const struct flags *f, int err, const struct why *why)
+{
+    if (err == 0 || f->errors == NULL)
+        return err;
+    verify_error(f->errors, "%s", why->text);
+    return 0;
+}
+
 int flags_set(struct flags *f, const struct flag *flag, struct view value, struct why *why)
 {
     const struct view trimmed = text_trim(value, " \t\r\n");
@@ -97,14 +105,19 @@ int flags_read_command_line(struct flags *f, char *const *words, struct why *why
             return why_set(why, ERR_INVALID, "unexpected argument \"%.99s\": write each flag as --name=value", word);
         const struct view name = text_cut(&value, '=');
         const struct flag *flag = flags_find(name);
-        if (flag == NULL)
-            return refuse_unknown(name, why);
+        if (flag == NULL) {
+            if (flags_collect(f, refuse_unknown(name, why), why) != 0)
+                return ERR_INVALID;
+            if (*words != NULL && **words != '-') /* its value */
+                words++;
+            continue;
+        }
         if (strchr(word, '=') == NULL) {
             if (!flag->is_boolean && *words == NULL)
                 return why_set(why, ERR_INVALID, "--%s requires a value", flag->name);
             value = view_of_text(flag->is_boolean ? "true" : *words++);
         }
-        if (flags_set(f, flag, value, why) != 0)
+        if (flags_collect(f, flags_set(f, flag, value, why), why) != 0)
             return ERR_INVALID;
     }
     return 0;
@@ -135,7 +148,7 @@ int flags_read_environment(struct flags *f, struct why *why)
         const struct flag *flag = flag_of_variable(suffix);
         if (flag == NULL)
             flags_record_unknown(f, name);
-        else if (flags_set(f, flag, value, why) != 0)
+        else if (flags_collect(f, flags_set(f, flag, value, why), why) != 0)
             return ERR_INVALID;
     }
     return 0;

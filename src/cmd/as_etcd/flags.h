@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "store/verify.h"
 
 enum flag_use {
     FLAG_OPTION,  /* the value is passed to a raftd option */
@@ -33,6 +34,8 @@ struct flags {
     /* The names of unknown environment variables and configuration keys, each preceded by a
      * space. */
     struct bytes unknown;
+    /* If not NULL, it receives each error after which the other flags can still be examined. */
+    struct verify *errors;
 };
 
 void flags_init(struct flags *f);
@@ -42,6 +45,9 @@ const struct flag *flags_find(struct view name);
 /* Returns the value of a flag, or NULL. The name must be in flags_table. */
 const char *flags_get(const struct flags *f, const char *name);
 void flags_record_unknown(struct flags *f, struct view name);
+/* Returns `err`, the result of a step. If f->errors is set, it instead reports any error there, and
+ * returns 0 so that the caller continues. */
+int flags_collect(const struct flags *f, int err, const struct why *why);
 
 /* These set flag values, and a later value replaces an earlier one. On error, they return
  * ERR_INVALID and set *why. */

@@ -193,10 +193,21 @@ static int translate_directory(struct as_etcd *e, struct options *o, struct why 
     return 0;
 }
 
+/* An address is missing only after an error that has been collected, and would cause another. */
+static int complete_options(const struct as_etcd *e, struct options *o, struct why *why)
+{
+    const bool has_addresses = e->client.port != 0 && e->peer.port != 0;
+    struct why cause = {""};
+
+    if (options_complete(o, &cause) == 0 || !has_addresses)
+        return 0;
+    return why_set(why, ERR_INVALID, "%s (raftd-etcd(7) maps etcd's flags to these options)", cause.text);
+}
+
 int as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why)
 {
-    const char *token = flags_get(&e->flags, "initial-cluster-token");
-    struct why cause = {""};
+    const struct flags *f = &e->flags;
+    const char *token = flags_get(f, "initial-cluster-token");
     int err = 0;
 
     o->etcd = (struct etcd_conventions){.names_etcd_flags = true,
@@ -211,26 +222,26 @@ int as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why)
     o->election_ms = ETCD_ELECTION_MS;
     options_set_nearest(o, "join-timeout", UINT64_MAX); /* etcd waits indefinitely */
     for (const struct flag *flag = flags_table; flag->name != NULL && err == 0; flag++)
-        err = translate_row(e, flag, o, why);
+        err = flags_collect(f, translate_row(e, flag, o, why), why);
     if (err == 0)
-        err = translate_size(e, "quota-backend-bytes", ETCD_QUOTA_FACTOR, o, "max-db-size", why);
+        err = flags_collect(f, translate_size(e, "quota-backend-bytes", ETCD_QUOTA_FACTOR, o, "max-db-size", why), why);
     if (err == 0)
-        err = translate_size(e, "max-request-bytes", 1, o, "max-value-size", why);
+        err = flags_collect(f, translate_size(e, "max-request-bytes", 1, o, "max-value-size", why), why);
     if (err == 0)
-        err = translate_retention(e, o, why);
+        err = flags_collect(f, translate_retention(e, o, why), why);
     if (err == 0)
-        err = translate_progress(e, o, why);
+        err = flags_collect(f, translate_progress(e, o, why), why);
     if (err == 0)
-        err = translate_tls(e, o, why);
+        err = flags_collect(f, translate_tls(e, o, why), why);
     if (err == 0)
         err = translate_directory(e, o, why);
     if (err == 0)
         err = as_etcd_translate_urls(e, o, why);
     if (err != 0)
         return err;
-    if (options_complete(o, &cause) != 0)
-        return why_set(why, ERR_INVALID, "%s (raftd-etcd(7) maps etcd's flags to these options)", cause.text);
+    if (flags_collect(f, complete_options(e, o, why), why) != 0)
+        return ERR_INVALID;
     o->listen_ms = o->election_ms;
     o->joins_after_removal = false; /* as in etcd, a removed member needs an empty directory */
-    return translate_log_level(e, o, why);
+    return flags_collect(f, translate_log_level(e, o, why), why);
 }

@@ -96,12 +96,12 @@ static int add_endpoints(struct as_etcd *e, const char *flag, const char *otherw
 static int translate_endpoints(struct as_etcd *e, struct options *o, struct why *why)
 {
     bool uses_tls = false;
-    int err = add_endpoints(e, "listen-client-urls", DEFAULT_CLIENT_URL, o, why);
+    int err = flags_collect(&e->flags, add_endpoints(e, "listen-client-urls", DEFAULT_CLIENT_URL, o, why), why);
 
     if (err == 0)
-        err = add_endpoints(e, "listen-client-http-urls", "", o, why);
+        err = flags_collect(&e->flags, add_endpoints(e, "listen-client-http-urls", "", o, why), why);
     if (err == 0)
-        err = add_endpoints(e, "listen-metrics-urls", "", o, why);
+        err = flags_collect(&e->flags, add_endpoints(e, "listen-metrics-urls", "", o, why), why);
     if (err != 0)
         return err;
     o->endpoints = e->endpoints;
@@ -309,7 +309,8 @@ static int check_without_peer_cert(const struct as_etcd *e, const struct options
 
 static int translate_peer_tls(struct as_etcd *e, struct options *o, struct why *why)
 {
-    note_peer_scheme(e, &e->peer);
+    if (e->peer.port != 0) /* otherwise an error has been collected */
+        note_peer_scheme(e, &e->peer);
     if (o->peer_tls.cert == NULL)
         return check_without_peer_cert(e, o, why);
     if (e->has_http_peer_url)
@@ -325,19 +326,19 @@ static int translate_peer_tls(struct as_etcd *e, struct options *o, struct why *
 
 int as_etcd_translate_urls(struct as_etcd *e, struct options *o, struct why *why)
 {
-    int err = translate_endpoints(e, o, why);
+    int err = flags_collect(&e->flags, translate_endpoints(e, o, why), why);
 
     if (err == 0)
-        err = choose_client_url(e, o, why);
+        err = flags_collect(&e->flags, choose_client_url(e, o, why), why);
     if (err == 0)
-        err = choose_peer_urls(e, why);
+        err = flags_collect(&e->flags, choose_peer_urls(e, why), why);
     if (err == 0 && !o->expects_data)
-        err = translate_cluster(e, o, why);
+        err = flags_collect(&e->flags, translate_cluster(e, o, why), why);
     if (err != 0)
         return err;
     if (o->expects_data)
         list_seeds(e, o);
     set_addresses(e, o);
     o->initial_peers = e->members;
-    return translate_peer_tls(e, o, why);
+    return flags_collect(&e->flags, translate_peer_tls(e, o, why), why);
 }

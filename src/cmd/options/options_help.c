@@ -12,6 +12,7 @@ static const char *const abouts[PROFILES] = {
                        "and no -join, raftd bootstraps a single-member cluster.\n\n"
                        "raftd dev -help       try three members in one terminal\n"
                        "raftd etcd -help      start with etcd's flags or configuration file\n"
+                       "raftd preflight -help check whether raftd can take over a running etcd\n"
                        "raftd restore -help   create a new cluster from a backup\n"
                        "raftd verify -help    check a backup, or the DATADIR of a stopped server\n"
                        "raftd convert -help   write a snapshot that etcd can restore\n"

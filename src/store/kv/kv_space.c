@@ -45,6 +45,11 @@ uint64_t kv_store_max_size(const struct kv_store *s)
     return s->max_size;
 }
 
+uint64_t kv_reserve_of(uint64_t max_size)
+{
+    return MIN(MAX(max_size / 16, KV_RESERVE_MIN), KV_RESERVE_MAX);
+}
+
 uint64_t kv_store_history_used(const struct kv_store *s)
 {
     return atomic_load(&s->history_used);

@@ -114,7 +114,7 @@ int kv_store_open(const char *path, uint64_t max_size, unsigned readers, struct 
     int err;
 
     s->max_size = MAX(max_size, KV_SIZE_MIN);
-    s->reserve = MIN(MAX(s->max_size / 16, KV_RESERVE_MIN), KV_RESERVE_MAX);
+    s->reserve = kv_reserve_of(s->max_size);
     err = open_env(s, path, readers, why);
     s->recent = kv_recent_new(s->state.applied.index);
     s->bookmarks = kv_bookmarks_new();

@@ -276,6 +276,8 @@ uint64_t kv_store_used(const struct kv_store *s);
  * changes, and compacted changes that have not been deleted yet. */
 uint64_t kv_store_history_used(const struct kv_store *s);
 uint64_t kv_store_max_size(const struct kv_store *s); /* returns the size limit in bytes */
+/* Returns the bytes of a size limit that only deletes may use. */
+uint64_t kv_reserve_of(uint64_t max_size);
 /* Returns whether the store has any key, lease or user. */
 bool kv_store_has_client_data(struct kv_store *s);
 /* The space that is left for the store, in bytes. server/state/space.h uses it to admit entries. */

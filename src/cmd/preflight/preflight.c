@@ -1,0 +1,220 @@
+/* raftd preflight: its command line, its output, and the checks of etcd's flags. */
+#include "cmd/preflight/preflight.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "base/text.h"
+#include "cmd/run.h"
+#include "cmd/subcommand.h"
+
+void preflight_report(struct preflight *p, enum finding kind, const char *format, ...)
+{
+    static const char *const labels[] = {[FINDING_REFUSED] = "refused",
+                                         [FINDING_SKIPPED] = "skipped",
+                                         [FINDING_IGNORED] = "ignored",
+                                         [FINDING_DIFFERENT] = "different",
+                                         [FINDING_NOTE] = "note"};
+    va_list args;
+
+    if (kind == FINDING_REFUSED)
+        p->refusals++;
+    printf("%s: ", labels[kind]);
+    va_start(args, format);
+    vprintf(format, args);
+    va_end(args);
+    putchar('\n');
+    fflush(stdout);
+}
+
+static void report_refusal(void *context, const char *text)
+{
+    preflight_report(context, FINDING_REFUSED, "%s", text);
+}
+
+/* ---- flags ---- */
+
+static const char *flag_value(const struct preflight *p, const char *name)
+{
+    const char *value = flags_get(&p->etcd->flags, name);
+
+    return value != NULL ? value : "";
+}
+
+static void report_ignored(struct preflight *p, const char *what, const struct bytes *names)
+{
+    if (names->size > 0)
+        preflight_report(p, FINDING_IGNORED, "%s:%.*s", what, (int)names->size, (const char *)names->data);
+}
+
+static bool has_http_client_url(const struct options *o)
+{
+    for (unsigned i = 0; i < o->endpoint_count; i++)
+        if (!o->endpoints[i].is_metrics && !o->endpoints[i].address.tls)
+            return true;
+    return false;
+}
+
+static void report_differences(struct preflight *p)
+{
+    const struct options *o = &p->options;
+    const bool has_retention =
+        flag_value(p, "auto-compaction-retention")[0] != '\0' && flag_value(p, "auto-compaction-mode")[0] == '\0';
+
+    if (strchr(flag_value(p, "advertise-client-urls"), ',') != NULL)
+        preflight_report(p, FINDING_DIFFERENT, "only one client URL is advertised: %s", o->client);
+    if (strchr(flag_value(p, "listen-peer-urls"), ',') != NULL)
+        preflight_report(p, FINDING_DIFFERENT, "only one of --listen-peer-urls is opened: host %s, port %u",
+                         p->etcd->peer_listen.host, (unsigned)p->etcd->peer_listen.port);
+    if (flag_value(p, "client-cert-auth")[0] != '\0' && has_http_client_url(o))
+        preflight_report(p, FINDING_DIFFERENT, "with --client-cert-auth, the http client URLs require credentials");
+    if (strncmp(flag_value(p, "auth-token"), "jwt", strlen("jwt")) == 0)
+        preflight_report(p, FINDING_DIFFERENT, "login tokens are not JWTs, and do not expire");
+    if (strcmp(flag_value(p, "enable-v2"), "true") == 0)
+        preflight_report(p, FINDING_DIFFERENT, "the v2 API is not served");
+    if (o->has_force_flag)
+        preflight_report(p, FINDING_DIFFERENT, "--force-new-cluster makes this server the only member");
+    if (!has_retention)
+        preflight_report(p, FINDING_DIFFERENT,
+                         "revisions are compacted automatically after %.4g hours; RAFTD_HISTORY_TIME changes that",
+                         (double)o->history_ms / 3600000);
+}
+
+static void check_files(struct preflight *p, struct verify *refusals)
+{
+    struct options *o = &p->options;
+    struct address peer;
+    struct why why = {""};
+
+    if (start_check_backup_dir(o, p->etcd->etcd_dir, &why) != 0)
+        report_refusal(p, why.text);
+    if (o->peer_tls.cert != NULL && (o->peer_tls.ca == NULL || address_parse(o->peer, &peer) != 0)) {
+        preflight_report(p, FINDING_NOTE, "the peer certificate cannot be checked until the flags are corrected");
+        o->peer_tls.cert = NULL;
+    }
+    start_check_files(o, refusals);
+}
+
+static void check_directory(struct preflight *p)
+{
+    const struct as_etcd *e = p->etcd;
+    struct stat status;
+
+    if (e->dir_err != 0)
+        report_refusal(p, e->dir_why.text);
+    else if (e->dir.source.text[0] != '\0' && access(path_add(e->dir.source.text, "/raftd").text, F_OK) == 0)
+        preflight_report(p, FINDING_REFUSED, "raftd already has data in %s, so a start would not import etcd's",
+                         e->dir.source.text);
+    if (stat(e->etcd_dir, &status) != 0)
+        return; /* preflight_check_members reports it */
+    if (faccessat(AT_FDCWD, e->etcd_dir, W_OK | X_OK, AT_EACCESS) != 0)
+        preflight_report(p, FINDING_REFUSED, "cannot write to %s: %s", e->etcd_dir, strerror(errno));
+    if (status.st_uid != geteuid())
+        preflight_report(p, FINDING_NOTE, "%s belongs to another user; to check file permissions, run as that user",
+                         e->etcd_dir);
+}
+
+/* ---- the snapshot ---- */
+
+/* The pages of etcd's own database would change while they are read. */
+static bool is_live_database(const struct preflight *p, const struct stat *snapshot)
+{
+    struct stat db;
+
+    if (stat(path_add(p->etcd->etcd_dir, "/member/snap/db").text, &db) != 0)
+        return false;
+    return db.st_dev == snapshot->st_dev && db.st_ino == snapshot->st_ino;
+}
+
+static int open_snapshot(struct preflight *p, int fd, struct why *why)
+{
+    struct stat status;
+
+    if (fd < 0 || fstat(fd, &status) != 0)
+        return why_set(why, ERR_IO, "%s", strerror(errno));
+    if (!S_ISREG(status.st_mode) || is_live_database(p, &status))
+        return why_set(why, ERR_INVALID, "it must be a file from etcdctl snapshot save");
+    p->snapshot_size = (uint64_t)status.st_size;
+    if (!bbolt_init(&p->snapshot, fd, p->snapshot_size))
+        return why_set(why, p->snapshot.err, "%s", p->snapshot.why.text);
+    return 0;
+}
+
+static void check_snapshot(struct preflight *p)
+{
+    const int fd = open(p->snapshot_path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    struct why why = {""};
+
+    if (open_snapshot(p, fd, &why) != 0) {
+        preflight_report(p, FINDING_REFUSED, "cannot read the snapshot %s: %s", p->snapshot_path, why.text);
+    } else {
+        preflight_check_members(p);
+        if (preflight_check_data(p))
+            preflight_check_space(p);
+    }
+    if (fd >= 0)
+        close(fd);
+}
+
+/* ---- the command ---- */
+
+static void check_all(struct preflight *p, char *const *words)
+{
+    struct verify refusals = {.on_error = report_refusal, .context = p};
+    struct why why = {""};
+
+    p->etcd->flags.errors = &refusals;
+    const int err = as_etcd_parse(p->etcd, words, &p->options, &why);
+    p->etcd->flags.errors = NULL;
+    if (err == 0 && (p->options.help || p->options.version))
+        why_set(&why, 0, "--help and --version do not start a member");
+    if (err != 0 || p->options.help || p->options.version) {
+        report_refusal(p, why.text);
+        preflight_report(p, FINDING_NOTE, "nothing else can be checked until this is corrected");
+        return;
+    }
+    check_files(p, &refusals);
+    check_directory(p);
+    report_ignored(p, "flags without effect", &p->etcd->ignored);
+    report_ignored(p, "unknown settings", &p->etcd->flags.unknown);
+    report_differences(p);
+    check_snapshot(p);
+}
+
+int preflight_main(int argc, char **argv)
+{
+    const struct subcommand command = {
+        .name = "preflight",
+        .usage = "SNAPSHOT [ETCD-FLAG...]",
+        .about = "Checks whether raftd can take over the etcd member on this machine, which may be\n"
+                 "running. Give it a file from etcdctl snapshot save, and that member's flags,\n"
+                 "ETCD_* variables or --config-file. Lists what would be refused, skipped, ignored\n"
+                 "or different, and the disk space needed. Changes nothing.",
+        .operands = {"SNAPSHOT"},
+    };
+    const char *path = NULL;
+    const int status = subcommand_parse(&command, argc < 2 ? argc : 2, argv, &path);
+
+    if (status != SUBCOMMAND_RUNS)
+        return status;
+    struct preflight *p = xcalloc(1, sizeof *p);
+
+    p->etcd = as_etcd_new();
+    p->snapshot_path = path;
+    check_all(p, argv + 2);
+    const unsigned refusals = p->refusals;
+    as_etcd_free(p->etcd);
+    free(p);
+    if (refusals == 0)
+        puts("A takeover would work.");
+    else
+        printf("A takeover would not work: %u refusal%s.\n", refusals, text_plural(refusals));
+    return refusals == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+}

@@ -1,0 +1,52 @@
+/* preflight.h -- the parts of raftd preflight, which reports what a takeover of a running etcd
+ * would refuse, leave out or change.
+ *
+ * Each check continues after a finding, so that one run lists them all. No check binds a port,
+ * takes a lock or changes a file in etcd's directory. */
+#ifndef CMD_PREFLIGHT_PREFLIGHT_H
+#define CMD_PREFLIGHT_PREFLIGHT_H
+
+#include "cmd/as_etcd/as_etcd.h"
+#include "etcd_files/bbolt.h"
+
+enum finding {
+    FINDING_REFUSED,   /* the takeover would fail, or the member would accept no writes */
+    FINDING_SKIPPED,   /* data that the import leaves out */
+    FINDING_IGNORED,   /* settings without effect */
+    FINDING_DIFFERENT, /* behaviour that differs from etcd's */
+    FINDING_NOTE
+};
+
+/* Estimates in bytes, which err on the high side. */
+struct preflight_sizes {
+    uint64_t store;     /* the keys and leases in the store, which count towards the quota */
+    uint64_t dump;      /* the same in a snapshot file */
+    uint64_t history;   /* all of etcd's revisions as history, regardless of -history-size */
+    uint64_t temporary; /* the temporary files of the import */
+};
+
+struct preflight {
+    struct as_etcd *etcd;
+    struct options options;
+    const char *snapshot_path;
+    uint64_t snapshot_size;
+    struct bbolt snapshot;
+    unsigned refusals;
+
+    size_t members;               /* set by preflight_check_members; 0: unknown */
+    struct preflight_sizes sizes; /* set by preflight_check_data */
+};
+
+/* Prints one finding as a line on stdout. */
+void preflight_report(struct preflight *p, enum finding kind, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+
+/* Checks etcd's WAL, and the members that the snapshot lists. */
+void preflight_check_members(struct preflight *p);
+/* Runs the import on the snapshot and discards the result. Returns false if the snapshot cannot be
+ * read to its end; p->sizes is then unknown. */
+bool preflight_check_data(struct preflight *p);
+/* Compares p->sizes with the quota and with the free space of --data-dir. */
+void preflight_check_space(struct preflight *p);
+
+#endif

@@ -1,0 +1,74 @@
+/* Compares the estimated size of etcd's data with raftd's quota and with the free disk space. */
+#include <inttypes.h>
+#include <sys/param.h>
+
+#include "cmd/limits.h"
+#include "cmd/preflight/preflight.h"
+#include "store/disk/limits.h"
+#include "store/kv/kv_store.h"
+#include "store/kv/limits.h"
+
+_Static_assert(BALLAST_BYTES_MAX + KV_DISK_RESERVE < PREFLIGHT_WORKING_BYTES, "the estimate leaves space for writes");
+
+#define MIB (1u << 20)
+
+static uint64_t mib(uint64_t bytes)
+{
+    return howmany(bytes, MIB);
+}
+
+static void check_quota(struct preflight *p)
+{
+    const struct options *o = &p->options;
+    const uint64_t quota = o->max_db_size - kv_reserve_of(o->max_db_size);
+    const uint64_t percent = 100 * p->sizes.store / quota;
+
+    if (p->sizes.store + o->max_value_size > quota)
+        preflight_report(p, FINDING_REFUSED,
+                         "the data needs up to %" PRIu64 " MiB, and writes are rejected at %" PRIu64
+                         " MiB; raise --quota-backend-bytes",
+                         mib(p->sizes.store), quota / MIB);
+    else
+        preflight_report(p, FINDING_DIFFERENT,
+                         "the quota is %" PRIu64 " MiB, of which the data uses up to %" PRIu64 " MiB (%" PRIu64 "%%)",
+                         quota / MIB, mib(p->sizes.store), percent);
+    if (p->sizes.history > o->history_size)
+        preflight_report(p, FINDING_DIFFERENT,
+                         "etcd's old revisions need up to %" PRIu64 " MiB, so the oldest may be compacted to fit in "
+                         "%" PRIu64 " MiB; RAFTD_HISTORY_SIZE changes that",
+                         mib(p->sizes.history), mib(o->history_size));
+}
+
+/* Any member may be the one that imports, so each needs the larger of the two amounts. */
+static void check_disk(struct preflight *p)
+{
+    const uint64_t history = MIN(p->sizes.history, p->options.history_size);
+    const uint64_t store = mib(p->sizes.store + history), temporary = mib(p->sizes.temporary);
+    const uint64_t file = p->members == 1 ? 0 : mib(p->sizes.dump + history), working = mib(PREFLIGHT_WORKING_BYTES);
+    const uint64_t needed = store + temporary + file + working, available = dir_free(p->etcd->etcd_dir);
+
+    preflight_report(p, FINDING_NOTE,
+                     "the member that imports needs up to %" PRIu64 " MiB beside etcd's files: store %" PRIu64
+                     ", temporary files %" PRIu64 ", snapshot for other members %" PRIu64 ", log and reserve %" PRIu64,
+                     needed, store, temporary, file, working);
+    if (p->members != 1)
+        preflight_report(p, FINDING_NOTE,
+                         "a member that receives the data needs up to %" PRIu64
+                         " MiB beside etcd's files: store %" PRIu64 ", incoming snapshot %" PRIu64
+                         ", log and reserve %" PRIu64,
+                         store + file + working, store, file, working);
+    if (available == UINT64_MAX)
+        preflight_report(p, FINDING_NOTE, "the free space of %s is unknown", p->etcd->etcd_dir);
+    else if (available / MIB < needed)
+        preflight_report(p, FINDING_REFUSED, "%s has only %" PRIu64 " MiB free, and needs %" PRIu64 " MiB",
+                         p->etcd->etcd_dir, available / MIB, needed);
+    else
+        preflight_report(p, FINDING_NOTE, "%s has %" PRIu64 " MiB free, which is enough", p->etcd->etcd_dir,
+                         available / MIB);
+}
+
+void preflight_check_space(struct preflight *p)
+{
+    check_quota(p);
+    check_disk(p);
+}
