@@ -174,9 +174,21 @@ fill_disk() {
     [ "$source" = raftd-small-disk ] || abort "$disk is a small disk, which may be filled"
     if [ $# -eq 1 ]; then
         head -c "${size}K" /dev/zero >>"$disk/lost+found" 2>/dev/null
-    else
-        fallocate -l $((free - $2))K "$disk/lost+found"
+    elif [ "$free" -gt "$2" ]; then
+        touch "$disk/lost+found"
+        fallocate -o "$(stat -c %s "$disk/lost+found")" -l $((free - $2))K "$disk/lost+found"
     fi
+}
+
+# log_shrinks_to N MIB KIB: fills member N's disk except for KIB KiB, and tells whether the log's
+# LMDB file took at most MIB MiB. Polled, it also fills the space that the log has just returned.
+# An idle log keeps 4 MiB of free pages plus half of the disk's free space. So MIB must be at least
+# -log-max-size + 4 MiB + KIB / 2.
+log_shrinks_to() {
+    local bytes
+    bytes=$(number_of "$1" log_file) || return 1
+    fill_disk "$1" "$3"
+    [ "$bytes" -le $(($2 << 20)) ]
 }
 
 # free_disk N: undoes fill_disk.

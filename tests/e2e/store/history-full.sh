@@ -39,9 +39,6 @@ tells_of_wait() {
 tells_of_no_wait() {
     ! tells_of_wait
 }
-has_short_log() {
-    [ "$(number_of "$1" log_file)" -le 8000000 ]
-}
 # has_logged N TEXT
 has_logged() {
     grep -q "$2" "$dir/node.$1.log"
@@ -117,8 +114,8 @@ answers DELETE 1 "/db/?prefix=many/" 200
 deletion=$(number revision)
 load 1 100000 other # these take the pages that it has freed
 eventually "the follower has other keys" 20 has_keys 3 100000
-fill_disk 3 1024 # the free pages of its log must not make room for the undo
-eventually "its log returns its free pages" 20 has_short_log 3
+# The free pages of its log must not make room for the undo.
+eventually "its log returns its free pages" 20 log_shrinks_to 3 7 1024
 free_disk 3
 eventually "the leader sees its space again" 20 tells_of_no_wait
 kill -STOP "${pids[3]}"

@@ -18,17 +18,10 @@ leads_now() {
     [ "$(leader)" = "$1" ]
 }
 
-# The log keeps free pages that take less than half of the free space.
-log_is_small() {
-    [ "$(du -sm "$dir/node.$1/log" | cut -f 1)" -le 18 ]
-}
-
-# leave_no_space_for_snapshot N: a filling disk gets the log's free pages, so it is filled twice.
+# leave_no_space_for_snapshot N: a snapshot needs 37 MiB. A log of 18 MiB has 2 MiB of entries or
+# more, so the disk stays too full even if the log returns all of its free pages later.
 leave_no_space_for_snapshot() {
-    fill_disk "$1" 20000
-    eventually "the log of member $1 has returned its free pages" 5 log_is_small "$1"
-    free_disk "$1"
-    fill_disk "$1" 20000
+    eventually "the log of member $1 has returned its free pages" 5 log_shrinks_to "$1" 18 20000
 }
 
 # Member 1 leads, and member 3 is down and needs a snapshot. The cluster is new, because stores that
