@@ -13,18 +13,27 @@
 #include "base/options.h"
 #include "etcd_files/bbolt.h"
 #include "etcd_files/buckets.h"
+#include "etcd_files/import_history.h"
 #include "etcd_files/import_stream.h"
 #include "etcd_files/limits.h"
 #include "etcd_files/sorter.h"
 #include "store/disk/file.h"
+#include "store/disk/limits.h"
 #include "wire/entry.h"
 #include "wire/protobuf.h"
 
 #define MS_PER_S 1000
 
 /* The first byte of a key of the sorter, so that leases follow all keys. The value of a key is a
- * struct bbolt_extent, or empty if it is deleted; that of a lease is its time in milliseconds. */
+ * struct stored_change; that of a lease is its time in milliseconds. */
 enum { SORTED_KEY, SORTED_LEASE };
+
+/* A pair of etcd's bucket "key". */
+struct stored_change {
+    struct history_position position;
+    struct bbolt_extent extent; /* of its struct bucket_key_value */
+    uint64_t kind;              /* an enum key_event */
+};
 
 struct import {
     struct import_options options;
@@ -34,8 +43,9 @@ struct import {
     struct bbolt_bucket leases;
     struct import_auth *auth;
     struct sorter *sorter;
-    struct redo *redo;       /* NULL without options.redo */
-    struct redo_rows redone; /* the rows that are not yet encoded */
+    struct redo *redo;              /* NULL without options.redo */
+    struct redo_rows redone;        /* the rows that are not yet encoded */
+    struct import_history *history; /* NULL if the dump has none */
     uint64_t compact_revision;
     struct bytes sorted_key, read;
     uint64_t known_lease; /* the last one that was found */
@@ -221,6 +231,16 @@ static bool is_bump(const struct bbolt_pair *pair)
     return get_big_endian(pair->key.data + BUCKET_CHANGE_AT) == 0;
 }
 
+static bool sort_change(struct import *i, const struct bbolt_pair *pair, enum key_event kind, struct view key)
+{
+    const struct stored_change change = {
+        .position = {get_big_endian(pair->key.data), get_big_endian(pair->key.data + BUCKET_CHANGE_AT)},
+        .extent = {pair->value_offset, pair->value.size},
+        .kind = kind};
+
+    return sort(i, SORTED_KEY, key, view_of(&change, sizeof change));
+}
+
 static bool visit_change(void *context, const struct bbolt_pair *pair)
 {
     struct import *i = context;
@@ -241,11 +261,11 @@ static bool visit_change(void *context, const struct bbolt_pair *pair)
     i->info.old_revisions++;
     report(i, IMPORT_REVISIONS, i->file.pages_read, i->file.pages);
     if (is_deletion)
-        return sort(i, SORTED_KEY, r.key, view_of(NULL, 0));
+        return sort_change(i, pair, KEY_DELETED, r.key);
     if (pair->key.size != BUCKET_REVISION_SIZE || r.revision != get_big_endian(pair->key.data) ||
         !has_possible_numbers(i, &r))
         return bbolt_corrupt(&i->file, extent.offset, "the revisions or the version of a key are invalid");
-    return sort(i, SORTED_KEY, r.key, view_of(&extent, sizeof extent));
+    return sort_change(i, pair, KEY_SET, r.key);
 }
 
 /* A lease begins with its full time, as after a restart of etcd. */
@@ -304,11 +324,12 @@ static bool sort_all(struct import *i)
 
 /* ---- from the sorter to the dump ---- */
 
-/* The row's views are valid until the next read, or permanently if the file is mapped. */
-static bool read_key(struct import *i, struct bbolt_extent extent, struct redo_row *row)
+/* The record's views are valid until the next read, or permanently if the file is mapped. A
+ * deletion has only a key. */
+static bool read_change(struct import *i, const struct stored_change *change, struct record *out)
 {
+    const struct bbolt_extent extent = change->extent;
     struct view bytes;
-    struct record r;
 
     if (i->options.redo != NULL)
         bytes = view_of(i->options.redo->db.data + extent.offset, (size_t)extent.size);
@@ -316,8 +337,67 @@ static bool read_key(struct import *i, struct bbolt_extent extent, struct redo_r
         bytes = bytes_view(&i->read);
     else
         return false;
-    if (!decode_key_value(bytes, &r) || !has_possible_numbers(i, &r))
+    if (!decode_key_value(bytes, out) || (change->kind == KEY_SET && !has_possible_numbers(i, out)))
         return bbolt_corrupt(&i->file, extent.offset, "it has changed while it was read");
+    if (change->kind != KEY_SET)
+        *out = (struct record){.key = out->key};
+    return true;
+}
+
+/* Takes the previous change of the same key. Both results are all zeros if there is none. */
+static bool take_older(struct import *i, struct stored_change *change, struct record *record)
+{
+    struct sorter_pair pair;
+    const int err = sorter_next_older(i->sorter, &pair);
+
+    *change = (struct stored_change){.position.revision = 0};
+    *record = (struct record){.revision = 0};
+    if (err == ERR_NOT_FOUND)
+        return true;
+    if (!sorter_works(i, err))
+        return false;
+    memcpy(change, pair.value.data, sizeof *change);
+    return read_change(i, change, record);
+}
+
+/* Whether a change to `next` can directly follow `old`. Either record may be absent. */
+static bool follows(const struct record *next, const struct record *old)
+{
+    if (!record_exists(next))
+        return record_exists(old);
+    if (!record_exists(old))
+        return next->version == 1;
+    return next->version == old->version + 1 && next->created == old->created;
+}
+
+/* Adds the uncompacted changes of one key to the history, beginning with its last change. */
+static bool add_to_history(struct import *i, struct stored_change change)
+{
+    struct record record = {.revision = 0};
+
+    if (!read_change(i, &change, &record))
+        return false;
+    while (change.position.revision >= MAX(i->compact_revision, 1)) {
+        struct import_change added = {.position = change.position, .kind = (enum key_event)change.kind};
+        struct record old;
+
+        if (!take_older(i, &change, &old))
+            return false;
+        added.is_repeated = change.position.revision == added.position.revision;
+        added.old = follows(&record, &old) ? old : HISTORY_UNKNOWN_RECORD;
+        added.old.key = record.key;
+        import_history_add(i->history, &added);
+        record = old;
+    }
+    return true;
+}
+
+static bool read_key(struct import *i, const struct stored_change *change, struct redo_row *row)
+{
+    struct record r = {.revision = 0};
+
+    if (!read_change(i, change, &r))
+        return false;
     *row = (struct redo_row){.name.key = r.key,
                              .exists = true,
                              .value = r.value,
@@ -332,31 +412,46 @@ static bool read_key(struct import *i, struct bbolt_extent extent, struct redo_r
 /* Returns false at the end, or after an error. */
 static bool take_sorted(struct import *i, struct redo_row *row)
 {
-    struct bbolt_extent extent;
+    struct stored_change change;
     struct sorter_pair pair;
     const int err = sorter_next(i->sorter, &pair);
 
     if (err == ERR_NOT_FOUND || !sorter_works(i, err))
         return false;
-    *row = (struct redo_row){.exists = pair.value.size > 0};
-    if (!row->exists)
-        return true;
+    *row = (struct redo_row){.exists = false};
     if (pair.key.data[0] == SORTED_LEASE) {
+        row->exists = true;
         row->name.lease = record_lease_id(view_of(pair.key.data + 1, pair.key.size - 1));
         memcpy(&row->ttl_ms, pair.value.data, sizeof row->ttl_ms);
         return true;
     }
-    memcpy(&extent, pair.value.data, sizeof extent);
-    return read_key(i, extent, row);
+    memcpy(&change, pair.value.data, sizeof change);
+    if (i->history != NULL && !add_to_history(i, change))
+        return false;
+    return change.kind != KEY_SET || read_key(i, &change, row);
+}
+
+/* A directory that etcd's restore has created, and that etcd has not run on, lacks the writes since
+ * its snapshot. Without a history, the clients that have seen those writes read the keys again. */
+static bool wants_history(const struct import_options *o)
+{
+    const struct wal *wal = o->redo->wal;
+    const bool is_just_restored = wal->snapshot.term == 1 && wal->count == 0;
+
+    return o->history_size > 0 && !is_just_restored;
 }
 
 static bool apply_wal(struct import *i)
 {
+    const struct import_options *o = &i->options;
     struct redo_row row;
 
-    i->redo = redo_new(i->options.redo, i->options.scratch);
+    if (wants_history(o) && !sorter_works(i, import_history_new(o->scratch, o->sort_memory, &i->history)))
+        return false;
+    i->redo = redo_new(o->redo, o->scratch);
     i->redo->revision = i->info.revision;
     i->redo->compact_revision = i->compact_revision;
+    i->redo->history = i->history;
     redo_load(i->redo, &i->file);
     while (take_sorted(i, &row)) {
         if (row.exists)
@@ -368,8 +463,30 @@ static bool apply_wal(struct import *i)
         return false;
     i->fingerprint += i->redo->revision - i->info.revision; /* the WAL's changes make it differ */
     i->info.revision = i->redo->revision;
+    i->compact_revision = i->redo->compact_revision;
     i->redone = redo_table_all(i->redo->table);
     return true;
+}
+
+/* The current keys take priority over the history. */
+static uint64_t space_for_history(const struct import *i)
+{
+    const uint64_t available = dir_free(path_parent(i->options.scratch).text);
+    uint64_t for_keys = 0;
+
+    for (const struct redo_row *row = i->redone.begin; row < i->redone.end; row++) {
+        if (row->exists)
+            for_keys += IMPORT_KEY_SPACE_FACTOR * (RECORD_EXTENSION_SIZE + row->name.key.size + row->value.size);
+    }
+    return (available - MIN(available, for_keys + DUMP_FILE_RESERVE)) / IMPORT_HISTORY_SPACE_PART;
+}
+
+static void finish_history(struct import *i, struct metadata *m)
+{
+    const struct import_history_bounds bounds = {.compact_revision = i->compact_revision,
+                                                 .bytes = MIN(i->options.history_size, space_for_history(i))};
+
+    (void)sorter_works(i, import_history_finish(i->history, bounds, m));
 }
 
 static bool open_file(struct import *i)
@@ -397,6 +514,10 @@ static void encode_header(struct import *i)
         h->metadata.auth = i->info.auth.metadata;
     }
     metadata_restart(&h->metadata, i->info.revision, 0);
+    if (i->history != NULL)
+        finish_history(i, &h->metadata);
+    i->info.etcd_compact_revision = MAX(i->compact_revision, 1);
+    i->info.compact_revision = h->metadata.compact_revision;
     if (i->info.extra == IMPORT_EXTRA_USED) {
         h->cluster = (uint64_t)i->extra_header.cluster;
         h->position.index = MAX(h->position.index, (uint64_t)i->extra_header.index);
@@ -517,12 +638,23 @@ static void end_dump(struct import *i)
                               (unsigned)COMMAND_KEY_MAX, OPTIONS_VALUE_SIZE_MAX >> 20, i->excesses);
 }
 
+/* Returns false if no row of the history is left. */
+static bool encode_history_row(struct import *i)
+{
+    const int err = i->history != NULL ? import_history_encode_next(i->history, &i->encoder) : ERR_NOT_FOUND;
+
+    if (err == ERR_NOT_FOUND)
+        return false;
+    (void)sorter_works(i, err);
+    return true;
+}
+
 /* It may encode nothing. */
 static void continue_dump(struct import *i)
 {
     struct redo_row row;
 
-    if (import_auth_encode_next(i->auth, &i->encoder))
+    if (encode_history_row(i) || import_auth_encode_next(i->auth, &i->encoder))
         return;
     if (i->redone.begin != i->redone.end)
         encode_row(i, i->redone.begin++);
@@ -579,6 +711,7 @@ void import_free(struct import *i)
         (void)dump_encode_end(&i->encoder);
     import_auth_free(i->auth);
     redo_free(i->redo);
+    import_history_free(i->history);
     sorter_free(i->sorter);
     bytes_clear(&i->sorted_key);
     dump_file_free(i->copy);

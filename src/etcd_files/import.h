@@ -1,5 +1,6 @@
 /* import.h -- converts a snapshot of etcd, 3.4 or later, into a dump (wire/dump.h) with its current
- * keys, its leases, and its users and roles.
+ * keys, its leases, and its users and roles. The dump of a data directory can also have a history
+ * (import_history.h).
  *
  * The snapshot is a bbolt file (bbolt.h). etcdctl snapshot save appends a SHA-256, which the file
  * member/snap/db lacks. buckets.h describes the content. A snapshot that raftd has exported also
@@ -53,6 +54,8 @@ struct import_info {
     enum import_extra extra;
     uint64_t size;     /* the size of the snapshot, as soon as the import has begun */
     uint64_t revision; /* the revision of etcd's store */
+    /* The oldest revision that can be read, in etcd and in the dump. */
+    uint64_t etcd_compact_revision, compact_revision;
     uint64_t keys, leases;
     uint64_t old_revisions; /* changes that are not the current value of a key */
     struct import_auth_info auth;

@@ -36,6 +36,13 @@
  * this value, with its default election timeout. */
 #define REDO_TTL_MIN_S 2
 
+/* Disk space that an import expects a current key to need, as a multiple of its size in etcd: up to
+ * twice that size in the store, and once more in a snapshot for another member. */
+#define IMPORT_KEY_SPACE_FACTOR 3u
+/* The imported history takes at most 1/IMPORT_HISTORY_SPACE_PART of the disk space that the current
+ * keys leave free. It is part of a snapshot too. Older revisions are not imported. */
+#define IMPORT_HISTORY_SPACE_PART 4u
+
 /* ---- sorting ---- */
 
 /* Maximum bytes of key-value pairs that are sorted in memory at a time. Each such sorted batch (a

@@ -291,10 +291,29 @@ static enum redo_verdict select_writes(struct redo *r, struct pb_item op)
     return v;
 }
 
+/* Call it before the row is changed. `order` ascends with the changes of a revision. */
+static void record_change(struct redo *r, const struct redo_row *key, enum key_event kind, uint64_t order)
+{
+    const struct import_change change = {.position = {r->revision + 1, order},
+                                         .kind = kind,
+                                         .is_repeated = key->revision == r->revision + 1,
+                                         .old = {.key = key->name.key,
+                                                 .value = key->value,
+                                                 .revision = key->exists ? key->revision : 0,
+                                                 .created = key->created,
+                                                 .version = key->version,
+                                                 .lease = key->lease}};
+
+    r->changes++;
+    if (r->history != NULL)
+        import_history_add(r->history, &change);
+}
+
 static void put_key(struct redo *r, struct view put)
 {
     struct redo_row *key = row_of_put(r, put);
 
+    record_change(r, key, KEY_SET, r->changes);
     key->revision = r->revision + 1;
     if (!key->exists)
         key->created = key->revision;
@@ -304,14 +323,13 @@ static void put_key(struct redo *r, struct view put)
         key->value = field_bytes(put, PUT_VALUE);
     if (field_number(put, PUT_IGNORE_LEASE) == 0)
         redo_table_set_lease(r->table, key, field_number(put, PUT_LEASE));
-    r->has_changed_keys = true;
 }
 
-static void delete_key(struct redo *r, struct redo_row *key)
+static void delete_key(struct redo *r, struct redo_row *key, uint64_t order)
 {
+    record_change(r, key, KEY_DELETED, order);
     redo_table_set_lease(r->table, key, 0);
-    *key = (struct redo_row){.name = key->name};
-    r->has_changed_keys = true;
+    *key = (struct redo_row){.name = key->name, .revision = r->revision + 1};
 }
 
 static void delete_range(struct redo *r, struct view request)
@@ -321,7 +339,7 @@ static void delete_range(struct redo *r, struct view request)
 
     for (struct redo_row *key = rows.begin; key < rows.end; key++) {
         if (key->exists)
-            delete_key(r, key);
+            delete_key(r, key, r->changes);
     }
 }
 
@@ -344,7 +362,7 @@ static enum redo_verdict apply_operation(struct redo *r, struct pb_item op)
         else
             return REDO_UNKNOWN; /* the same Txn has deleted the key */
     }
-    return r->has_changed_keys ? v : REDO_ACCEPTED; /* otherwise the verdict makes no difference */
+    return r->changes > 0 ? v : REDO_ACCEPTED; /* otherwise the verdict makes no difference */
 }
 
 static void compact(struct redo *r, uint64_t revision)
@@ -378,8 +396,9 @@ static enum redo_verdict revoke_lease(struct redo *r, uint64_t id)
 
     if (lease == NULL || v == REDO_REJECTED)
         return REDO_REJECTED;
+    /* etcd deletes the keys in ascending order, which is their order in the table. */
     while (lease->next != NULL)
-        delete_key(r, lease->next);
+        delete_key(r, lease->next, (uint64_t)(lease->next - redo_table_all(r->table).begin));
     lease->exists = false;
     return v;
 }
@@ -476,10 +495,10 @@ static void apply_entry(struct redo *r, const struct wal_entry *e)
     if (!find_request(r, e, &request))
         return;
     r->caller = (struct redo_caller){field_bytes(header, HEADER_USER), field_number(header, HEADER_AUTH_REVISION)};
-    r->has_changed_keys = false;
+    r->changes = 0;
     if (apply_request(r, request) == REDO_UNKNOWN)
         r->unknown_entry = e->index;
-    if (r->has_changed_keys)
+    if (r->changes > 0)
         r->revision++;
 }
 

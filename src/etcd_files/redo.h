@@ -7,6 +7,7 @@
 #ifndef ETCD_FILES_REDO_H
 #define ETCD_FILES_REDO_H
 
+#include "etcd_files/import_history.h"
 #include "etcd_files/redo_auth.h"
 #include "etcd_files/redo_table.h"
 #include "etcd_files/wal.h"
@@ -27,16 +28,17 @@ struct redo {
     struct redo_table *table;
     struct redo_auth *auth;
     uint64_t revision, compact_revision;
+    struct import_history *history; /* receives the changes of keys; may be NULL */
 
     /* Private: */
     struct bytes full_members; /* the IDs (uint64_t) of the members with a NOSPACE alarm */
     bool has_corrupt_alarm;
     uint64_t unknown_entry; /* the index of an entry whose effect is unknown; 0: none */
-    /* `caller`, `writes` and `has_changed_keys` describe the request that is being applied. */
+    /* `caller`, `writes` and `changes` describe the request that is being applied. */
     struct redo_caller caller;
     /* A struct pb_item for each Put or DeleteRange that the request executes. */
     struct bytes writes;
-    bool has_changed_keys;
+    uint64_t changes; /* the number of changes of keys so far */
 };
 
 /* Creates the state for applying the WAL entries in `source`. `scratch` is the path prefix for a

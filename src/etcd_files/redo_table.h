@@ -18,7 +18,8 @@ struct redo_name {
 struct redo_row {
     struct redo_name name;
     bool exists;
-    /* `value`, `created`, `revision`, `version` and `lease` are used only in the row of a key. */
+    /* `value`, `created`, `revision`, `version` and `lease` are used only in the row of a key. If
+     * an entry has deleted the key, `revision` is that of the deletion. */
     struct view value;
     uint64_t created, revision, version, lease;
     uint64_t ttl_ms; /* applies to leases */

@@ -1,6 +1,5 @@
 /* A merge sort. The file is a queue of runs: each is u64 size, and items in the order of their
- * keys, without a key twice. The first runs are merged into one at the end, until one merge takes
- * all. */
+ * keys. The first runs are merged into one at the end, until one merge takes all. */
 #include "etcd_files/sorter.h"
 
 #include <stdlib.h>
@@ -43,7 +42,7 @@ struct sorter {
     struct run *merged[SORTER_MERGED_MAX]; /* those that have not ended, by their first items */
     unsigned merged_count;
     uint64_t merge_size, merge_taken; /* bytes */
-    struct bytes taken;               /* the last item of the merge */
+    struct bytes taken;               /* the item that was read last; empty: none */
 };
 
 static struct sorter_pair pair_of(const uint8_t *item)
@@ -154,10 +153,8 @@ static int write_held(struct sorter *s)
         item += size_of(item);
     }
     qsort((void *)items, s->held_count, sizeof *items, compare_pointers);
-    for (size_t i = 0; i < s->held_count && err == 0; i++) {
-        if (i == 0 || !have_one_key(items[i - 1], items[i]))
-            err = write_item(s, items[i]);
-    }
+    for (size_t i = 0; i < s->held_count && err == 0; i++)
+        err = write_item(s, items[i]);
     free((void *)items);
     bytes_reset(&s->held);
     s->held_count = 0;
@@ -267,16 +264,21 @@ static int drop_least_item(struct sorter *s)
     return place(s, r);
 }
 
-/* Makes `taken` the last item of the least key. */
-static int take_item(struct sorter *s)
+static int take_least_item(struct sorter *s, struct sorter_pair *out)
 {
     int err = 0;
 
     bytes_reset(&s->taken);
     bytes_append(&s->taken, least_item(s), size_of(least_item(s)));
-    while (err == 0 && s->merged_count > 0 && have_one_key(least_item(s), s->taken.data))
-        err = drop_least_item(s);
+    err = drop_least_item(s);
+    if (err == 0)
+        *out = pair_of(s->taken.data);
     return err;
+}
+
+static bool has_older_item(const struct sorter *s)
+{
+    return s->merged_count > 0 && s->taken.size > 0 && have_one_key(least_item(s), s->taken.data);
 }
 
 static int write_merge(struct sorter *s)
@@ -284,9 +286,9 @@ static int write_merge(struct sorter *s)
     int err = 0;
 
     while (err == 0 && s->merged_count > 0) {
-        err = take_item(s);
+        err = write_item(s, least_item(s));
         if (err == 0)
-            err = write_item(s, s->taken.data);
+            err = drop_least_item(s);
     }
     return err == 0 ? end_run(s) : err;
 }
@@ -305,6 +307,7 @@ int sorter_rewind(struct sorter *s)
     int err = s->held_count > 0 ? write_held(s) : 0;
 
     bytes_clear(&s->held);
+    bytes_reset(&s->taken);
     abandon_merge(s);
     if (err == 0)
         err = begin_merge(s);
@@ -318,11 +321,18 @@ int sorter_rewind(struct sorter *s)
 
 int sorter_next(struct sorter *s, struct sorter_pair *out)
 {
-    const int err = s->merged_count > 0 ? take_item(s) : ERR_NOT_FOUND;
+    while (has_older_item(s)) {
+        const int err = drop_least_item(s);
 
-    if (err == 0)
-        *out = pair_of(s->taken.data);
-    return err;
+        if (err != 0)
+            return err;
+    }
+    return s->merged_count > 0 ? take_least_item(s, out) : ERR_NOT_FOUND;
+}
+
+int sorter_next_older(struct sorter *s, struct sorter_pair *out)
+{
+    return has_older_item(s) ? take_least_item(s, out) : ERR_NOT_FOUND;
 }
 
 unsigned sorter_percent_taken(const struct sorter *s)

@@ -1,5 +1,5 @@
 /* sorter.h -- an external sort for any number of small key-value pairs, which uses bounded memory
- * and an unnamed file. If pairs have equal keys, it keeps the one that was added last.
+ * and an unnamed file. Of pairs with equal keys, the one that was added last comes first.
  *
  * The errors are those of file.h, and set errno. After an error, only sorter_free may be called. */
 #ifndef ETCD_FILES_SORTER_H
@@ -21,9 +21,12 @@ void sorter_free(struct sorter *s); /* `s` may be NULL */
 int sorter_add(struct sorter *s, struct sorter_pair pair);
 /* Starts or restarts the reading at the first pair. Call it only after the last sorter_add. */
 int sorter_rewind(struct sorter *s);
-/* Reads the next pair in the order of view_compare. The pair is valid until the next call. Returns
- * ERR_NOT_FOUND at the end. */
+/* Reads the last added pair of the next key, in the order of view_compare. The pair is valid until
+ * the next call. Returns ERR_NOT_FOUND at the end. */
 int sorter_next(struct sorter *s, struct sorter_pair *out);
+/* Reads the pair with the same key that was added before the pair that was just read. Returns
+ * ERR_NOT_FOUND if there is none. */
+int sorter_next_older(struct sorter *s, struct sorter_pair *out);
 unsigned sorter_percent_taken(const struct sorter *s);
 
 #endif

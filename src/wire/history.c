@@ -22,6 +22,11 @@ int history_position_compare(struct history_position a, struct history_position 
     return (a.number > b.number) - (a.number < b.number);
 }
 
+bool history_record_is_unknown(const struct record *old)
+{
+    return old->revision == HISTORY_UNKNOWN_RECORD.revision && old->lease == HISTORY_UNKNOWN_RECORD.lease;
+}
+
 uint64_t history_row_bytes(const struct history_row *row, const struct record *old)
 {
     uint64_t bytes = ROW_BYTES + row->key.size;

@@ -56,6 +56,12 @@ struct history_old {
     uint32_t size;
 };
 
+/* The old record of a change that was imported from etcd's compact revision, for which etcd no
+ * longer has that record. It occurs only in the oldest revision, whose old records no read of keys
+ * needs. It has a lease, so an undo skips the key. Clients must not receive it. */
+#define HISTORY_UNKNOWN_RECORD ((struct record){.revision = 1, .created = 1, .version = 1, .lease = UINT64_MAX})
+bool history_record_is_unknown(const struct record *old);
+
 struct history_row {
     struct history_position position;
     enum key_event kind;

@@ -74,6 +74,34 @@ START_TEST(the_last_pair_of_each_key_comes_in_order)
 }
 END_TEST
 
+START_TEST(older_pairs_follow_the_last_one)
+{
+    struct sorter *s = NULL;
+    struct sorter_pair pair;
+
+    ck_assert_int_eq(sorter_new(temp_path("scratch"), memories[_i], &s), 0);
+    for (uint32_t n = 0; n < 3 * KEYS; n++)
+        ck_assert_int_eq(sorter_add(s, (struct sorter_pair){key_of(n % KEYS), view_of(&n, sizeof n)}), 0);
+    ck_assert_int_eq(sorter_rewind(s), 0);
+    ck_assert_int_eq(sorter_next_older(s, &pair), ERR_NOT_FOUND);
+    for (uint32_t number = 0; number < KEYS; number++) {
+        const uint32_t wanted = number % 3; /* of the two older pairs */
+
+        ck_assert_int_eq(sorter_next(s, &pair), 0);
+        for (uint32_t age = 0; age <= wanted; age++) {
+            const uint32_t n = number + (2 - age) * KEYS;
+
+            if (age > 0)
+                ck_assert_int_eq(sorter_next_older(s, &pair), 0);
+            ck_assert(view_equal(pair.value, view_of(&n, sizeof n)));
+        }
+        if (wanted == 2)
+            ck_assert_int_eq(sorter_next_older(s, &pair), ERR_NOT_FOUND);
+    }
+    sorter_free(s);
+}
+END_TEST
+
 START_TEST(no_pairs_give_none)
 {
     struct sorter *s = NULL;
@@ -89,6 +117,7 @@ END_TEST
 static void tests(TCase *tc)
 {
     tcase_add_loop_test(tc, the_last_pair_of_each_key_comes_in_order, 0, sizeof memories / sizeof memories[0]);
+    tcase_add_loop_test(tc, older_pairs_follow_the_last_one, 0, sizeof memories / sizeof memories[0]);
     tcase_add_test(tc, no_pairs_give_none);
 }
 

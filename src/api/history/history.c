@@ -85,7 +85,7 @@ static void append_change(struct history_response *h)
 
     jsonl_append_head(h->out, &change->record);
     append_origin(h->out, &change->origin);
-    if (h->query.with_previous && record_exists(&change->previous))
+    if (h->query.with_previous && record_exists(&change->previous) && !history_record_is_unknown(&change->previous))
         append_previous(h);
     switch (change->kind) {
     case KEY_SET:

@@ -100,6 +100,10 @@ static void log_result(const struct import_info *f)
     if (auth->too_large.users + auth->too_large.roles + auth->invalid_permissions > 0)
         log_warn("skipped invalid or oversized items of etcd: users=%" PRIu64 " roles=%" PRIu64 " permissions=%" PRIu64,
                  auth->too_large.users, auth->too_large.roles, auth->invalid_permissions);
+    if (f->compact_revision > f->etcd_compact_revision)
+        log_warn("etcd's oldest revisions were not imported, so watches from them are cancelled as compacted: "
+                 "compact_revision=%" PRIu64 " in_etcd=%" PRIu64,
+                 f->compact_revision, f->etcd_compact_revision);
     if (f->extra == IMPORT_EXTRA_STALE)
         log_warn("etcd has changed the data since raftd exported it, so tokens, rate limits and lease owners are not "
                  "restored");

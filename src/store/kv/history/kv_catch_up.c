@@ -140,10 +140,10 @@ static void add_change(struct catch_up_batch *e, const struct history_change *fr
 {
     struct key_change change = {.kind = from->kind, .record = from->record, .number = from->position.number};
 
-    if (e->with_previous)
-        change.previous = from->previous;
-    else
+    if (!e->with_previous)
         change.lacks_previous = record_exists(&from->previous);
+    else if (!history_record_is_unknown(&from->previous))
+        change.previous = from->previous;
     changes_add(e->list, &change, NULL);
     CHECK(e->list->unlisted == 0);
 }
