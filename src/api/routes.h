@@ -28,7 +28,7 @@ enum handler_thread {
 
 struct action {
     unsigned methods;
-    exchange_step *handle;
+    exchange_callback *handle;
     /* The clients that may call the handler. With FOR_ANYBODY, x->user is not set. */
     enum audience access;
     enum handler_thread thread;

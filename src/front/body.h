@@ -1,15 +1,15 @@
-/* body.h -- gives a request's handler access to the request body. A handler is a series of
- * functions, called steps (request.h).
+/* body.h -- gives a request's handler access to the request body. A handler is a chain of callbacks
+ * (request.h).
  *
- * The event loop receives most bodies in full before the first step. Otherwise the body is
+ * The event loop receives most bodies in full before the first callback. Otherwise the body is
  * "pending", and there are two ways to receive the rest. The handler can continue in a worker
  * thread and block there. Or it can "defer" the request, which then waits in the event loop without
  * blocking.
  *
- * "100 Continue" is sent only when a step requests the body. A client that waits for it therefore
- * sends no body if the request is rejected for its length or its path. If a response is sent before
- * the whole body has arrived, the connection is closed, because the rest of the body may still
- * follow. */
+ * "100 Continue" is sent only when a callback requests the body. A client that waits for it
+ * therefore sends no body if the request is rejected for its length or its path. If a response is
+ * sent before the whole body has arrived, the connection is closed, because the rest of the body
+ * may still follow. */
 #ifndef FRONT_BODY_H
 #define FRONT_BODY_H
 

@@ -7,8 +7,8 @@
  *         |     QUEUED --> RELAYING LINGERING <---+
  *         +--> HTTP2 ------------------^
  *
- * A "step" is one function of a request's handler (request.h). A "worker" is a thread in which a
- * step may block. A "pusher" is a thread that sends the output of open-ended responses, such as
+ * A request's handler is a chain of callbacks (request.h). A "worker" is a thread in which a
+ * callback may block. A "pusher" is a thread that sends the output of open-ended responses, such as
  * watches (stream.h).
  *
  * A client can be closed in any state but HANDLING and LENT. Only the event loop's thread calls
@@ -30,7 +30,7 @@
 
 enum client_state {
     CLIENT_RECEIVING, /* a request is arriving, or the connection is idle (http1_input.c) */
-    CLIENT_HANDLING,  /* the event loop is running a step of the request (request.c) */
+    CLIENT_HANDLING,  /* the event loop is running a callback of the request (request.c) */
     CLIENT_DEFERRED,  /* the request waits for an operation that its handler has started */
     CLIENT_QUEUED,    /* the request is waiting for a free worker (relay.c) */
     CLIENT_RELAYING,  /* a worker is handling the request */

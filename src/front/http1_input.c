@@ -1,4 +1,4 @@
-/* Receives a request of HTTP/1.1 up to the point at which its first step can run.
+/* Receives a request of HTTP/1.1 up to the point at which its first callback can run.
  *
  * That is when the whole body is there, so that a slow sender holds no worker. A long body, or one
  * that the client announces with "Expect: 100-continue", is left for a worker to receive piece by
@@ -145,7 +145,7 @@ static bool gather_body(struct client *c, uint64_t limit)
     take_body(c);
     if (r->body.is_whole || atomic_load(&r->shared.body_end) != BODY_NOT_ENDED)
         return true;
-    if (r->head.expects_continue) /* nothing comes until a step asks for it */
+    if (r->head.expects_continue) /* nothing comes until a callback asks for it */
         return true;
     return MAX(r->head.fields.content_length, r->body.received.size) > limit;
 }

@@ -58,35 +58,35 @@ uint64_t http_request_reading_until_ms(const struct http_request *r)
     return r->client->socket.reading_until_ms;
 }
 
-/* A step in the event loop is running, and has not chosen how to go on. */
-static void check_step_is_open(const struct http_request *r)
+/* A callback in the event loop is running, and has not chosen how to go on. */
+static void check_callback_is_open(const struct http_request *r)
 {
     CHECK(!http_request_is_in_worker(r));
     CHECK(r->client->state == CLIENT_HANDLING);
     CHECK(r->deferral == NULL);
-    CHECK(r->worker_step == NULL);
+    CHECK(r->worker_callback == NULL);
 }
 
-void http_request_to_worker(struct http_request *r, http_step *step)
+void http_request_to_worker(struct http_request *r, http_callback *callback)
 {
-    check_step_is_open(r);
+    check_callback_is_open(r);
     CHECK(atomic_load(&r->shared.status) == 0);
-    r->worker_step = step;
+    r->worker_callback = callback;
     stopwatch_switch(&r->stopwatch, TIME_QUEUE, clock_now_us());
 }
 
 void http_request_defer(struct http_request *r, const struct http_deferral *deferral)
 {
-    check_step_is_open(r);
+    check_callback_is_open(r);
     r->deferral = deferral;
 }
 
-void http_request_resume(struct http_request *r, http_step *step)
+void http_request_resume(struct http_request *r, http_callback *callback)
 {
     struct client *c = r->client;
 
     CHECK(c->state == CLIENT_DEFERRED);
-    request_run(c, step);
+    request_run(c, callback);
     client_advance(c);
 }
 
@@ -107,7 +107,7 @@ bool http_request_is_half_closed(const struct http_request *r)
     return r->client->socket.is_half_closed;
 }
 
-/* ---- the steps ---- */
+/* ---- the callbacks ---- */
 
 static void end_response(struct http_request *r)
 {
@@ -124,16 +124,16 @@ static void close_unless_serving(struct http_request *r)
         r->response.closes = true;
 }
 
-void request_run(struct client *c, http_step *step)
+void request_run(struct client *c, http_callback *callback)
 {
     struct http_request *r = c->request;
 
     CHECK(loop_is_this_thread(c->loop));
     c->state = CLIENT_HANDLING;
     r->deferral = NULL;
-    r->worker_step = NULL;
-    step(r);
-    if (r->worker_step != NULL) {
+    r->worker_callback = NULL;
+    callback(r);
+    if (r->worker_callback != NULL) {
         relay_begin(c);
     } else if (r->deferral != NULL) {
         c->state = CLIENT_DEFERRED;
@@ -177,7 +177,7 @@ void request_run_in_worker(struct http_request *r)
     close_unless_serving(r);
     stopwatch_switch(&r->stopwatch, TIME_STORE, clock_now_us());
     stopwatch_set_for_thread(&r->stopwatch);
-    r->worker_step(r);
+    r->worker_callback(r);
     stopwatch_set_for_thread(NULL);
     end_response(r);
 }

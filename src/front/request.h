@@ -1,18 +1,18 @@
 /* request.h -- one HTTP/1.1 request, and the "protocol" that handles it. A protocol is an API, such
  * as the HTTP API or etcd's JSON gateway, and is represented by a table of callbacks.
  *
- * The handler of a request is a series of functions, called "steps". The event loop first receives
- * the "head" (the request line and the headers) and the body, or only the start of a long body. It
- * then calls the protocol's `serve` callback, which is the first step. Each step does one of three
- * things, and returns:
+ * The handler of a request is a chain of callbacks. The event loop first receives the "head" (the
+ * request line and the headers) and the body, or only the start of a long body. It then calls the
+ * protocol's `serve` callback, which begins the chain. Each callback does one of three things, and
+ * returns:
  *
  *     it responds                             http_response.h
  *     it waits for an event, in the loop      http_request_defer
- *     it names a step that may block          http_request_to_worker
+ *     it names a callback that may block      http_request_to_worker
  *
- * A request that waits in the event loop is "deferred". A step that may block runs in a "worker"
- * thread. That step must respond, because a request never returns from a worker to the event loop.
- * No step runs twice. */
+ * A request that waits in the event loop is "deferred". A callback that may block runs in a
+ * "worker" thread. That callback must respond, because a request never returns from a worker to the
+ * event loop. No callback runs twice. */
 #ifndef FRONT_REQUEST_H
 #define FRONT_REQUEST_H
 
@@ -40,7 +40,7 @@ enum http_method {
 extern const char *const method_names[METHODS];
 
 struct http_request;
-typedef void http_step(struct http_request *r);
+typedef void http_callback(struct http_request *r);
 
 /* The callbacks of a protocol. The event loop calls them, except where noted. */
 struct http_protocol {
@@ -49,27 +49,27 @@ struct http_protocol {
     /* Returns the number of body bytes that the event loop should receive before it calls `serve`.
      * The event loop may receive fewer, to limit its memory. */
     uint64_t (*body_max)(const struct http_request *r);
-    /* The first step. It is also called for a malformed request, which it must reject. */
-    http_step *serve;
+    /* The first callback. It is also called for a malformed request, which it must reject. */
+    http_callback *serve;
     /* Called to reject a request that cannot be passed to a worker, for lack of a file descriptor.
      * NULL if the protocol uses no workers. */
-    http_step *refuse_busy;
-    /* Called when the response is complete, in the thread of the last step. Not called if the
+    http_callback *refuse_busy;
+    /* Called when the response is complete, in the thread of the last callback. Not called if the
      * client disconnected while the request was deferred or waiting for a worker. */
-    http_step *responded;
+    http_callback *responded;
     /* Called when the kernel has taken the whole response, or the client has disconnected. There is
      * exactly one call for each call of `serve`. If a worker has the request, the call is delayed
      * until the worker has finished. */
-    http_step *ended;
+    http_callback *ended;
     /* Frees r->state, if that is still set. Called last. */
-    http_step *release;
+    http_callback *release;
 };
 
 /* The callbacks of a deferred request, which is waiting for an operation that its protocol has
  * started. Each receives the deferred request, and each may be NULL. */
 struct http_deferral {
     /* Called when the client has disconnected. It must cancel the operation. */
-    http_step *abandon;
+    http_callback *abandon;
     /* Called when the socket is writable, or after http_request_wake. Returns true if the response
      * is complete. */
     bool (*advance)(struct http_request *r);
@@ -136,8 +136,8 @@ struct http_request {
     const struct http_protocol *protocol; /* NULL until the head has arrived */
     void *context;                        /* the pointer that was registered with the protocol */
     void *state;                          /* the protocol's state for this request */
-    struct http_thread *thread;           /* the thread that runs the current step */
-    struct stopwatch stopwatch;           /* times the request, from its first step onwards */
+    struct http_thread *thread;           /* the thread that runs the current callback */
+    struct stopwatch stopwatch;           /* times the request, from its first callback onwards */
     bool lacks_tls;                       /* true if the port uses TLS, but the client does not */
     struct request_head head;
     struct request_body body;
@@ -154,7 +154,7 @@ struct http_request {
      * that follow the head. */
     struct bytes input;
     const struct http_deferral *deferral; /* NULL unless the request is deferred */
-    http_step *worker_step;               /* the step that a worker must run, or NULL */
+    http_callback *worker_callback;       /* the callback that a worker must run, or NULL */
     /* The worker's connection to the event loop; NULL outside a worker. */
     struct mg_connection *worker;
     bool is_gathering; /* true while a deferred request is waiting for its body */
@@ -162,7 +162,7 @@ struct http_request {
     struct http_request *next_spare;
 };
 
-/* ---- in any step ---- */
+/* ---- in any callback ---- */
 
 /* Returns the NUL-terminated value of a header, or NULL if the client did not send the header. */
 const char *http_request_header(const struct http_request *r, enum http_header header);
@@ -187,15 +187,16 @@ uint64_t http_request_received_bytes(const struct http_request *r);
  * stalled. The estimate is updated four times per second. */
 uint64_t http_request_reading_until_ms(const struct http_request *r);
 
-/* Ends the current step, and runs `step` in a worker as soon as one is free. If no descriptor is
- * left for the connection to the worker, the protocol's `refuse_busy` runs instead. */
-void http_request_to_worker(struct http_request *r, http_step *step);
+/* Ends the current callback, and runs `callback` in a worker as soon as one is free. If no
+ * descriptor is left for the connection to the worker, the protocol's `refuse_busy` runs
+ * instead. */
+void http_request_to_worker(struct http_request *r, http_callback *callback);
 
-/* Ends the current step. The request waits until http_request_resume is called, or until `advance`
- * reports that the response is complete. */
+/* Ends the current callback. The request waits until http_request_resume is called, or until
+ * `advance` reports that the response is complete. */
 void http_request_defer(struct http_request *r, const struct http_deferral *deferral);
-/* Runs the next step of a deferred request. The request may be freed when this returns. */
-void http_request_resume(struct http_request *r, http_step *step);
+/* Runs the next callback of a deferred request. The request may be freed when this returns. */
+void http_request_resume(struct http_request *r, http_callback *callback);
 /* Restarts the client's timeouts. Call it after the server has kept the client waiting, so that the
  * delay does not count against the client. */
 void http_request_restart_timeouts(struct http_request *r);

@@ -298,14 +298,14 @@ static _Atomic uint64_t last_limit_ms, last_allowed_ms;
 static atomic_uint linearizable_barriers;
 
 /* The linker sends the calls of rpc_barrier and service_call_limit here (Makefile.inc). */
-typedef void barrier(struct rpc *r, enum service_consistency consistency, rpc_step *next);
+typedef void barrier(struct rpc *r, enum service_consistency consistency, rpc_callback *next);
 barrier real_barrier __asm__("__real_rpc_barrier");
 barrier late_barrier __asm__("__wrap_rpc_barrier");
 typedef void limit(struct service_call *c, uint64_t ms);
 limit real_limit __asm__("__real_service_call_limit");
 limit noted_limit __asm__("__wrap_service_call_limit");
 
-void late_barrier(struct rpc *r, enum service_consistency consistency, rpc_step *next)
+void late_barrier(struct rpc *r, enum service_consistency consistency, rpc_callback *next)
 {
     if (atomic_exchange(&responds_late, false))
         r->execution.began_us -= 8000000;

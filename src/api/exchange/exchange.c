@@ -58,16 +58,16 @@ static void enter_worker(struct http_request *request)
 
     x->scratch = scratch_of(request);
     service_auth_vouch_for_thread(x->users_version);
-    x->worker_step(x);
+    x->worker_callback(x);
 }
 
-void exchange_in_worker(struct exchange *x, exchange_step *step)
+void exchange_in_worker(struct exchange *x, exchange_callback *callback)
 {
     if (http_request_is_in_worker(x->request)) {
-        step(x);
+        callback(x);
         return;
     }
-    x->worker_step = step;
+    x->worker_callback = callback;
     http_request_to_worker(x->request, enter_worker);
 }
 

@@ -1,13 +1,13 @@
 /* exchange.h -- one HTTP API request and its response, as the request's handler sees them.
  *
- * A handler is a chain of steps. A step is a function that runs once: it examines the request, and
- * then either responds (api_common/response.h, refusal.h) or schedules the next step, for example
- * with exchange_get, exchange_write or exchange_in_worker. The first step runs in a worker thread
- * if the route requires that, or if the request body has not arrived yet. Otherwise it runs in the
- * event loop, where it must not block.
+ * A handler is a chain of callbacks. Each callback runs once: it examines the request, and then
+ * either responds (api_common/response.h, refusal.h) or schedules the next callback, for example
+ * with exchange_get, exchange_write or exchange_in_worker. The first callback runs in a worker
+ * thread if the route requires that, or if the request body has not arrived yet. Otherwise it runs
+ * in the event loop, where it must not block.
  *
  * Unless its comment says otherwise, a function in this header that returns false has already sent
- * an error response, so the calling step only has to return. */
+ * an error response, so the caller only has to return. */
 #ifndef API_EXCHANGE_EXCHANGE_H
 #define API_EXCHANGE_EXCHANGE_H
 
@@ -28,7 +28,7 @@
 #define JSON_NUMBER_MAX ((UINT64_C(1) << 53) - 1)
 
 struct exchange;
-typedef void exchange_step(struct exchange *x);
+typedef void exchange_callback(struct exchange *x);
 
 /* The privilege by which a request may administer a cluster that requires credentials. Either its
  * user has the admin permission, or its sender knows the cluster secret. Such requests are
@@ -55,7 +55,7 @@ struct exchange {
     const struct request_head *head; /* the request's method, path, query and headers */
     struct api_context *api;
     const struct api_port *port;
-    struct scratch *scratch; /* the buffers of the thread that runs the current step */
+    struct scratch *scratch; /* the buffers of the thread that runs the current callback */
 
     /* dispatch.c and access.c set the fields of this group before the handler runs. Later
      * permission checks update some of them. */
@@ -67,9 +67,9 @@ struct exchange {
     struct view rest;
     struct user user;
     enum privilege privilege;
-    /* The step that restarts the request from its admission check, for example after the users have
-     * changed. */
-    exchange_step *begin_again;
+    /* The callback that restarts the request from its admission check, for example after the users
+     * have changed. */
+    exchange_callback *begin_again;
     /* The version number of the user table when the request was admitted. The number increases with
      * each user change. */
     uint64_t users_version;
@@ -95,7 +95,7 @@ struct exchange {
     /* The key or prefix that the request refers to. The handler sets it. */
     struct view key;
 
-    /* Handlers keep the fields of this group between their steps. */
+    /* Handlers keep the fields of this group between their callbacks. */
     /* The revision or time as of which keys are read (kv.c, listing.c). */
     struct service_as_of at;
     /* The number of times that a conditional write has failed because the key had another revision
@@ -118,11 +118,11 @@ struct exchange {
     struct health_progress health; /* the progress of a health request (health_checks.c) */
 
     /* The fields of this group are internal to the functions in this header. */
-    exchange_step *worker_step; /* the step that is waiting for a worker */
+    exchange_callback *worker_callback; /* the callback that is waiting for a worker */
     struct call *call;
     /* The callback that runs first when `call` has ended, before `after_call`. */
-    http_step *on_resume;
-    exchange_step *after_call;            /* the handler's step that follows the read or write */
+    http_callback *on_resume;
+    exchange_callback *after_call;        /* runs after the read or write */
     enum service_consistency consistency; /* the consistency of the last read */
 
     /* Storage for the field `key`. Its size, `key_capacity`, suffices for any key that the path or
@@ -139,14 +139,14 @@ struct exchange *exchange_new(struct http_request *request);
 void exchange_reset(struct exchange *x);
 void exchange_free(struct http_request *request);
 
-/* Schedules a step that may block to run in a worker. If the caller is already in a worker, the
- * step runs immediately. */
-void exchange_in_worker(struct exchange *x, exchange_step *step);
+/* Schedules a callback that may block to run in a worker. If the caller is already in a worker, the
+ * callback runs immediately. */
+void exchange_in_worker(struct exchange *x, exchange_callback *callback);
 /* All requests together may use a limited amount of memory, the request memory budget
- * (front/memory.h). This function reserves `bytes` of that budget, and then runs `step` in a
+ * (front/memory.h). This function reserves `bytes` of that budget, and then runs `callback` in a
  * worker. The request occupies no worker while it waits for the memory, and is rejected with status
  * 429 if the wait takes too long. If the caller is already in a worker, `bytes` must be 0. */
-void exchange_in_worker_with_memory(struct exchange *x, uint64_t bytes, exchange_step *step);
+void exchange_in_worker_with_memory(struct exchange *x, uint64_t bytes, exchange_callback *callback);
 /* Reserves request memory for the value that has just been read. Returns false, without sending a
  * response, if the memory is not available at present. */
 bool exchange_claim_value(struct exchange *x);
@@ -185,29 +185,29 @@ bool exchange_decode_key(struct exchange *x, const char *name, struct view raw, 
 
 /* ---- key_calls.c ---- */
 
-/* Each of the following functions starts an operation, and runs the step `next` when the operation
- * has ended. The outcome is then in x->scratch->result, and any value that was read is in
+/* Each of the following functions starts an operation, and runs the callback `next` when the
+ * operation has ended. The outcome is then in x->scratch->result, and any value that was read is in
  * x->scratch->value. `next` does not run if the request is rejected or restarted in the meantime,
  * for example because its user has lost a permission. */
 
 /* Reads x->key as of x->at. In a worker, the call blocks. In the event loop it returns at once, and
  * other requests are served until the read ends. The read may move the request to a worker, where
  * `next` then runs. */
-void exchange_get(struct exchange *x, enum service_consistency consistency, exchange_step *next);
+void exchange_get(struct exchange *x, enum service_consistency consistency, exchange_callback *next);
 /* Performs the write `w`, with the user and client from exchange_origin. In a worker, the call
  * blocks. In the event loop it returns at once, and other requests are served until the write
  * ends. */
-void exchange_write(struct exchange *x, const struct service_write *w, exchange_step *next);
+void exchange_write(struct exchange *x, const struct service_write *w, exchange_callback *next);
 /* Reads `key` for the member's own use, without checking any permission. Call it only in the event
  * loop, where `next` also runs. */
-void exchange_peek(struct exchange *x, struct view key, enum service_consistency consistency, http_step *next);
+void exchange_peek(struct exchange *x, struct view key, enum service_consistency consistency, http_callback *next);
 
 /* Reads x->key as soon as its revision differs from `revision`, or else after `ms` milliseconds.
  * The request is rejected if the user has lost the permission to read the key by then. Call it only
  * in the event loop. */
-void exchange_wait(struct exchange *x, uint64_t revision, unsigned ms, exchange_step *next);
+void exchange_wait(struct exchange *x, uint64_t revision, unsigned ms, exchange_callback *next);
 /* Waits until scans (reads of several keys) of the store are as recent as `consistency` requires,
  * without reading any key. Call it only in the event loop. */
-void exchange_barrier(struct exchange *x, enum service_consistency consistency, exchange_step *next);
+void exchange_barrier(struct exchange *x, enum service_consistency consistency, exchange_callback *next);
 
 #endif

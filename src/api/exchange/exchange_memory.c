@@ -31,7 +31,7 @@ static void go_to_worker(struct http_request *request)
     struct exchange *x = request->state;
 
     http_request_restart_timeouts(request);
-    exchange_in_worker(x, x->worker_step);
+    exchange_in_worker(x, x->worker_callback);
 }
 
 static void end_wait(void *request, enum memory_verdict verdict)
@@ -39,17 +39,17 @@ static void end_wait(void *request, enum memory_verdict verdict)
     http_request_resume(request, verdict == MEMORY_GRANTED ? go_to_worker : refuse);
 }
 
-void exchange_in_worker_with_memory(struct exchange *x, uint64_t bytes, exchange_step *step)
+void exchange_in_worker_with_memory(struct exchange *x, uint64_t bytes, exchange_callback *callback)
 {
     static const struct http_deferral for_memory = {.abandon = NULL};
     struct http_request *request = x->request;
     struct http *h = request->http;
 
     if (memory_try(&h->memory, &request->claim, bytes)) {
-        exchange_in_worker(x, step);
+        exchange_in_worker(x, callback);
         return;
     }
-    x->worker_step = step;
+    x->worker_callback = callback;
     stopwatch_switch(&request->stopwatch, TIME_QUEUE, clock_now_us());
     http_request_defer(request, &for_memory);
     memory_await(&h->memory, &request->claim,

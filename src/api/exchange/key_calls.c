@@ -88,7 +88,7 @@ static void abandon(struct http_request *request)
 }
 
 /* Returns the call, for the caller to say what it does. */
-static struct service_call *prepare_call(struct exchange *x, http_step *on_resume)
+static struct service_call *prepare_call(struct exchange *x, http_callback *on_resume)
 {
     CHECK(!http_request_is_in_worker(x->request));
     if (x->call == NULL)
@@ -107,7 +107,7 @@ static void await_call(struct exchange *x)
 
 /* ---- for handlers ---- */
 
-void exchange_get(struct exchange *x, enum service_consistency consistency, exchange_step *next)
+void exchange_get(struct exchange *x, enum service_consistency consistency, exchange_callback *next)
 {
     x->consistency = consistency;
     x->after_call = next;
@@ -119,13 +119,13 @@ void exchange_get(struct exchange *x, enum service_consistency consistency, exch
     await_call(x);
 }
 
-void exchange_peek(struct exchange *x, struct view key, enum service_consistency consistency, http_step *next)
+void exchange_peek(struct exchange *x, struct view key, enum service_consistency consistency, http_callback *next)
 {
     service_call_get(prepare_call(x, next), key, consistency);
     await_call(x);
 }
 
-void exchange_write(struct exchange *x, const struct service_write *w, exchange_step *next)
+void exchange_write(struct exchange *x, const struct service_write *w, exchange_callback *next)
 {
     struct service_write write = *w;
 
@@ -141,7 +141,7 @@ void exchange_write(struct exchange *x, const struct service_write *w, exchange_
     await_call(x);
 }
 
-void exchange_barrier(struct exchange *x, enum service_consistency consistency, exchange_step *next)
+void exchange_barrier(struct exchange *x, enum service_consistency consistency, exchange_callback *next)
 {
     x->after_call = next;
     service_call_scan_barrier(prepare_call(x, go_on_after_barrier), consistency);
@@ -176,7 +176,7 @@ static bool check_permission(struct http_request *request)
     return true;
 }
 
-void exchange_wait(struct exchange *x, uint64_t revision, unsigned ms, exchange_step *next)
+void exchange_wait(struct exchange *x, uint64_t revision, unsigned ms, exchange_callback *next)
 {
     static const struct http_deferral for_change = {
         .abandon = abandon, .tick = check_permission, .ends_with_input = true};

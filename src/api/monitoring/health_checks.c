@@ -67,7 +67,7 @@ static void check_ready(struct exchange *x)
 
 static const struct {
     const char *name;
-    exchange_step *run;
+    exchange_callback *run;
 } checks[CHECKS] = {
     [DATA_CORRUPTION] = {"data_corruption", check_corruption},
     [SERIALIZABLE_READ] = {"serializable_read", check_serializable_read},

@@ -16,7 +16,7 @@ bool profile_take_key(struct exchange *x, enum permission_type permission)
     return access_may_key(x, permission, x->key);
 }
 
-void profile_get(struct exchange *x, exchange_step *next)
+void profile_get(struct exchange *x, exchange_callback *next)
 {
     enum service_consistency consistency;
 

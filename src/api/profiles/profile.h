@@ -16,7 +16,7 @@
  * the user lacks the permission for it. */
 bool profile_take_key(struct exchange *x, enum permission_type permission);
 /* Reads the key that profile_take_key finds in the path, and then runs `next`, which responds. */
-void profile_get(struct exchange *x, exchange_step *next);
+void profile_get(struct exchange *x, exchange_callback *next);
 /* Responds with the value that was read, or with the error. */
 void profile_respond_to_read(struct exchange *x);
 /* Sends an error in the wording of the emulated system, without the prefix "raftd: ". */

@@ -40,7 +40,7 @@ static bool has_hash(const struct rpc *r)
 }
 
 /* etcd's UserAdd ignores a client's hash, and so makes a user whose password is empty. */
-static void hash_password(struct rpc *r, struct view password, struct view hash_of_client, rpc_step *next)
+static void hash_password(struct rpc *r, struct view password, struct view hash_of_client, rpc_callback *next)
 {
     if (password.size == 0 && hash_of_client.size > 0)
         rpc_fail(r, GRPC_INVALID, "raftd does not support hashedPassword: send the password");

@@ -131,13 +131,13 @@ static enum standing standing_of(const struct rpc *r, int64_t id)
 }
 
 /* After the barrier this member knows the present members, and their leader. */
-static void begin_change(struct rpc *r, rpc_step *next)
+static void begin_change(struct rpc *r, rpc_callback *next)
 {
     if (rpc_may(r, PERMISSION_ADMIN, NO_KEY, NO_KEY))
         rpc_barrier(r, SERVICE_LINEARIZABLE, next);
 }
 
-/* Within the offloaded step. False: the rpc has failed. */
+/* Within the offloaded callback. False: the rpc has failed. */
 static bool change_is_made(struct rpc *r)
 {
     CHECK(rpc_is_offloaded(r));

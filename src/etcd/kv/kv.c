@@ -37,7 +37,7 @@ static bool write_is_applied(struct rpc *r)
 }
 
 /* For a write whose steps always have an output. If there is none, it was too long. */
-static void respond_to_write(struct rpc *r, rpc_step *respond)
+static void respond_to_write(struct rpc *r, rpc_callback *respond)
 {
     if (r->fetched.size == 0)
         rpc_fail(r, GRPC_INTERNAL, RPC_RESPONSE_DROPPED);

@@ -4,7 +4,7 @@
  *
  * RangeStream sends each part as a separate message, called a chunk, and measures nothing.
  *
- * Each step goes on where the last one has ended, also after it has outgrown its pool. */
+ * Each callback continues where the last one has ended, also after it has outgrown its pool. */
 #include "etcd/kv/kv_list.h"
 
 #include <stdlib.h>

@@ -225,8 +225,8 @@ static uint64_t take_lease(struct bytes *others)
     return min;
 }
 
-static void require(struct rpc *r, uint64_t id, rpc_step *after_read, rpc_step *next);
-static rpc_step after_stale_read;
+static void require(struct rpc *r, uint64_t id, rpc_callback *after_read, rpc_callback *next);
+static rpc_callback after_stale_read;
 
 static void allow(struct rpc *r)
 {
@@ -315,7 +315,7 @@ static void after_stale_read(struct rpc *r)
         read_linearizably(r);
 }
 
-static void require(struct rpc *r, uint64_t id, rpc_step *after_read, rpc_step *next)
+static void require(struct rpc *r, uint64_t id, rpc_callback *after_read, rpc_callback *next)
 {
     CHECK(!rpc_is_offloaded(r));
     if (id == NO_LEASE || may_use_any_lease(r)) {
@@ -327,17 +327,17 @@ static void require(struct rpc *r, uint64_t id, rpc_step *after_read, rpc_step *
     rpc_get_lease(r, r->lease_check.id, SERVICE_STALE, after_read);
 }
 
-void lease_permissions_require_for_renewal(struct rpc *r, uint64_t id, rpc_step *next)
+void lease_permissions_require_for_renewal(struct rpc *r, uint64_t id, rpc_callback *next)
 {
     require(r, id, after_stale_read_for_renewal, next);
 }
 
-void lease_permissions_require_for_revocation(struct rpc *r, uint64_t id, rpc_step *next)
+void lease_permissions_require_for_revocation(struct rpc *r, uint64_t id, rpc_callback *next)
 {
     require(r, id, after_stale_read_for_revocation, next);
 }
 
-void lease_permissions_require_for_steps(struct rpc *r, rpc_step *next)
+void lease_permissions_require_for_steps(struct rpc *r, rpc_callback *next)
 {
     bytes_reset(&r->lease_check.others);
     if (!may_use_any_lease(r))

@@ -42,14 +42,14 @@ bool lease_permissions_is_ownerless(const struct rpc *r, const struct record *le
  * function therefore first checks the user's permission for the published keys of the lease, which
  * can be read without waiting for the applier. That check may miss a key that was attached very
  * recently. If it does not grant access, the function checks the lease's current keys. */
-void lease_permissions_require_for_renewal(struct rpc *r, uint64_t id, rpc_step *next);
+void lease_permissions_require_for_renewal(struct rpc *r, uint64_t id, rpc_callback *next);
 /* Checks the user's permission for the keys of the lease `id`, before a revocation. If the user
  * owns the lease, permission for its published keys suffices. Another user who may write all of the
  * lease's keys also passes this check. The caller must therefore still check who owns the lease. */
-void lease_permissions_require_for_revocation(struct rpc *r, uint64_t id, rpc_step *next);
+void lease_permissions_require_for_revocation(struct rpc *r, uint64_t id, rpc_callback *next);
 /* Checks that the user may attach keys to the leases that a request names. These are the leases of
  * all puts in the request's transaction (r->txn_steps), in any of its branches. */
-void lease_permissions_require_for_steps(struct rpc *r, rpc_step *next);
+void lease_permissions_require_for_steps(struct rpc *r, rpc_callback *next);
 
 /* Sets *may_use to whether the user may use the lease whose record is `lease`. It reads the store,
  * so call it in a pool thread (rpc/offload.h). If it returns false, the caller must return

@@ -149,7 +149,7 @@ static void leave_bucket(struct rpc *r)
     LIST_REMOVE(r, forwarding.same_bucket);
 }
 
-static rpc_step check_on_leader, end_wait_for_leader;
+static rpc_callback check_on_leader, end_wait_for_leader;
 static const struct rpc_wait for_response = {.tick = check_on_leader, .cancel = leave_bucket};
 static const struct rpc_wait for_leader = {.tick = end_wait_for_leader}; /* none has taken it */
 
@@ -207,7 +207,7 @@ void forward_request(struct rpc *r, uint64_t leader)
     }
 }
 
-void forward_consult_leader(struct rpc *r, rpc_step *next)
+void forward_consult_leader(struct rpc *r, rpc_callback *next)
 {
     struct service_stamp present;
 
@@ -348,8 +348,8 @@ static uint64_t revision_of_response(const struct rpc *r)
 }
 
 /* The write has been applied, so its response goes to the client even if the barrier has failed.
- * Then serializable reads have to wait for the write. rpc_advance sends r->response when this step
- * returns; a large one is encoded in the pool. */
+ * Then serializable reads have to wait for the write. rpc_advance sends r->response when this
+ * callback returns; a large one is encoded in the pool. */
 static void after_barrier(struct rpc *r)
 {
     if (r->result->code != SERVICE_OK)

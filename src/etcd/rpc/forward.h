@@ -18,7 +18,7 @@ void forward_request(struct rpc *r, uint64_t leader);
  * - There is no leader, or this member is the leader.
  * - The leader fails the request.
  * - The leader does not respond within FORWARD_CONSULT_MS. */
-void forward_consult_leader(struct rpc *r, rpc_step *next);
+void forward_consult_leader(struct rpc *r, rpc_callback *next);
 /* Processes the forwarded requests and the responses that have arrived from other members. */
 void forward_receive(struct etcd *e);
 

@@ -1,5 +1,5 @@
-/* The steps of an rpc that would hold the event loop up: ranges, large responses, backups. They run
- * in pools of threads.
+/* The callbacks of an rpc that would hold the event loop up: ranges, large responses, backups. They
+ * run in pools of threads.
  *
  * The length of a read is not known before it runs. So each begins in the pool for short ones, and
  * begins again in the next pool when it has done the work that its pool allows. A read thus waits
@@ -70,11 +70,11 @@ static struct budget budget_of(const struct rpc *r)
 }
 
 /* In a thread of the pool, which also encodes the response. */
-static void run_step(void *rpc)
+static void run_callback(void *rpc)
 {
     struct service_result result = {.code = SERVICE_OK}; /* the event loop goes on using its own */
     struct rpc *r = rpc;
-    rpc_step *step = r->execution.next;
+    rpc_callback *callback = r->execution.next;
 
     r->execution.next = NULL;
     r->execution.budget = budget_of(r);
@@ -83,11 +83,11 @@ static void run_step(void *rpc)
     stopwatch_set_for_thread(&r->stats.stopwatch);
     service_auth_vouch_for_thread(r->execution.users_version);
     if (!atomic_load(&r->execution.is_closed))
-        step(r);
+        callback(r);
     r->result = &r->api->scratch->result;
     bytes_clear(&r->fetched);
     if (r->execution.outgrows_pool || r->execution.wanted_bytes > 0)
-        r->execution.next = step;
+        r->execution.next = callback;
     else
         rpc_send(r);
     stopwatch_set_for_thread(NULL);
@@ -109,11 +109,11 @@ static void move_to_next_pool(struct rpc *r)
 
 static void run_next_in_loop(struct rpc *r)
 {
-    rpc_step *step = r->execution.next_in_loop;
+    rpc_callback *callback = r->execution.next_in_loop;
 
     r->execution.next_in_loop = NULL;
-    if (step != NULL && r->status == GRPC_OK)
-        step(r);
+    if (callback != NULL && r->status == GRPC_OK)
+        callback(r);
 }
 
 /* In the event loop. */
@@ -155,7 +155,7 @@ static void tick(struct rpc *r)
     take_back(r);
 }
 
-void rpc_offload(struct rpc *r, rpc_step *step)
+void rpc_offload(struct rpc *r, rpc_callback *callback)
 {
     static const struct rpc_wait for_pool = {.tick = tick};
 
@@ -165,32 +165,32 @@ void rpc_offload(struct rpc *r, rpc_step *step)
     r->execution.state = RPC_OFFLOADED;
     r->execution.wait = &for_pool;
     r->execution.when_sent = NULL;
-    r->execution.next = step;
-    r->execution.job = (struct job){.owner = r, .work = run_step, .done = take_back};
+    r->execution.next = callback;
+    r->execution.job = (struct job){.owner = r, .work = run_callback, .done = take_back};
     pool_add(&r->etcd->pools[r->execution.pool], &r->execution.job);
 }
 
-void rpc_offload_member_change(struct rpc *r, rpc_step *step)
+void rpc_offload_member_change(struct rpc *r, rpc_callback *callback)
 {
     r->execution.pool = RPC_POOL_MEMBERS;
-    rpc_offload(r, step);
+    rpc_offload(r, callback);
 }
 
-void rpc_offload_backup(struct rpc *r, rpc_step *step)
+void rpc_offload_backup(struct rpc *r, rpc_callback *callback)
 {
     r->execution.pool = RPC_POOL_BACKUPS;
-    rpc_offload(r, step);
+    rpc_offload(r, callback);
 }
 
-void rpc_offload_when_sent(struct rpc *r, rpc_step *step)
+void rpc_offload_when_sent(struct rpc *r, rpc_callback *callback)
 {
     CHECK(rpc_is_offloaded(r) || rpc_is_idle(r));
-    r->execution.next = step;
+    r->execution.next = callback;
     r->execution.when_sent = offload_next;
 }
 
-void rpc_continue_in_loop(struct rpc *r, rpc_step *step)
+void rpc_continue_in_loop(struct rpc *r, rpc_callback *callback)
 {
     CHECK(rpc_is_offloaded(r));
-    r->execution.next_in_loop = step;
+    r->execution.next_in_loop = callback;
 }

@@ -148,7 +148,7 @@ static void keep_address(struct rpc *r)
     r->caller.address = r->stats.address;
 }
 
-/* If a step is offloaded, offload.c closes the rpc once more when that has returned. */
+/* If a callback is offloaded, offload.c closes the rpc once more when that has returned. */
 void rpc_close(struct rpc *r)
 {
     const bool was_closed = atomic_exchange(&r->execution.is_closed, true);
@@ -340,7 +340,7 @@ static void end_wait_for_memory(void *rpc, enum memory_verdict verdict)
     rpc_advance(r);
 }
 
-void rpc_await_memory(struct rpc *r, uint64_t bytes, rpc_step *next)
+void rpc_await_memory(struct rpc *r, uint64_t bytes, rpc_callback *next)
 {
     const uint64_t until_ms = clock_now_ms() + (rpc_has_client(r) ? MEMORY_WAIT_MS : FORWARD_MEMORY_WAIT_MS);
 
@@ -493,7 +493,7 @@ static void end_with_input(struct rpc *r)
     end(r);
 }
 
-/* Sends the response of the last step, and does the next thing that an idle rpc can. Returns
+/* Sends the response of the last callback, and does the next thing that an idle rpc can. Returns
  * whether that was a request, after which there may be more to do. */
 static bool proceed(struct rpc *r)
 {
@@ -547,7 +547,7 @@ void rpc_advance(struct rpc *r)
 
     CHECK(loop_is_this_thread(r->api->loop));
     CHECK(r->execution.is_admitted || r->execution.state == RPC_WAITING || r->status != GRPC_OK);
-    /* In this order, since an offloaded step owns the status. Its request has come whole. */
+    /* In this order, since an offloaded callback owns the status. Its request has come whole. */
     if (is_receiving(r) && r->status == GRPC_OK)
         check_input(r);
     while (has_more && r->execution.state == RPC_IDLE && r->status == GRPC_OK)

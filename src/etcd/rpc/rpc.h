@@ -2,16 +2,15 @@
  * gateway, from another member that forwarded it, or from this member itself.
  *
  * The event loop decodes the requests of an RPC one at a time, and calls the method's handler for
- * each. A handler is a chain of functions, called "steps". Each step does one of three things, and
- * returns:
+ * each. A handler is a chain of callbacks. Each callback does one of three things, and returns:
  *
  *     it responds                 rpc_output.h
  *     it fails the RPC            rpc_fail.h, or a check in rpc_permissions.h or rpc_errors.h
- *     it names the next step      rpc_waits.h, offload.h
+ *     it names the next callback  rpc_waits.h, offload.h
  *
- * When a check returns false, the step must return. A step is "offloaded" if it runs in a pool
- * thread instead of the event loop (offload.h). Only offloaded steps may block. A step may begin
- * the response, and then offload the step that completes it.
+ * When a check returns false, the callback must return. A callback is "offloaded" if it runs in a
+ * pool thread instead of the event loop (offload.h). Only offloaded callbacks may block. A callback
+ * may begin the response, and then offload the callback that completes it.
  *
  * Large requests and responses share a memory budget (front/memory.h). An RPC's reservation in that
  * budget is called a "claim".
@@ -67,7 +66,7 @@ enum grpc_status {
 
 struct json_writer;
 struct rpc;
-typedef void rpc_step(struct rpc *r);
+typedef void rpc_callback(struct rpc *r);
 
 enum rpc_shape {
     RPC_UNARY,         /* one request, one response */
@@ -80,14 +79,14 @@ struct rpc_method {
     const char *grpc_path;
     const char *gateway_path; /* the path after /v3/, or NULL for a gRPC-only method */
     const struct pb_field *request, *response;
-    rpc_step *handle;
+    rpc_callback *handle;
     enum rpc_shape shape;
     /* The category of the method, such as read or write, for rate limits and metrics. If
      * may_wait_for_ever is set, /metrics reports the method as REQUEST_KIND_WAIT instead. */
     enum request_kind kind;
     /* Called instead of `handle` for a small write that exceeds a rate limit. It may still admit
      * the write, for example to release a lock. If NULL, such a write is rejected. */
-    rpc_step *handle_beyond_limit;
+    rpc_callback *handle_beyond_limit;
     bool needs_no_token; /* true if callable without logging in */
     /* True for lease renewals, which are exempt from rate limits so that users keep their locks. */
     bool is_renewal;
@@ -102,11 +101,11 @@ struct rpc_method {
     /* True if the call may wait indefinitely, as for a lock. The gateway ends such a call when the
      * client closes its side of the connection. A stopping server does not wait for such a call. */
     bool may_wait_for_ever;
-    /* The step that lets the requests on a stream run concurrently, as lease renewals do. It is
+    /* The callback that lets the requests on a stream run concurrently, as lease renewals do. It is
      * pipeline_add (pipeline.h) for such a method, and NULL for all others. pipeline_add starts a
      * separate RPC for each request, and `handle` runs in that RPC. Each request must have one
      * response, and be independent of the others. */
-    rpc_step *pipeline;
+    rpc_callback *pipeline;
 };
 
 /* A decoded request. Its views point into rpc.request_bytes. */
@@ -141,17 +140,17 @@ union rpc_request {
     struct etcd_revoke_permission_request revoke_permission;
 };
 
-/* Callbacks for a handler that keeps state beyond one step or request, such as the watches of a
- * stream. The event loop calls them, but never while a step is offloaded. All but `end` may be
+/* Hooks for a handler that keeps state between requests or waits, such as the watches of a stream.
+ * The event loop calls the hooks, but never while the RPC is offloaded. All but `end` may be
  * NULL. */
 struct rpc_hooks {
-    rpc_step *tick;    /* called a few times per second */
-    rpc_step *drained; /* called when the transport has taken all output */
+    rpc_callback *tick;    /* called a few times per second */
+    rpc_callback *drained; /* called when the transport has taken all output */
     /* Returns whether the RPC stays open although its client will send no more requests. */
     bool (*goes_on)(const struct rpc *r);
     bool (*is_full)(const struct rpc *r); /* returns true if the next request must wait */
     /* Called once, when the RPC ends. It must free the handler's state, r->kept. */
-    rpc_step *end;
+    rpc_callback *end;
 };
 
 /* The caller of an RPC. The transport fills in this struct. */
@@ -170,21 +169,21 @@ struct rpc_caller {
 };
 
 enum rpc_state {
-    RPC_IDLE,      /* a step is running, or the RPC waits for the client to send or read */
+    RPC_IDLE,      /* a callback is running, or the RPC waits for the client to send or read */
     RPC_WAITING,   /* waiting for a read or write, the leader, or the handler's own event */
-    RPC_OFFLOADED, /* a pool thread runs a step, and owns the "fields for handlers" below */
+    RPC_OFFLOADED, /* a pool thread runs a callback, and owns the "fields for handlers" below */
     RPC_ENDED      /* only the remaining output has to be sent */
 };
 
 /* Callbacks for one kind of wait, such as the wait for the leader's response. The module that
  * starts the wait supplies them. Both may be NULL. */
 struct rpc_wait {
-    rpc_step *tick;   /* called a few times per second */
-    rpc_step *cancel; /* called if the RPC ends during the wait, but never while it is offloaded */
+    rpc_callback *tick;   /* called a few times per second */
+    rpc_callback *cancel; /* called if the RPC ends during the wait, unless it is offloaded */
 };
 
-/* The thread pools for offloaded steps. A read starts in the short pool. If it needs too much work,
- * it restarts in the medium pool, and then in the long pool. */
+/* The thread pools for offloaded callbacks. A read starts in the short pool. If it needs too much
+ * work, it restarts in the medium pool, and then in the long pool. */
 enum rpc_pool { RPC_POOL_SHORT, RPC_POOL_MEDIUM, RPC_POOL_LONG, RPC_POOL_MEMBERS, RPC_POOL_BACKUPS };
 #define RPC_POOLS (RPC_POOL_BACKUPS + 1)
 
@@ -192,9 +191,9 @@ enum rpc_pool { RPC_POOL_SHORT, RPC_POOL_MEDIUM, RPC_POOL_LONG, RPC_POOL_MEMBERS
 struct rpc_execution {
     enum rpc_state state;
     const struct rpc_wait *wait;   /* the current wait, in RPC_WAITING and RPC_OFFLOADED */
-    rpc_step *next;                /* the step to run after the wait, or in the pool */
-    rpc_step *when_sent;           /* the step to run once the client has read the output */
-    rpc_step *next_in_loop;        /* the step to run after the offloaded step; usually NULL */
+    rpc_callback *next;            /* the callback to run after the wait, or in the pool */
+    rpc_callback *when_sent;       /* the callback to run once the client has read the output */
+    rpc_callback *next_in_loop;    /* runs after the offloaded callback; usually NULL */
     struct call *call;             /* the service call; NULL until the first read or write */
     struct inquiry *inquiry;       /* the inquiry that the RPC is waiting for, if any */
     struct password_job *hash_job; /* the password hash that the RPC is waiting for, if any */
@@ -207,15 +206,15 @@ struct rpc_execution {
      * second restart. */
     bool has_current_users;
     struct memory_claim claim;
-    rpc_step *with_memory; /* the step to run once `claim` is granted */
-    size_t wanted_bytes;   /* if not 0, the offloaded step reruns with a claim of this size */
-    size_t read_bytes;     /* output size to claim for the next attempt at a read */
-    size_t output_bytes;   /* measured size of the records that a write will return */
-    rpc_step *after_write; /* the step to run after a write that returns records */
+    rpc_callback *with_memory; /* the callback to run once `claim` is granted */
+    size_t wanted_bytes;       /* if not 0, the offloaded callback reruns with a claim of this size */
+    size_t read_bytes;         /* output size to claim for the next attempt at a read */
+    size_t output_bytes;       /* measured size of the records that a write will return */
+    rpc_callback *after_write; /* the callback to run after a write that returns records */
     struct job job;
-    enum rpc_pool pool;   /* the pool of the current or next offloaded step */
-    struct budget budget; /* the work limit for all reads of the offloaded step */
-    bool outgrows_pool;   /* true if the offloaded step must run again, in the next pool */
+    enum rpc_pool pool;   /* the pool of the current or next offloaded callback */
+    struct budget budget; /* the work limit for all reads of the offloaded callback */
+    bool outgrows_pool;   /* true if the offloaded callback must run again, in the next pool */
     LIST_ENTRY(rpc) link; /* link in the list of RPCs that have no client connection */
     uint64_t began_us;    /* when the current request began */
     size_t held_bytes;    /* the memory that this RPC adds to the total of all RPCs */
@@ -249,7 +248,7 @@ struct rpc_input {
 };
 
 /* The encoded responses. There are two buffers, so that the transport can send from one while an
- * offloaded step appends to the other. */
+ * offloaded callback appends to the other. */
 struct rpc_output {
     struct bytes queued;  /* new responses are appended to this buffer */
     struct bytes sending; /* the transport has taken the first `sent` bytes of this buffer */
@@ -281,9 +280,9 @@ struct rpc_forwarding {
     uint64_t sent_ms;            /* when the message was last sent */
     uint64_t repeat_ms;          /* delay from sent_ms until a read-only request is resent */
     uint64_t leader_seen_ms;     /* when `leader` was last known to be the leader */
-    /* The step that processes the leader's response (forward_consult_leader). NULL if the response
-     * goes straight to the client. */
-    rpc_step *after_consulting;
+    /* The callback that processes the leader's response (forward_consult_leader). NULL if the
+     * response goes straight to the client. */
+    rpc_callback *after_consulting;
     bool has_met_non_leader; /* true once a member has returned GRPC_NOT_LEADER for this request */
 };
 
@@ -297,12 +296,12 @@ struct rpc_lease_check {
     bool is_own;         /* true if the caller owns the lease */
     struct bytes owner;  /* the name of the lease's owner */
     struct bytes others; /* the lease IDs still to check, as uint64_t in descending order */
-    rpc_step *next;      /* the step to run when all leases of the request have passed */
+    rpc_callback *next;  /* the callback to run when all leases of the request have passed */
 };
 
 /* Data for the log and the metrics, reported when the RPC is closed (rpc_stats.h). */
 struct rpc_stats {
-    struct stopwatch stopwatch; /* while a step is offloaded, the pool thread owns this field */
+    struct stopwatch stopwatch; /* while a callback is offloaded, the pool thread owns this field */
     uint64_t bytes_in, bytes_out;
     /* The status under which the RPC is counted, even if the client disconnected before it was
      * sent. */
@@ -315,7 +314,7 @@ struct rpc_stats {
     bool is_part;
     struct exceeded_limit exceeded_limit; /* the user's rate limit that rejected the RPC */
     struct bytes unknown_path;
-    /* Storage for caller.address, in case the client disconnects while a step is offloaded. */
+    /* Storage for caller.address, in case the client disconnects while a callback is offloaded. */
     char address[sizeof "[]:65535" + ADDRESS_IP_MAX];
 };
 
@@ -330,13 +329,13 @@ struct rpc {
     union rpc_request request;
     struct bytes request_bytes;    /* the request in protobuf, as received */
     bool is_rewritten;             /* true if the handler has replaced the client's request */
-    struct service_result *result; /* the last wait's result; valid only in the following step */
+    struct service_result *result; /* the last wait's result; valid only in the next callback */
     struct etcd_header header;     /* the response header, as of the last wait */
     uint64_t read_index;           /* the log index that the last wait's read reflects */
     struct bytes txn_steps;        /* the operations of a store transaction (wire/txn.h) */
     struct bytes fetched;          /* the value or records that the last wait has read */
     struct bytes response;         /* the next response, in protobuf */
-    const struct rpc_hooks *hooks; /* the callbacks for `kept`, the handler's own state */
+    const struct rpc_hooks *hooks; /* the hooks for `kept`, the handler's own state */
     void *kept;
     /* GRPC_OK, or the failure whose message is in `error`. */
     enum grpc_status status;
@@ -371,8 +370,8 @@ static inline bool rpc_has_ended(const struct rpc *r)
     return r->execution.state == RPC_ENDED;
 }
 
-/* Attaches the handler's own state to the RPC, as r->kept, together with its callbacks. Call it at
- * most once for an RPC. */
+/* Attaches the handler's own state to the RPC, as r->kept, together with its hooks. Call it at most
+ * once for an RPC. */
 void rpc_keep(struct rpc *r, const struct rpc_hooks *hooks, void *state);
 /* Replaces the RPC's only request with `request`, which must be for the same method, and runs the
  * handler again. The new request may point into the old request and into r->fetched. */
@@ -384,8 +383,8 @@ void rpc_rewrite(struct rpc *r, const void *request);
 void rpc_mark_input(struct rpc *r);
 bool rpc_request_is_marked(const struct rpc *r); /* true if the current request is marked */
 /* Continues the RPC: passes its responses to the transport, and then handles its next request or
- * ends it. This happens automatically after a step or a callback in struct rpc_hooks. Call it after
- * sending responses or failing the RPC anywhere else. */
+ * ends it. This happens automatically after each callback of the handler, and after each hook
+ * (struct rpc_hooks). Call it after sending responses or failing the RPC anywhere else. */
 void rpc_advance(struct rpc *r);
 /* Returns a number that this process has not returned before. The sequence starts at a random
  * value. */

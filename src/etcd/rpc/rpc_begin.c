@@ -61,7 +61,7 @@ static void admit_or_refuse(struct rpc *r)
         rpc_refuse_unauthenticated(r);
 }
 
-static rpc_step begin_again;
+static rpc_callback begin_again;
 
 static void take_verdict(struct rpc *r, const struct new_request *request, enum admission admission)
 {

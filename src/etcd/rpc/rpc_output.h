@@ -1,5 +1,5 @@
 /* rpc_output.h -- queues a handler's responses in r->output until the transport (gRPC or the JSON
- * gateway) sends them. A "step" is one function of a handler (rpc.h). */
+ * gateway) sends them. */
 #ifndef ETCD_RPC_RPC_OUTPUT_H
 #define ETCD_RPC_RPC_OUTPUT_H
 
@@ -13,9 +13,9 @@
 
 /* Encodes r->header and `response` into r->response. `response` must be the response struct of the
  * RPC's method. If `response` is NULL, only the header is appended. r->response is sent when the
- * step returns, so a handler may append repeated fields after this call. */
+ * handler's current callback returns, so a handler may append repeated fields after this call. */
 void rpc_respond(struct rpc *r, const void *response);
-/* Sends r->response immediately, for a step that produces several responses. */
+/* Sends r->response immediately, for a callback that produces several responses. */
 void rpc_send(struct rpc *r);
 /* These send one large response in parts. rpc_can_send_parts returns whether that is possible: the
  * RPC must come from a client, and its method must have a single response. Pass the response's

@@ -18,7 +18,7 @@ static void abandon_hash(struct rpc *r)
 static const struct rpc_wait for_inquiry = {.cancel = abandon_inquiry};
 static const struct rpc_wait for_hash = {.cancel = abandon_hash};
 
-static void await(struct rpc *r, const struct rpc_wait *wait, rpc_step *next)
+static void await(struct rpc *r, const struct rpc_wait *wait, rpc_callback *next)
 {
     rpc_begin_wait(r, wait);
     rpc_switch_time(r, TIME_QUEUE);
@@ -27,7 +27,7 @@ static void await(struct rpc *r, const struct rpc_wait *wait, rpc_step *next)
 
 static void go_on(struct rpc *r, enum password_outcome outcome, const char *text)
 {
-    rpc_step *next = r->execution.next;
+    rpc_callback *next = r->execution.next;
 
     r->execution.next = NULL;
     rpc_switch_time(r, TIME_STORE);
@@ -56,7 +56,7 @@ static void on_hashed(void *rpc, enum password_outcome outcome, const char *hash
     go_on(rpc, outcome, hash);
 }
 
-bool rpc_inquire(struct rpc *r, const struct new_request *request, rpc_step *next)
+bool rpc_inquire(struct rpc *r, const struct new_request *request, rpc_callback *next)
 {
     if (r->execution.has_inquired)
         return false;
@@ -68,7 +68,7 @@ bool rpc_inquire(struct rpc *r, const struct new_request *request, rpc_step *nex
     return true;
 }
 
-void rpc_log_in(struct rpc *r, struct view name, struct view password, rpc_step *next)
+void rpc_log_in(struct rpc *r, struct view name, struct view password, rpc_callback *next)
 {
     const struct login login = {.name = name, .password = password, .ip = r->caller.ip};
 
@@ -76,7 +76,7 @@ void rpc_log_in(struct rpc *r, struct view name, struct view password, rpc_step 
     await(r, &for_inquiry, next);
 }
 
-void rpc_hash_password(struct rpc *r, struct view password, rpc_step *next)
+void rpc_hash_password(struct rpc *r, struct view password, rpc_callback *next)
 {
     r->execution.hash_job = password_hash(r->api->passwords, password, r->caller.ip, on_hashed, r);
     await(r, &for_hash, next);

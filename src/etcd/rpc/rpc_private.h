@@ -32,7 +32,7 @@ uint64_t rpc_forwarded_time_left(const struct rpc *r);
 
 /* Makes the RPC wait until it can reserve `bytes` in the memory budget that large requests share
  * (front/memory.h). Then calls `next`, unless it is NULL. Fails the RPC if the wait times out. */
-void rpc_await_memory(struct rpc *r, uint64_t bytes, rpc_step *next);
+void rpc_await_memory(struct rpc *r, uint64_t bytes, rpc_callback *next);
 /* Counts the RPC's time from now on under the category `use`, such as queueing or sending. The
  * categories show where a slow request has spent its time (base/stopwatch.h). */
 void rpc_switch_time(struct rpc *r, enum time_use use);

@@ -107,8 +107,8 @@ static void note_subject(struct ended_request *ended, const struct pb_field *mes
 
 /* ---- the end ---- */
 
-/* A client that goes away is no failure of the server, whatever status that gives a step which is
- * cut short. Every watch ends in this way. */
+/* A client that goes away is no failure of the server, whatever status that gives a callback which
+ * is cut short. Every watch ends in this way. */
 void rpc_stats_record_status(struct rpc *r)
 {
     if (atomic_load(&r->execution.is_closed))

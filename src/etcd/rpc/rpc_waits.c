@@ -43,7 +43,7 @@ static bool has_outdated_permissions(const struct rpc *r)
 static void on_call_ended(void *rpc)
 {
     struct rpc *r = rpc;
-    rpc_step *next = r->execution.next;
+    rpc_callback *next = r->execution.next;
 
     rpc_end_wait(r, &for_call);
     r->read_index = r->result->stamp.index;
@@ -66,7 +66,7 @@ static struct service_call *call_of(struct rpc *r)
     return r->execution.call->service;
 }
 
-static void await_call(struct rpc *r, rpc_step *next)
+static void await_call(struct rpc *r, rpc_callback *next)
 {
     rpc_begin_wait(r, &for_call);
     r->execution.next = next;
@@ -74,7 +74,7 @@ static void await_call(struct rpc *r, rpc_step *next)
     call_begin(r->execution.call);
 }
 
-static void await_read(struct rpc *r, enum service_consistency consistency, rpc_step *next)
+static void await_read(struct rpc *r, enum service_consistency consistency, rpc_callback *next)
 {
     r->execution.call_is_read = true;
     r->execution.call_is_linearizable = consistency == SERVICE_LINEARIZABLE;
@@ -83,34 +83,34 @@ static void await_read(struct rpc *r, enum service_consistency consistency, rpc_
 
 /* ---- for handlers ---- */
 
-void rpc_get(struct rpc *r, struct view key, enum service_consistency consistency, rpc_step *next)
+void rpc_get(struct rpc *r, struct view key, enum service_consistency consistency, rpc_callback *next)
 {
     calls_record_read(&r->api->calls);
     service_call_get(call_of(r), key, consistency);
     await_read(r, consistency, next);
 }
 
-void rpc_get_lease(struct rpc *r, uint64_t id, enum service_consistency consistency, rpc_step *next)
+void rpc_get_lease(struct rpc *r, uint64_t id, enum service_consistency consistency, rpc_callback *next)
 {
     calls_record_read(&r->api->calls);
     service_call_get_lease(call_of(r), id, consistency);
     await_read(r, consistency, next);
 }
 
-void rpc_barrier(struct rpc *r, enum service_consistency consistency, rpc_step *next)
+void rpc_barrier(struct rpc *r, enum service_consistency consistency, rpc_callback *next)
 {
     service_call_barrier(call_of(r), consistency);
     await_read(r, consistency, next);
 }
 
-void rpc_barrier_within(struct rpc *r, unsigned ms, rpc_step *next)
+void rpc_barrier_within(struct rpc *r, unsigned ms, rpc_callback *next)
 {
     service_call_barrier(call_of(r), SERVICE_LINEARIZABLE);
     service_call_limit(call_of(r), ms);
     await_read(r, SERVICE_LINEARIZABLE, next);
 }
 
-void rpc_write(struct rpc *r, const struct service_write *w, rpc_step *next)
+void rpc_write(struct rpc *r, const struct service_write *w, rpc_callback *next)
 {
     struct service_write write = *w;
 
@@ -123,7 +123,7 @@ void rpc_write(struct rpc *r, const struct service_write *w, rpc_step *next)
     await_call(r, next);
 }
 
-void rpc_write_steps(struct rpc *r, rpc_step *next)
+void rpc_write_steps(struct rpc *r, rpc_callback *next)
 {
     rpc_write(r, &(struct service_write){.op = SERVICE_TXN, .steps = bytes_view(&r->txn_steps)}, next);
 }

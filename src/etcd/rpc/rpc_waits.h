@@ -14,15 +14,15 @@
 #include "etcd/rpc/rpc.h"
 #include "server/service/service.h"
 
-void rpc_get(struct rpc *r, struct view key, enum service_consistency consistency, rpc_step *next);
-void rpc_get_lease(struct rpc *r, uint64_t id, enum service_consistency consistency, rpc_step *next);
+void rpc_get(struct rpc *r, struct view key, enum service_consistency consistency, rpc_callback *next);
+void rpc_get_lease(struct rpc *r, uint64_t id, enum service_consistency consistency, rpc_callback *next);
 /* Waits like a read, but reads no key. Afterwards the store is as current as `consistency`
  * requires. */
-void rpc_barrier(struct rpc *r, enum service_consistency consistency, rpc_step *next);
+void rpc_barrier(struct rpc *r, enum service_consistency consistency, rpc_callback *next);
 /* Waits like a linearizable rpc_barrier, but gives up after `ms` milliseconds. */
-void rpc_barrier_within(struct rpc *r, unsigned ms, rpc_step *next);
-void rpc_write(struct rpc *r, const struct service_write *w, rpc_step *next);
-void rpc_write_steps(struct rpc *r, rpc_step *next); /* writes the transaction in r->txn_steps */
+void rpc_barrier_within(struct rpc *r, unsigned ms, rpc_callback *next);
+void rpc_write(struct rpc *r, const struct service_write *w, rpc_callback *next);
+void rpc_write_steps(struct rpc *r, rpc_callback *next); /* writes the transaction in r->txn_steps */
 /* rpc_suspend makes the RPC wait for an event that the handler tracks itself, such as obtaining a
  * lock. The handler must have attached its state with rpc_keep, and may send responses during the
  * wait. After sending the final response or failing the RPC, the handler calls rpc_resume, which

@@ -143,7 +143,7 @@ static bool claim_largest_output(struct rpc *r)
     return memory_try_spare(&r->api->http->memory, &r->execution.claim, rpc_claim_bytes(r, 0) + size);
 }
 
-void rpc_write_with_output(struct rpc *r, rpc_step *next)
+void rpc_write_with_output(struct rpc *r, rpc_callback *next)
 {
     struct view key;
 

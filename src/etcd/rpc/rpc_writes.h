@@ -7,6 +7,6 @@
 /* Submits the transaction in r->txn_steps, and calls `next` with the result. It first reserves
  * memory in the shared budget (front/memory.h) for the records that the transaction will return. If
  * the memory is not granted, the RPC fails and nothing is written. */
-void rpc_write_with_output(struct rpc *r, rpc_step *next);
+void rpc_write_with_output(struct rpc *r, rpc_callback *next);
 
 #endif

@@ -58,10 +58,10 @@ struct rpc_transport {
      * r->response. */
     void (*encode)(struct rpc *r, struct bytes *out);
     /* Called when the RPC has output or has ended. The callback may close the RPC. */
-    rpc_step *wake;
+    rpc_callback *wake;
     /* Called to let the client send more input, once every request that has fully arrived has been
      * handled. NULL if all input arrives at once. */
-    rpc_step *request_input;
+    rpc_callback *request_input;
     bool has_json; /* true if the client reads JSON instead of protobuf */
 };
 
