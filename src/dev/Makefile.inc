@@ -11,8 +11,8 @@ raftd_SOURCES += \
 	src/dev/network.h \
 	src/dev/observer.c \
 	src/dev/observer.h \
-	src/dev/step.c \
-	src/dev/step.h
+	src/dev/raft_json.c \
+	src/dev/raft_json.h
 
 # The stories quote functions from the files of src/raft.
 lesson_files = \

@@ -47,22 +47,22 @@ static int send_file(struct mg_connection *c, const struct page_file *file)
     return status;
 }
 
-static int send_steps(struct lesson_server *s, struct mg_connection *c)
+static int send_updates(struct lesson_server *s, struct mg_connection *c)
 {
     struct observer *observer = s->children->observer;
     struct viewer *viewer = observer_add_viewer(observer);
-    struct bytes steps = {.limit = 0};
+    struct bytes updates = {.limit = 0};
 
     if (viewer == NULL)
         return send_text(c, 503, "the lesson is open in too many tabs: close one");
     const int status = send_head(c, 200, "application/x-ndjson");
 
-    while (!atomic_load(&s->is_stopping) && observer_read(observer, viewer, &steps)) {
-        if (mg_write(c, steps.data, steps.size) != (int)steps.size)
+    while (!atomic_load(&s->is_stopping) && observer_read(observer, viewer, &updates)) {
+        if (mg_write(c, updates.data, updates.size) != (int)updates.size)
             break;
         poll(NULL, 0, LESSON_SEND_MS);
     }
-    bytes_clear(&steps);
+    bytes_clear(&updates);
     observer_remove_viewer(observer, viewer);
     return status;
 }
@@ -82,7 +82,7 @@ static int run_command(const struct lesson_server *s, struct mg_connection *c)
     return send_text(c, err == 0 ? 200 : 409, text);
 }
 
-/* Other sites may link to the page. They may not read the steps, which also slows the links. */
+/* Other sites may link to the page. They may not read the updates, which also slows the links. */
 static int on_request(struct mg_connection *c)
 {
     const struct mg_request_info *r = mg_get_request_info(c);
@@ -103,7 +103,7 @@ static int on_request(struct mg_connection *c)
     if (!site_is_same(headers))
         return send_text(c, 403, "cross-origin requests are not allowed");
     if (is_get && strcmp(path, "/steps") == 0)
-        return send_steps(r->user_data, c);
+        return send_updates(r->user_data, c);
     if (strcmp(r->request_method, "POST") == 0 && strcmp(path, "/command") == 0)
         return run_command(r->user_data, c);
     return send_text(c, 404, "no such route: the lesson is at /");

@@ -1,5 +1,5 @@
 /* lesson_server.h -- the HTTP server for the lesson of raftd dev, a web page that animates Raft. It
- * listens on loopback, and serves the page's files, GET /steps (the cluster's events) and POST
+ * listens on loopback, and serves the page's files, GET /steps (the updates of observer.h) and POST
  * /command. It runs in the parent process, so no member has these routes. */
 #ifndef DEV_LESSON_SERVER_H
 #define DEV_LESSON_SERVER_H

@@ -1,7 +1,7 @@
 /* limits.h -- limits and tuning of raftd dev.
  *
  * The "lesson" is a web page that animates the cluster. A "viewer" is one open copy of that page. A
- * "step" is one event that is sent to the viewers, such as an input to a member's Raft core. */
+ * "update" is one event that is sent to the viewers, such as an input to a member's Raft core. */
 #ifndef DEV_LIMITS_H
 #define DEV_LIMITS_H
 
@@ -44,13 +44,13 @@
 #define LESSON_VIEWERS_MAX 4
 /* Number of HTTP server threads for the viewers and their commands. */
 #define LESSON_THREADS "16"
-/* Maximum bytes of steps that may wait to be sent to one viewer. A viewer that falls further behind
- * must reconnect. */
+/* Maximum bytes of updates that may wait to be sent to one viewer. A viewer that falls further
+ * behind must reconnect. */
 #define LESSON_BACKLOG_BYTES (8u << 20)
-/* Interval at which the new steps are sent to a viewer. */
+/* Interval at which the new updates are sent to a viewer. */
 #define LESSON_SEND_MS 40
-/* A step shows the terms of this many of a member's last log entries. It must match COLUMNS in
- * lesson/logs.js. */
+/* Number of entries at the end of a member's log whose terms an update contains. It must match
+ * COLUMNS in lesson/logs.js. */
 #define LESSON_LOG_ENTRIES 12
 /* While the lesson is open, each message between members is delayed by the election timeout divided
  * by this number. Messages are then slow enough to see, and a round trip is still shorter than the

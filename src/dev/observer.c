@@ -17,7 +17,7 @@
 #include "cmd/options/options.h"
 #include "dev/limits.h"
 #include "dev/network.h"
-#include "dev/step.h"
+#include "dev/raft_json.h"
 #include "net/dev_channel.h"
 #include "wire/limits.h"
 #include "wire/recording.h"
@@ -58,7 +58,7 @@ struct observer {
     uint64_t state[RAFT_STATE_MAX];
 };
 
-/* ---- steps ---- */
+/* ---- updates ---- */
 
 static json_t *name_of(unsigned member)
 {
@@ -76,7 +76,7 @@ static json_t *scene_of(const struct observer *o)
             continue;
         json_array_append_new(members,
                               json_pack("{so ss so*}", "name", name_of(i), "process", actions[m->last_action].process,
-                                        "state", m->core != NULL ? step_state(m->core) : NULL));
+                                        "state", m->core != NULL ? raft_json_state(m->core) : NULL));
         for (unsigned peer = i + 1; peer < DEV_MEMBERS_MAX; peer++)
             if (o->network.is_cut[i][peer])
                 json_array_append_new(cuts, json_sprintf("%c %c", 'a' + i, 'a' + peer));
@@ -85,24 +85,24 @@ static json_t *scene_of(const struct observer *o)
                      (json_int_t)(o->election_ms / LESSON_LATENCY_PART), "port", o->first_port);
 }
 
-/* Sends the step to `count` viewers, and frees it. The members' timers use the same clock. */
-static void send_step(struct viewer *viewers, unsigned count, json_t *step)
+/* Sends the update to `count` viewers, and frees it. The members' timers use the same clock. */
+static void send_update(struct viewer *viewers, unsigned count, json_t *update)
 {
-    json_object_set_new(step, "time", json_integer((json_int_t)clock_now_ms()));
-    char *text = json_dumps(step, JSON_COMPACT);
+    json_object_set_new(update, "time", json_integer((json_int_t)clock_now_ms()));
+    char *text = json_dumps(update, JSON_COMPACT);
 
     CHECK(text != NULL);
     for (unsigned i = 0; i < count; i++)
         if (viewers[i].is_used)
             bytes_printf(&viewers[i].backlog, "%s\n", text);
     free(text);
-    json_decref(step);
+    json_decref(update);
 }
 
-static void publish(struct observer *o, unsigned member, json_t *step)
+static void publish(struct observer *o, unsigned member, json_t *update)
 {
-    json_object_set_new(step, "member", name_of(member));
-    send_step(o->viewers, LESSON_VIEWERS_MAX, step);
+    json_object_set_new(update, "member", name_of(member));
+    send_update(o->viewers, LESSON_VIEWERS_MAX, update);
 }
 
 /* ---- packets ---- */
@@ -170,10 +170,10 @@ static bool take_block(struct observer *o, unsigned member)
             continue;
         return true;
     }
-    json_t *step = step_take(core, &o->decoded.input);
+    json_t *update = raft_json_apply(core, &o->decoded.input);
 
-    json_object_set_new(step, "input", json_integer((json_int_t)head.first));
-    publish(o, member, step);
+    json_object_set_new(update, "input", json_integer((json_int_t)head.first));
+    publish(o, member, update);
     return true;
 }
 
@@ -294,7 +294,7 @@ struct viewer *observer_add_viewer(struct observer *o)
     if (v != NULL) {
         *v = (struct viewer){.is_used = true, .backlog.limit = LESSON_BACKLOG_BYTES};
         o->viewer_count++;
-        send_step(v, 1, json_pack("{ss so}", "verb", "open", "scene", scene_of(o)));
+        send_update(v, 1, json_pack("{ss so}", "verb", "open", "scene", scene_of(o)));
     }
     pthread_mutex_unlock(&o->lock);
     return v;
@@ -304,7 +304,7 @@ bool observer_read(struct observer *o, struct viewer *v, struct bytes *out)
 {
     bytes_clear(out);
     pthread_mutex_lock(&o->lock);
-    send_step(v, 1, json_object());
+    send_update(v, 1, json_object());
     const bool is_complete = !v->backlog.overflow;
 
     *out = bytes_move(&v->backlog);

@@ -5,8 +5,8 @@
  * member's core. It also forwards the data between the members (network.h).
  *
  * The "lesson" is a web page that animates the cluster, and a "viewer" is one open copy of that
- * page. The thread sends the viewers a "step", a JSON object, for each input and for each struct
- * action. Any thread may call these functions. */
+ * page. The thread sends the viewers a JSON update for each input, and for each action such as a
+ * crash (struct action). Any thread may call these functions. */
 #ifndef DEV_OBSERVER_H
 #define DEV_OBSERVER_H
 
@@ -35,10 +35,10 @@ int observer_channel(const struct observer *o);
  * cuts or restores the link between the two members. */
 void observer_announce(const struct observer *o, struct action action);
 
-/* Adds a viewer, whose first step describes the cluster's current state. Returns NULL if there are
- * too many viewers. */
+/* Adds a viewer, whose first update describes the cluster's current state. Returns NULL if there
+ * are too many viewers. */
 struct viewer *observer_add_viewer(struct observer *o);
-/* Moves the viewer's new steps to *out, as JSON Lines. It adds a last line that contains only the
+/* Moves the viewer's new updates to *out, as JSON Lines. It adds a last line that contains only the
  * current time. Returns false if the viewer has fallen too far behind. */
 bool observer_read(struct observer *o, struct viewer *v, struct bytes *out);
 void observer_remove_viewer(struct observer *o, struct viewer *v);

@@ -584,8 +584,8 @@ bool service_follows(struct node *n)
 
 /* ---- for etcd's API: no other members, no leases, no read transactions ---- */
 
-void service_read_steps(struct node *n, uint64_t index, struct view steps, struct budget *budget, struct bytes *output,
-                        struct service_result *r)
+void service_read_txn(struct node *n, uint64_t index, struct view steps, struct budget *budget, struct bytes *output,
+                      struct service_result *r)
 {
     (void)n, (void)index, (void)steps, (void)budget, (void)output;
     r->code = SERVICE_BUSY;

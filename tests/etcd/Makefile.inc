@@ -28,7 +28,7 @@ check_PROGRAMS += tests/etcd/test_lock
 tests_etcd_test_lock_LDADD = $(etcd_test_libs)
 check_PROGRAMS += tests/etcd/test_long_reads
 tests_etcd_test_long_reads_LDADD = $(etcd_test_libs)
-tests_etcd_test_long_reads_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=service_read_steps
+tests_etcd_test_long_reads_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=service_read_txn
 check_PROGRAMS += tests/etcd/test_maintenance
 tests_etcd_test_maintenance_LDADD = $(etcd_test_libs)
 check_PROGRAMS += tests/etcd/test_message_json

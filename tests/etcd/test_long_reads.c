@@ -25,14 +25,14 @@ static atomic_uint long_reads; /* under way, in the pool without a limit of work
 static atomic_uint timed_out;  /* reads that have reached their deadline there */
 static atomic_bool has_end;
 
-/* The linker sends the calls of service_read_steps here (Makefile.inc). */
-typedef void read_steps(struct node *n, uint64_t index, struct view steps, struct budget *budget, struct bytes *output,
-                        struct service_result *r);
-read_steps real_read_steps __asm__("__real_service_read_steps");
-read_steps repeated_read_steps __asm__("__wrap_service_read_steps");
+/* The linker sends the calls of service_read_txn here (Makefile.inc). */
+typedef void read_txn(struct node *n, uint64_t index, struct view steps, struct budget *budget, struct bytes *output,
+                      struct service_result *r);
+read_txn real_read_txn __asm__("__real_service_read_txn");
+read_txn repeated_read_txn __asm__("__wrap_service_read_txn");
 
-void repeated_read_steps(struct node *n, uint64_t index, struct view steps, struct budget *budget, struct bytes *output,
-                         struct service_result *r)
+void repeated_read_txn(struct node *n, uint64_t index, struct view steps, struct budget *budget, struct bytes *output,
+                       struct service_result *r)
 {
     const bool is_endless = memmem(steps.data, steps.size, ENDLESS, strlen(ENDLESS)) != NULL;
     const unsigned is_long = budget->work_max == BUDGET_NO_LIMIT;
@@ -42,7 +42,7 @@ void repeated_read_steps(struct node *n, uint64_t index, struct view steps, stru
         if (is_long)
             usleep(1000);
         bytes_reset(output);
-        real_read_steps(n, index, steps, budget, output, r);
+        real_read_txn(n, index, steps, budget, output, r);
     } while (is_endless && r->code == SERVICE_OK && !has_end);
     if (clock_now_ms() >= budget->until_ms)
         timed_out++;

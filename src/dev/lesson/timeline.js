@@ -4,7 +4,7 @@
 /**
  * @typedef {{id: number, voter: boolean, match?: number, next?: number}} Peer
  *
- * @typedef {object} State The Raft core of one member (../step.c). Times are in milliseconds.
+ * @typedef {object} State The Raft core of one member (../raft_json.c). Times are in milliseconds.
  * @property {number} id
  * @property {'follower' | 'precandidate' | 'candidate' | 'leader'} role
  * @property {number} term

@@ -54,7 +54,7 @@ static void respond_to_write(struct rpc *r, rpc_callback *respond)
 static void read_range(struct rpc *r)
 {
     CHECK(rpc_is_offloaded(r));
-    if (!rpc_read_steps(r))
+    if (!rpc_read_txn(r))
         return;
     if (!kv_response_check_absent(r))
         return;
@@ -200,7 +200,7 @@ void kv_handle_put(struct rpc *r)
     }
     if (!kv_plan_put(r, q))
         return;
-    lease_permissions_require_for_steps(r, write_put);
+    lease_permissions_require_for_txn(r, write_put);
 }
 
 /* ---- DeleteRange ---- */
@@ -236,7 +236,7 @@ static void write_txn(struct rpc *r)
 static void read_txn_steps(struct rpc *r)
 {
     CHECK(rpc_is_offloaded(r));
-    if (!rpc_read_steps(r))
+    if (!rpc_read_txn(r))
         return;
     if (!kv_response_check_absent(r))
         return;
@@ -257,7 +257,7 @@ void kv_handle_txn(struct rpc *r)
     if (!kv_plan_txn(r, &r->request.txn, &needs))
         return;
     if (needs.writes)
-        lease_permissions_require_for_steps(r, write_txn);
+        lease_permissions_require_for_txn(r, write_txn);
     else
         rpc_barrier(r, needs.linearizable ? SERVICE_LINEARIZABLE : SERVICE_SERIALIZABLE, after_txn_barrier);
 }

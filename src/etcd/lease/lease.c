@@ -105,7 +105,7 @@ void lease_handle_grant(struct rpc *r)
     if (q->ID == NO_ID)
         q->ID = choose_id(r);
     build_grant_txn(r, q);
-    rpc_write_steps(r, after_grant);
+    rpc_write_txn(r, after_grant);
 }
 
 /* ---- LeaseRevoke ---- */
@@ -169,7 +169,7 @@ static void build_revoke_txn(struct rpc *r, uint64_t id, const char *owner)
 static void revoke_lease_of(struct rpc *r, const char *owner)
 {
     build_revoke_txn(r, (uint64_t)r->request.lease.ID, owner);
-    rpc_write_steps(r, after_revoke);
+    rpc_write_txn(r, after_revoke);
 }
 
 static void revoke_ownerless(struct rpc *r)
@@ -330,7 +330,7 @@ static bool append_leases(struct rpc *r, struct view records)
 static void list_leases(struct rpc *r)
 {
     CHECK(rpc_is_offloaded(r));
-    if (!rpc_read_steps(r))
+    if (!rpc_read_txn(r))
         return;
     if (append_leases(r, bytes_view(&r->fetched)))
         rpc_respond(r, NULL); /* adds the header */

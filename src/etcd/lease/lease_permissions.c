@@ -337,7 +337,7 @@ void lease_permissions_require_for_revocation(struct rpc *r, uint64_t id, rpc_ca
     require(r, id, after_stale_read_for_revocation, next);
 }
 
-void lease_permissions_require_for_steps(struct rpc *r, rpc_callback *next)
+void lease_permissions_require_for_txn(struct rpc *r, rpc_callback *next)
 {
     bytes_reset(&r->lease_check.others);
     if (!may_use_any_lease(r))

@@ -49,7 +49,7 @@ void lease_permissions_require_for_renewal(struct rpc *r, uint64_t id, rpc_callb
 void lease_permissions_require_for_revocation(struct rpc *r, uint64_t id, rpc_callback *next);
 /* Checks that the user may attach keys to the leases that a request names. These are the leases of
  * all puts in the request's transaction (r->txn_steps), in any of its branches. */
-void lease_permissions_require_for_steps(struct rpc *r, rpc_callback *next);
+void lease_permissions_require_for_txn(struct rpc *r, rpc_callback *next);
 
 /* Sets *may_use to whether the user may use the lease whose record is `lease`. It reads the store,
  * so call it in a pool thread (rpc/offload.h). If it returns false, the caller must return

@@ -207,7 +207,7 @@ struct rpc_execution {
     bool has_current_users;
     struct memory_claim claim;
     rpc_callback *with_memory; /* the callback to run once `claim` is granted */
-    size_t wanted_bytes;       /* if not 0, the offloaded callback reruns with a claim of this size */
+    size_t wanted_bytes;       /* if not 0, the size to claim before the callback reruns */
     size_t read_bytes;         /* output size to claim for the next attempt at a read */
     size_t output_bytes;       /* measured size of the records that a write will return */
     rpc_callback *after_write; /* the callback to run after a write that returns records */

@@ -45,8 +45,8 @@ static bool read_within_claim(struct rpc *r)
 
     bytes_clear(&r->fetched);
     r->fetched.limit = limit;
-    service_read_steps(r->api->node, r->read_index, bytes_view(&r->txn_steps), &r->execution.budget, &r->fetched,
-                       r->result);
+    service_read_txn(r->api->node, r->read_index, bytes_view(&r->txn_steps), &r->execution.budget, &r->fetched,
+                     r->result);
     r->fetched.limit = TXN_OUTPUT_MAX;
     if (r->result->code != SERVICE_OK || !r->result->applied.output_too_long || limit == TXN_OUTPUT_MAX)
         return true;
@@ -56,7 +56,7 @@ static bool read_within_claim(struct rpc *r)
     return false;
 }
 
-bool rpc_read_steps(struct rpc *r)
+bool rpc_read_txn(struct rpc *r)
 {
     begin_read(r);
     while (rpc_claim_response(r, r->execution.read_bytes))

@@ -17,13 +17,13 @@
  * thread pool and must move to a pool for longer reads. The current callback is then run again
  * later, from its start, so the callback must change nothing before its read. */
 /* Runs the read-only transaction in r->txn_steps, and puts the records it reads in r->fetched. */
-bool rpc_read_steps(struct rpc *r);
+bool rpc_read_txn(struct rpc *r);
 bool rpc_read_leased(struct rpc *r, uint64_t lease); /* puts the lease's keys in r->fetched */
 bool rpc_read_hash(struct rpc *r, uint64_t *hash);
 bool rpc_read_keys_hash(struct rpc *r, struct service_keys_hash *keys);
 /* These are for a callback that calls the service layer's read functions directly. Pass the result
  * of rpc_budget to the read as its work limit. Afterwards call rpc_check_read, which examines
- * r->result and returns false in the same cases as rpc_read_steps. r->response is preserved if the
+ * r->result and returns false in the same cases as rpc_read_txn. r->response is preserved if the
  * callback restarts in a pool for longer reads. */
 struct budget *rpc_budget(struct rpc *r);
 bool rpc_check_read(struct rpc *r);

@@ -123,7 +123,7 @@ void rpc_write(struct rpc *r, const struct service_write *w, rpc_callback *next)
     await_call(r, next);
 }
 
-void rpc_write_steps(struct rpc *r, rpc_callback *next)
+void rpc_write_txn(struct rpc *r, rpc_callback *next)
 {
     rpc_write(r, &(struct service_write){.op = SERVICE_TXN, .steps = bytes_view(&r->txn_steps)}, next);
 }

@@ -22,7 +22,7 @@ void rpc_barrier(struct rpc *r, enum service_consistency consistency, rpc_callba
 /* Waits like a linearizable rpc_barrier, but gives up after `ms` milliseconds. */
 void rpc_barrier_within(struct rpc *r, unsigned ms, rpc_callback *next);
 void rpc_write(struct rpc *r, const struct service_write *w, rpc_callback *next);
-void rpc_write_steps(struct rpc *r, rpc_callback *next); /* writes the transaction in r->txn_steps */
+void rpc_write_txn(struct rpc *r, rpc_callback *next); /* writes r->txn_steps */
 /* rpc_suspend makes the RPC wait for an event that the handler tracks itself, such as obtaining a
  * lock. The handler must have attached its state with rpc_keep, and may send responses during the
  * wait. After sending the final response or failing the RPC, the handler calls rpc_resume, which

@@ -50,9 +50,9 @@ static uint64_t largest_output(const struct rpc *r)
     return MIN(bytes, TXN_WRITE_OUTPUT_MAX);
 }
 
-static void write_steps(struct rpc *r)
+static void write_txn(struct rpc *r)
 {
-    rpc_write_steps(r, r->execution.after_write);
+    rpc_write_txn(r, r->execution.after_write);
 }
 
 static void claim_measured(struct rpc *r)
@@ -60,9 +60,9 @@ static void claim_measured(struct rpc *r)
     const size_t size = MIN(r->execution.output_bytes, TXN_WRITE_OUTPUT_MAX);
 
     if (rpc_claim_response(r, size))
-        write_steps(r);
+        write_txn(r);
     else
-        rpc_await_memory(r, rpc_claim_bytes(r, size), write_steps);
+        rpc_await_memory(r, rpc_claim_bytes(r, size), write_txn);
 }
 
 /* ---- measuring: an error only lowers the estimate, and the write reports its own errors ---- */
@@ -149,7 +149,7 @@ void rpc_write_with_output(struct rpc *r, rpc_callback *next)
 
     r->execution.after_write = next;
     if (claim_largest_output(r))
-        write_steps(r);
+        write_txn(r);
     else if (reads_one_current_key(r, &key) && !rpc_reads_are_cold(r))
         rpc_get(r, key, SERVICE_STALE, after_key_read);
     else

@@ -113,7 +113,7 @@ struct service_result {
     bool created; /* true if the key is new, or this call added the member */
     /* The record that was read; its revision is 0 if there is none. */
     struct record found;
-    /* The result of a write, or of a read-only transaction (service_read_steps). */
+    /* The result of a write, or of a read-only transaction (service_read_txn). */
     struct command_result applied;
     struct service_preview preview; /* set by a reconfiguration */
     enum service_conflict conflict; /* set by a reconfiguration */
@@ -209,7 +209,7 @@ void service_call_write(struct node *n, struct service_call *c, const struct ser
 void service_call_get(struct service_call *c, struct view key, enum service_consistency consistency);
 void service_call_get_lease(struct service_call *c, uint64_t id, enum service_consistency consistency);
 /* Sets up a barrier that waits as a single-key read does. After OK, the result has the store's
- * revision, and stamp.index is the index to pass to service_read_steps. */
+ * revision, and stamp.index is the index to pass to service_read_txn. */
 void service_call_barrier(struct service_call *c, enum service_consistency consistency);
 void service_call_scan_barrier(struct service_call *c, enum service_consistency consistency);
 /* Makes the call end within `ms` milliseconds, if that is less than SERVICE_DEADLINE_MS. Call it
@@ -247,13 +247,13 @@ void service_call_abandon(struct node *n, struct service_call *c);
  * read the store in one read transaction. They set the code, text, store_revision and compact
  * revision in *r. `budget` limits their work and time (base/budget.h). The code is TOO_LONG if the
  * budget is exhausted, or if `index` is not published within SERVICE_DEADLINE_MS of the request.
- * service_read_steps and service_read_leased also set r->applied, and append to *output
+ * service_read_txn and service_read_leased also set r->applied, and append to *output
  * (wire/txn_output.h). */
 /* Runs a read-only transaction. `steps` are its encoded operations (wire/txn.h), which must contain
  * no PUT and no DELETE. If the steps read only revisions that are already published, the function
  * does not wait, and the store revisions in its result may be older than `index`. */
-void service_read_steps(struct node *n, uint64_t index, struct view steps, struct budget *budget, struct bytes *output,
-                        struct service_result *r);
+void service_read_txn(struct node *n, uint64_t index, struct view steps, struct budget *budget, struct bytes *output,
+                      struct service_result *r);
 /* Reads the keys that are attached to `lease`, which is not 0, as one range without values. */
 void service_read_leased(struct node *n, uint64_t index, uint64_t lease, struct budget *budget, struct bytes *output,
                          struct service_result *r);

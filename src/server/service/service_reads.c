@@ -59,8 +59,8 @@ static struct read_need need_of_steps(raft_index index, struct view steps)
     return need;
 }
 
-void service_read_steps(struct node *n, uint64_t index, struct view steps, struct budget *budget, struct bytes *output,
-                        struct service_result *r)
+void service_read_txn(struct node *n, uint64_t index, struct view steps, struct budget *budget, struct bytes *output,
+                      struct service_result *r)
 {
     struct long_read l;
 

@@ -71,16 +71,16 @@ static const char *find_reason(const struct stall *stall)
     return NULL;
 }
 
-void stall_poll(struct shared *s, raft_time now, uint64_t store_steps)
+void stall_poll(struct shared *s, raft_time now, uint64_t store_progress)
 {
     struct stall *stall = &s->stall;
     const char *reason = NULL;
 
     stall->poll_at = now + STALL_POLL_MS;
     inspect_loop(s);
-    if (store_steps != stall->store_steps)
+    if (store_progress != stall->store_progress)
         stall->threads[STALL_APPLIER].has_moved = true;
-    stall->store_steps = store_steps;
+    stall->store_progress = store_progress;
     for (unsigned i = 0; i < STALL_THREADS; i++)
         count_poll(&stall->threads[i]);
 

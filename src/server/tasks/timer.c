@@ -16,8 +16,8 @@
 struct timer_job {
     struct task_context c;
     struct housekeeping plan;
-    struct entry *entry;  /* of the plan, from `work` to `done` */
-    uint64_t store_steps; /* likewise */
+    struct entry *entry;     /* of the plan, from `work` to `done` */
+    uint64_t store_progress; /* likewise */
 };
 
 static void timer_clear(void *job)
@@ -88,7 +88,7 @@ static void timer_work(void *job)
     struct timer_job *j = job;
 
     j->entry = housekeeping_entry(j->c.envelopes, &j->plan);
-    j->store_steps = kv_store_steps(j->c.kv);
+    j->store_progress = kv_store_progress(j->c.kv);
 }
 
 static void timer_done(struct shared *s, raft_time now, void *job)
@@ -96,7 +96,7 @@ static void timer_done(struct shared *s, raft_time now, void *job)
     struct timer_job *j = job;
 
     if (stall_poll_due(s) <= now)
-        stall_poll(s, now, j->store_steps);
+        stall_poll(s, now, j->store_progress);
     if (j->entry == NULL)
         return;
     housekeeping_propose(s, now, &j->plan, j->entry);

@@ -1,4 +1,4 @@
-#include "dev/step.h"
+#include "dev/raft_json.h"
 
 #include <sys/param.h>
 
@@ -51,7 +51,7 @@ static json_t *config_of(const struct raft *r)
     return members;
 }
 
-json_t *step_state(const struct raft *r)
+json_t *raft_json_state(const struct raft *r)
 {
     static const char *const roles[] = {"follower", "precandidate", "candidate", "leader"};
     const struct raft_status status = raft_status(r);
@@ -117,19 +117,19 @@ static json_t *take_events(struct raft *r)
     return events;
 }
 
-json_t *step_take(struct raft *r, const struct raft_input *in)
+json_t *raft_json_apply(struct raft *r, const struct raft_input *in)
 {
     static const char *const entry_types[] = {
         [RAFT_NOOP] = "no-op", [RAFT_COMMAND] = "command", [RAFT_CONFIG] = "configuration"};
     const raft_index last = raft_last_index(r);
-    json_t *step = json_object();
+    json_t *update = json_object();
 
-    set_string(step, "verb", replay_verbs[in->verb]);
+    set_string(update, "verb", replay_verbs[in->verb]);
     if (raft_repeat(r, in) && in->message != NULL)
-        json_object_set_new(step, "message", message_of(in->message));
+        json_object_set_new(update, "message", message_of(in->message));
     if (in->verb == RAFT_DO_PROPOSE && raft_last_index(r) > last)
-        set_string(step, "entry", entry_types[in->entry_type]);
-    json_object_set_new(step, "events", take_events(r));
-    json_object_set_new(step, "state", step_state(r));
-    return step;
+        set_string(update, "entry", entry_types[in->entry_type]);
+    json_object_set_new(update, "events", take_events(r));
+    json_object_set_new(update, "state", raft_json_state(r));
+    return update;
 }
