@@ -178,12 +178,12 @@ static void count_disk_faults(struct calls *all)
 
 /* ---- as a part of the event loop ---- */
 
-static void turn(void *calls)
+static void run_iteration(void *calls)
 {
     struct calls *all = calls;
     const uint64_t now_us = clock_now_us();
 
-    service_record_turn(all->node);
+    service_record_iteration(all->node);
     if (now_us >= all->due_us) {
         all->due_us = LOOP_NEVER;
         inspect_due(all, &all->open);
@@ -213,7 +213,7 @@ static void tick(void *calls)
 
 void calls_init(struct calls *all, struct node *node, struct loop *loop, struct service_result *result)
 {
-    static const struct loop_part part = {.turn = turn, .due_us = due_us, .flush = begin_all, .tick = tick};
+    static const struct loop_part part = {.run = run_iteration, .due_us = due_us, .flush = begin_all, .tick = tick};
 
     *all = (struct calls){.node = node, .loop = loop, .result = result, .due_us = LOOP_NEVER};
     service_stamp(node, &result->stamp);

@@ -22,7 +22,7 @@ static void sample_if_due(void *context)
 struct api_context *api_context_new(const struct api_options *o, struct node *node, struct users *users,
                                     struct http *http)
 {
-    static const struct loop_part sampling = {.turn = sample_if_due};
+    static const struct loop_part sampling = {.run = sample_if_due};
     struct api_context *api = xcalloc(1, sizeof *api);
 
     api->options = *o;

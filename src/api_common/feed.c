@@ -242,7 +242,7 @@ static struct history_position end_of(const struct changes *list)
 }
 
 /* Memory does not have all of the watch's next change. */
-static enum feed_result turn_to_store(struct feed *f, struct watch *w)
+static enum feed_result fall_back_to_store(struct feed *f, struct watch *w)
 {
     feed_release(f, w);
     return feed_await_batch(f, w) ? FEED_WAITING : FEED_COMPACTED;
@@ -280,13 +280,13 @@ static enum feed_result give_change(struct feed *f, struct watch *w, size_t next
 
     watch_move_to(w, place_of(change));
     if (w->wants_previous && change->lacks_previous && !BROKEN(WATCH_WITHOUT_PREVIOUS))
-        return turn_to_store(f, w);
+        return fall_back_to_store(f, w);
     if (change->value_at != 0) {
         if (has_lost_large_entry(f, w, change->record.revision) && feed_await_batch(f, w))
             return FEED_WAITING;
         e = feed_load_entry(f, w, change->record.revision);
         if (e == NULL)
-            return turn_to_store(f, w);
+            return fall_back_to_store(f, w);
         if (e->size > f->limits.batch_bytes)
             w->large_entry = change->record.revision;
         changes_find_value(change, e);
@@ -334,7 +334,7 @@ enum feed_result feed_next(struct feed *f, struct watch *w, struct key_change *o
     if (w->prefers_store && feed_await_batch(f, w))
         return FEED_WAITING;
     if (!feed_load_changes(f, w->index))
-        return turn_to_store(f, w);
+        return fall_back_to_store(f, w);
     if (w->list != f->changes->first) {
         w->list = f->changes->first;
         w->offset = 0;

@@ -172,7 +172,7 @@ static void hand_over(struct feed *f, const struct catch_up_batch *e, const stru
         wake(f, w);
         return;
     }
-    /* It has nothing to send, so it needs no turn before the next catch-up batch. */
+    /* It has nothing to send, so it needs no time slice before the next catch-up batch. */
     TAILQ_REMOVE(&f->waiting, w, waiting);
     TAILQ_INSERT_TAIL(&f->waiting, w, waiting);
 }

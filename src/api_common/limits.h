@@ -27,7 +27,7 @@
 
 /* Base time limit for serving watches in one iteration of the event loop. The full limit also
  * includes WATCHES_EVENT_US for each socket event. */
-#define WATCHES_TURN_US 200
+#define WATCHES_ITERATION_US 200
 /* Additional time for watches, for each socket event in the previous iteration. The addition lets
  * watches keep up with many writers. */
 #define WATCHES_EVENT_US 20

@@ -2,7 +2,7 @@
  * graphs.
  *
  * Only the event loop uses the samples. Sampling needs no timer, because the member already wakes
- * the event loop regularly to check that the loop is running (service_record_turn). */
+ * the event loop regularly to check that the loop is running (service_record_iteration). */
 #ifndef API_COMMON_SAMPLES_H
 #define API_COMMON_SAMPLES_H
 

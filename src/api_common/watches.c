@@ -111,10 +111,10 @@ static void trim_heap(struct watches *all)
     (void)malloc_trim(0);
 }
 
-static void turn(void *watches)
+static void run_iteration(void *watches)
 {
     struct watches *all = watches;
-    const uint64_t allowed_us = WATCHES_TURN_US + (uint64_t)WATCHES_EVENT_US * all->loop->event_count;
+    const uint64_t allowed_us = WATCHES_ITERATION_US + (uint64_t)WATCHES_EVENT_US * all->loop->event_count;
 
     pool_serve(&all->pool);
     if (all->feed.count == 0) {
@@ -163,7 +163,7 @@ static void stop(void *watches)
 
 void watches_init(struct watches *all, struct node *node, struct loop *loop)
 {
-    static const struct loop_part part = {.turn = turn, .due_us = due_us, .tick = tick, .stop = stop};
+    static const struct loop_part part = {.run = run_iteration, .due_us = due_us, .tick = tick, .stop = stop};
 
     all->node = node;
     all->loop = loop;

@@ -164,7 +164,7 @@ void inquiry_abandon(struct inquiry *inquiry)
 
 /* ---- as a part of the event loop ---- */
 
-static void turn(void *inquiries)
+static void run_iteration(void *inquiries)
 {
     struct inquiries *all = inquiries;
 
@@ -184,7 +184,7 @@ static uint64_t due_us(const void *inquiries)
 struct inquiries *inquiries_new(struct loop *loop, struct users *users, struct passwords *passwords,
                                 inquiry_round *round, void *context)
 {
-    static const struct loop_part part = {.turn = turn, .due_us = due_us};
+    static const struct loop_part part = {.run = run_iteration, .due_us = due_us};
     struct inquiries *all = xcalloc(1, sizeof *all);
 
     all->loop = loop;

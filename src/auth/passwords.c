@@ -399,7 +399,7 @@ static void tell_owners(struct passwords *all)
 
 /* ---- as a part of the event loop ---- */
 
-static void turn(void *passwords)
+static void run_iteration(void *passwords)
 {
     struct passwords *all = passwords;
 
@@ -461,7 +461,7 @@ static void stop(void *passwords)
 
 struct passwords *passwords_new(struct loop *loop, struct users *users)
 {
-    static const struct loop_part part = {.turn = turn, .due_us = due_us, .tick = tick, .stop = stop};
+    static const struct loop_part part = {.run = run_iteration, .due_us = due_us, .tick = tick, .stop = stop};
     const long threads = MAX(1, MIN(sysconf(_SC_NPROCESSORS_ONLN) / 2, PASSWORD_THREADS_MAX));
     struct passwords *all = xcalloc(1, sizeof *all);
 

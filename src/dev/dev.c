@@ -41,14 +41,14 @@ static void print_help(const struct children *all, const struct lesson_server *l
 /* civetweb ignores SIGPIPE, so a closed output only causes an error. */
 static void converse(struct children *all, const struct lesson_server *lesson)
 {
-    for (uint64_t turn = 0; !atomic_load(&quits) && !ferror(stdout); turn++) {
+    for (uint64_t polls = 0; !atomic_load(&quits) && !ferror(stdout); polls++) {
         char line[DEV_LINE_MAX];
         struct dev_result result;
 
         children_show_logs(all);
-        if (turn == DEV_HELP_TURN)
+        if (polls == DEV_HELP_AFTER_POLLS)
             print_help(all, lesson);
-        if (poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLIN}, 1, DEV_TURN_MS) <= 0)
+        if (poll(&(struct pollfd){.fd = STDIN_FILENO, .events = POLLIN}, 1, DEV_LOG_POLL_MS) <= 0)
             continue;
         if (fgets(line, sizeof line, stdin) == NULL || strcmp(line, "quit\n") == 0)
             break;

@@ -20,13 +20,13 @@
 /* Maximum number of checks for a starting member's port. */
 #define DEV_LISTEN_POLLS_MAX 1000
 /* Interval at which the members' logs are checked for new lines. */
-#define DEV_TURN_MS 50
+#define DEV_LOG_POLL_MS 50
 /* The help is printed after this many checks of the logs, so that it appears below the members'
  * startup messages. */
-#define DEV_HELP_TURN 30
+#define DEV_HELP_AFTER_POLLS 30
 /* Members report the inputs of their Raft cores to raftd dev (net/dev_channel.h). This is the
  * maximum number of reports that raftd dev reads before it resumes copying data between members. */
-#define DEV_PACKETS_A_TURN 64
+#define DEV_REPORTS_AT_ONCE_MAX 64
 /* Maximum bytes of a command from the prompt or the lesson, including the NUL. */
 #define DEV_LINE_MAX 200
 

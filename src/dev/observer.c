@@ -210,7 +210,7 @@ static bool take_packets(struct observer *o)
     struct dev_packet packet;
     int err = 0;
 
-    for (unsigned i = 0; i < DEV_PACKETS_A_TURN && err == 0; i++) {
+    for (unsigned i = 0; i < DEV_REPORTS_AT_ONCE_MAX && err == 0; i++) {
         err = dev_channel_receive(o->reading_end, &packet, &o->payload);
         if (err == 0)
             take_packet(o, &packet);

@@ -12,7 +12,7 @@
 #include "etcd/rpc/transport.h"
 #include "front/loop.h"
 
-static void turn(void *etcd)
+static void run_iteration(void *etcd)
 {
     struct etcd *e = etcd;
 
@@ -63,7 +63,7 @@ static void tick(void *etcd)
     internal_requests_tick(&e->internal_requests);
     while (r != NULL) {
         /* The tick may close the rpc, and with a part of a pipeline also the next ones. Those have
-         * ended, and keep their memory and their link for this turn. */
+         * ended, and keep their memory and their link for this iteration. */
         struct rpc *next = LIST_NEXT(r, execution.link);
 
         (void)rpc_tick(r);
@@ -107,7 +107,8 @@ static void define_request_types(struct etcd *e)
 
 struct etcd *etcd_new(struct api_context *api)
 {
-    static const struct loop_part part = {.turn = turn, .due_us = due_us, .flush = flush, .tick = tick, .stop = stop};
+    static const struct loop_part part = {
+        .run = run_iteration, .due_us = due_us, .flush = flush, .tick = tick, .stop = stop};
     struct etcd *e = xcalloc(1, sizeof *e);
 
     e->api = api;

@@ -191,21 +191,22 @@ _Static_assert(FORWARD_DEPOSED_MS < FORWARD_DEADLINE_MS, "a write learns of a ne
 #define WATCH_PARTIAL_BYTES_MAX (8u << 20)
 
 /* Maximum number of revisions that a watch processes in one time slice. A watch works in time
- * slices (TURN in these names), and the event loop serves other clients between them. Skipping a
- * series of changes to unwatched keys counts as one revision. */
-#define WATCH_TURN_STEPS_MAX 64u
+ * slices, and the event loop serves other clients between them. Skipping a series of changes to
+ * unwatched keys counts as one revision. */
+#define WATCH_SLICE_REVISIONS_MAX 64u
 /* Maximum number of changed keys that a watch processes in one time slice, within a large
  * revision. */
-#define WATCH_TURN_CHANGES_MAX 4096u
+#define WATCH_SLICE_CHANGES_MAX 4096u
 /* Maximum output of a watch in one time slice, while memory is plentiful. */
-#define WATCH_LONG_TURN_BYTES (1u << 20)
+#define WATCH_LONG_SLICE_BYTES (1u << 20)
 /* Maximum output of a watch in one time slice, while memory is scarce. It is lower because the
  * output of two time slices stays in memory if a client stops reading. */
-#define WATCH_SHORT_TURN_BYTES RPC_UNSENT_MAX_BYTES
+#define WATCH_SHORT_SLICE_BYTES RPC_UNSENT_MAX_BYTES
 /* Memory counts as scarce for watches once all RPCs together hold this many bytes. */
 #define WATCH_AMPLE_HELD_BYTES (8u << 20)
 
-_Static_assert(WATCH_AMPLE_HELD_BYTES < RPC_OVER_BUDGET_INPUT_BYTES, "turns get short before requests are refused");
+_Static_assert(WATCH_AMPLE_HELD_BYTES < RPC_OVER_BUDGET_INPUT_BYTES,
+               "time slices get short before requests are refused");
 
 /* ---- leases, locks and elections ---- */
 
@@ -231,7 +232,7 @@ _Static_assert(WATCH_AMPLE_HELD_BYTES < RPC_OVER_BUDGET_INPUT_BYTES, "turns get 
  * renewed. */
 #define LOCK_WITHDRAWAL_RETRY_LIMIT_MS 60000
 /* Maximum number of internal requests that the event loop handles in one iteration. */
-#define TURN_INTERNAL_REQUESTS_MAX 256
+#define INTERNAL_REQUESTS_AT_ONCE_MAX 256
 
 _Static_assert(1000 * LEASE_TTL_MIN_S >= RECORD_TTL_MIN_MS, "a lease has a valid TTL");
 _Static_assert(FORWARD_DEADLINE_MS < INTERNAL_REQUEST_RETRY_LIMIT_MS,

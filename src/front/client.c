@@ -59,7 +59,7 @@ static void on_event(void *client, uint32_t events)
     struct client *c = client;
 
     if (c->state == CLIENT_CLOSED || c->state == CLIENT_FREED)
-        return; /* an earlier event of this turn has closed it */
+        return; /* an earlier event of this iteration has closed it */
     if (c->state == CLIENT_LENT) {
         stream_record_events(c->stream, events);
         return;
@@ -321,5 +321,5 @@ void client_advance(struct client *c)
     for (unsigned step = 0; step < LOOP_CLIENT_STEPS_MAX; step++)
         if (!go_on(c))
             return;
-    (void)loop_poll(c->loop, c->socket.fd, &c->source); /* it goes on in the next turn */
+    (void)loop_poll(c->loop, c->socket.fd, &c->source); /* it goes on in the next iteration */
 }

@@ -327,7 +327,7 @@ bool http2_advance(struct client *c)
     if (!client_flush(c))
         return true; /* an event will tell of room */
     if (c->socket.may_read || nghttp2_session_want_write(h->session))
-        return loop_poll(c->loop, c->socket.fd, &c->source); /* it goes on in the next turn */
+        return loop_poll(c->loop, c->socket.fd, &c->source); /* it goes on in the next iteration */
     if (h->is_going_away && !http2_has_streams(c))
         return false;
     return nghttp2_session_want_read(h->session);

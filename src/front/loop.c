@@ -89,8 +89,8 @@ static void on_timer(void *loop, uint32_t events)
 }
 
 /* Has the timer end the next wait at that time or earlier. It is never set later: a system call for
- * each wait would cost more than a turn without work, above all in a virtual machine. False: the
- * time has come. */
+ * each wait would cost more than an iteration without work, above all in a virtual machine. False:
+ * the time has come. */
 static bool set_timer(struct loop *l, uint64_t at_us)
 {
     struct itimerspec setting = {.it_interval = {0, 0}};
@@ -127,14 +127,14 @@ static void wait_for_events(struct loop *l, struct epoll_event events[LOOP_EVENT
     l->event_count = count > 0 ? (unsigned)count : 0;
 }
 
-/* ---- a turn ---- */
+/* ---- an iteration ---- */
 
 static void run_parts(struct loop *l)
 {
     pushers_take_back(l->pushers);
     for (unsigned i = 0; i < l->part_count; i++)
-        if (l->parts[i].hooks->turn != NULL)
-            l->parts[i].hooks->turn(l->parts[i].state);
+        if (l->parts[i].hooks->run != NULL)
+            l->parts[i].hooks->run(l->parts[i].state);
 }
 
 /* While events keep coming, they may bring more requests that can share a batch. */
@@ -157,7 +157,7 @@ static void tick(struct loop *l)
     clients_tick(l->clients);
 }
 
-static void turn(struct loop *l)
+static void run_iteration(struct loop *l)
 {
     struct epoll_event events[LOOP_EVENTS_MAX];
 
@@ -189,7 +189,7 @@ static void *run(void *loop)
         l->notified = notifier_read(l->notifier);
         if (atomic_load(&l->stopping))
             break;
-        turn(l);
+        run_iteration(l);
     }
     pushers_stop(l->pushers);
     clients_close_all(l->clients);

@@ -25,7 +25,7 @@
 /* The callbacks of a module whose work in the event loop does not come from a client socket. Each
  * may be NULL. */
 struct loop_part {
-    void (*turn)(void *state); /* called at the beginning of each iteration */
+    void (*run)(void *state); /* called at the beginning of each iteration */
     /* Called before each wait. Returns the clock_now_us time by which the next iteration of the
      * loop must begin. */
     uint64_t (*due_us)(const void *state);

@@ -250,7 +250,7 @@ static void on_event(void *relay, uint32_t events)
     struct relay *r = relay;
 
     if (r->fd < 0)
-        return; /* an earlier event of this turn has ended it */
+        return; /* an earlier event of this iteration has ended it */
     if ((events & ~(uint32_t)EPOLLOUT) != 0)
         r->may_read = true;
     client_advance(r->client);

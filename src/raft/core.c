@@ -43,14 +43,14 @@ static bool has_earlier_turn(const struct raft *r, const struct raft_member *m, 
 }
 
 /* The voters start elections one after another, so that they do not split the votes. */
-void timer_in_turn(struct raft *r, raft_time first, raft_id loser)
+void timer_stagger(struct raft *r, raft_time first, raft_id loser)
 {
     const struct raft_config *c = config_in_force(r);
     raft_time at = first;
 
     for (unsigned i = 0; i < c->count; i++)
         if (has_earlier_turn(r, &c->members[i], loser))
-            at += 1 + r->election_ms / RAFT_TURN_PART;
+            at += 1 + r->election_ms / RAFT_STAGGER_PART;
     r->election_at = min(r->election_at, at);
 }
 

@@ -332,7 +332,7 @@ bool log_reserve_term(struct raft *r, raft_term term);
  * The first voter starts at the time `first`. Call it when the leader's process has exited, or when
  * a candidate cannot win. `loser` is a voter that has just failed to win, or 0. That voter is left
  * out of the order. */
-void timer_in_turn(struct raft *r, raft_time first, raft_id loser);
+void timer_stagger(struct raft *r, raft_time first, raft_id loser);
 void timer_reset(struct raft *r); /* restarts the election timer with a new random timeout */
 
 /* disk.c */

@@ -169,7 +169,7 @@ static void asked_for_prevote(struct raft *r, const struct raft_message *m)
         /* There is no leader, and the candidate's log is behind this member's, so the turn to start
          * an election passes to the next voter. */
         if (r->role == RAFT_FOLLOWER)
-            timer_in_turn(r, r->now, m->from);
+            timer_stagger(r, r->now, m->from);
         return;
     }
     respond(r, m, true);
@@ -256,7 +256,7 @@ void election_handle_response(struct raft *r, const struct raft_message *m)
         /* The vote may be split. Unless another candidate announces its victory soon, assume that
          * none has won, and retry early. */
         if (r->role == RAFT_CANDIDATE && !may_win(r))
-            timer_in_turn(r, r->now + r->election_ms / RAFT_TURN_PART, 0);
+            timer_stagger(r, r->now + r->election_ms / RAFT_STAGGER_PART, 0);
         return;
     }
     if (m->term != term_asked_for(r))

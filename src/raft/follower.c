@@ -307,7 +307,7 @@ void raft_link_lost(struct raft *r, raft_time now, raft_id peer)
     if (r->role != RAFT_FOLLOWER || peer == 0 || r->leader != peer)
         return;
     r->heard = r->now - min(r->now, r->election_ms); /* so that leader_is_alive is false */
-    timer_in_turn(r, r->now + 1, 0);
+    timer_stagger(r, r->now + 1, 0);
 }
 
 /* ---- leadership transfer [thesis 3.10] ---- */

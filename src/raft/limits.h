@@ -74,9 +74,9 @@ _Static_assert(RAFT_KEEP_TAIL <= RAFT_KEEP_BEHIND_MAX, "a slow peer is kept no l
  * while it was receiving a snapshot. */
 #define RAFT_SNAPSHOT_TIMEOUTS 100
 
-/* Number of turns into which the election timeout is divided. After the leader's process has
- * exited, the voters start elections one turn apart, so that they do not split the vote. */
-#define RAFT_TURN_PART 20
+/* After the leader's process has exited, the voters start elections one after another, so that they
+ * do not split the vote. The interval is the election timeout divided by this number. */
+#define RAFT_STAGGER_PART 20
 
 /* ---- the core's state ---- */
 

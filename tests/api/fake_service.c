@@ -433,7 +433,7 @@ void service_record_response(struct node *n, uint64_t store_revision)
     (void)store_revision;
 }
 
-void service_record_turn(struct node *n)
+void service_record_iteration(struct node *n)
 {
     (void)n;
 }

@@ -219,7 +219,7 @@ START_TEST(an_event_loop_that_makes_no_turn_is_a_stall)
     member_open(&m, 1, 1, CLOSED_PORT);
     run_all(&m);
     for (unsigned i = 0; i < 2 * STALL_MS / STALL_POLL_MS; i++) {
-        m.s.stall.loop_has_turned = true;
+        m.s.stall.loop_has_run = true;
         m.s.requests.finished = 0;
         let_timer_look(1);
         ck_assert_uint_eq(m.s.requests.finished, 1u << REQUEST_NOTIFIER); /* an idle one is woken */

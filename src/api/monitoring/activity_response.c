@@ -241,7 +241,7 @@ static void begin_job(struct activity_responder *r)
 
 /* ---- as a part of the event loop ---- */
 
-static void turn(void *responder)
+static void run_iteration(void *responder)
 {
     struct activity_responder *r = responder;
 
@@ -259,7 +259,7 @@ static void stop(void *responder)
 
 struct activity_responder *activity_responder_new(struct api_context *api)
 {
-    static const struct loop_part part = {.turn = turn, .stop = stop};
+    static const struct loop_part part = {.run = run_iteration, .stop = stop};
     struct activity_responder *r = xcalloc(1, sizeof *r);
 
     r->api = api;

@@ -58,7 +58,7 @@ static enum key_watch_result take_change(struct key_watch *w, const struct key_c
 enum key_watch_result key_watch_next(struct key_watch *w, struct record *out)
 {
     CHECK(w->is_open);
-    for (unsigned steps = 0; steps < WATCH_TURN_STEPS_MAX; steps++) {
+    for (unsigned steps = 0; steps < WATCH_SLICE_REVISIONS_MAX; steps++) {
         struct key_change change;
 
         switch (feed_next(&w->watches->feed, &w->in_feed, &change)) {

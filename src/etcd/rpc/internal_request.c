@@ -174,7 +174,7 @@ bool internal_requests_need_tick(const struct internal_requests *all)
 
 void internal_requests_serve(struct internal_requests *all)
 {
-    for (unsigned count = 0; count < TURN_INTERNAL_REQUESTS_MAX && internal_requests_are_due(all); count++) {
+    for (unsigned count = 0; count < INTERNAL_REQUESTS_AT_ONCE_MAX && internal_requests_are_due(all); count++) {
         struct internal_request *e = TAILQ_FIRST(&all->by_state[INTERNAL_REQUEST_DUE]);
 
         if (e->rpc == NULL)

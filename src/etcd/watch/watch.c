@@ -25,7 +25,7 @@
 /* ---- the hooks of the rpc ---- */
 
 /* The feed makes a watch due when a change for it comes, but knows neither of these reasons. */
-static bool needs_a_turn(const struct range_watch *w)
+static bool needs_a_slice(const struct range_watch *w)
 {
     if (!w->is_queued && w->stream->rpc->api->loop->now_ms >= w->notify_at_ms)
         return true;
@@ -37,7 +37,7 @@ static void wake_watches(struct rpc *r)
     struct watch_stream *s = r->kept;
 
     for (struct range_watch *w = TAILQ_FIRST(&s->watches); w != NULL; w = TAILQ_NEXT(w, link))
-        if (needs_a_turn(w))
+        if (needs_a_slice(w))
             feed_make_due(watch_stream_feed(s), &w->in_feed);
     watch_stream_wake_next(s); /* it may have waited for memory */
 }
@@ -205,7 +205,7 @@ static void respond_with_progress(struct watch_stream *s)
     while (feed_has_more)
         feed_has_more = feed_advance(feed);
 
-    /* A turn may free its watch. */
+    /* A time slice may free its watch. */
     w = TAILQ_FIRST(&s->watches);
     while (w != NULL) {
         struct range_watch *next = TAILQ_NEXT(w, link);

@@ -1,4 +1,4 @@
-/* The events of a turn are collected in the buffer r->response, and sent as one message. A
+/* The events of a time slice are collected in the buffer r->response, and sent as one message. A
  * revision that does not fit there is left to watch_large.c. */
 #include "etcd/watch/watch_events.h"
 
@@ -53,25 +53,25 @@ void watch_events_cancel_as_compacted(struct range_watch *w)
     cancel_with_compact_revision(w, view_of(NULL, 0));
 }
 
-/* ---- turns ---- */
+/* ---- time slices ---- */
 
-struct turn {
+struct slice {
     enum feed_result last_result;
     unsigned steps, changes;
     size_t whole_bytes; /* of the response, up to the end of its last revision */
     bool is_overfull;   /* the open revision has an event that does not fit */
 };
 
-static bool turn_is_over(const struct range_watch *w, const struct turn *t)
+static bool slice_is_over(const struct range_watch *w, const struct slice *t)
 {
     if (t->last_result == FEED_IDLE || t->last_result == FEED_WAITING || t->last_result == FEED_COMPACTED)
         return true;
     if (w->in_feed.open == 0)
-        return t->steps >= WATCH_TURN_STEPS_MAX || w->stream->rpc->response.size >= RPC_UNSENT_MAX_BYTES;
-    return t->steps >= WATCH_TURN_STEPS_MAX || t->changes >= WATCH_TURN_CHANGES_MAX || t->is_overfull;
+        return t->steps >= WATCH_SLICE_REVISIONS_MAX || w->stream->rpc->response.size >= RPC_UNSENT_MAX_BYTES;
+    return t->steps >= WATCH_SLICE_REVISIONS_MAX || t->changes >= WATCH_SLICE_CHANGES_MAX || t->is_overfull;
 }
 
-static void gather_event(struct range_watch *w, const struct key_change *change, struct turn *t)
+static void gather_event(struct range_watch *w, const struct key_change *change, struct slice *t)
 {
     struct bytes *response = &w->stream->rpc->response;
     const size_t partial_bytes = response->size - t->whole_bytes;
@@ -81,21 +81,21 @@ static void gather_event(struct range_watch *w, const struct key_change *change,
         return;
     if (partial_bytes == 0)
         w->first_event = change->number;
-    t->is_overfull = partial_bytes + watch_event_size(&event) > watch_stream_turn_bytes(w->stream);
+    t->is_overfull = partial_bytes + watch_event_size(&event) > watch_stream_slice_bytes(w->stream);
     if (!t->is_overfull)
         (void)watch_in_protobuf.append_event(&event, (struct event_window){.out = response, .end = UINT64_MAX});
 }
 
-static struct turn gather_events(struct range_watch *w)
+static struct slice gather_events(struct range_watch *w)
 {
     struct bytes *response = &w->stream->rpc->response;
     struct feed *feed = watch_stream_feed(w->stream);
-    struct turn t = {.last_result = FEED_SKIPPED};
+    struct slice t = {.last_result = FEED_SKIPPED};
 
     CHECK(response->size == 0);
     bytes_clear(response);
     *response = watch_stream_take_partial(w);
-    while (!turn_is_over(w, &t)) {
+    while (!slice_is_over(w, &t)) {
         struct key_change change;
 
         t.last_result = feed_next(feed, &w->in_feed, &change);
@@ -149,11 +149,11 @@ static bool needs_room(const struct range_watch *w)
     return w->is_queued || lags || is_due_a_notification(w);
 }
 
-static bool gets_turn(struct range_watch *w)
+static bool gets_slice(struct range_watch *w)
 {
     if (w->stream->sender == NULL && !needs_room(w))
         return true;
-    return watch_stream_take_turn(w);
+    return watch_stream_begin_slice(w);
 }
 
 /* While another watch is the sender, this one can neither send nor be cancelled. */
@@ -188,19 +188,19 @@ static bool gather_and_send(struct range_watch *w)
 {
     struct rpc *r = w->stream->rpc;
     struct feed *feed = watch_stream_feed(w->stream);
-    const struct turn turn = gather_events(w);
-    const bool is_current = turn.last_result == FEED_IDLE && may_be_told_progress(w, feed);
-    struct bytes partial = take_partial(&r->response, turn.whole_bytes);
-    bool has_more = turn.last_result != FEED_IDLE && turn.last_result != FEED_WAITING;
+    const struct slice slice = gather_events(w);
+    const bool is_current = slice.last_result == FEED_IDLE && may_be_told_progress(w, feed);
+    struct bytes partial = take_partial(&r->response, slice.whole_bytes);
+    bool has_more = slice.last_result != FEED_IDLE && slice.last_result != FEED_WAITING;
 
     if (r->response.size > 0 || (is_current && is_due_a_notification(w)))
         send_gathered(w);
-    if (turn.last_result == FEED_COMPACTED) {
+    if (slice.last_result == FEED_COMPACTED) {
         bytes_clear(&partial);
         watch_events_cancel_as_compacted(w);
         return false;
     }
-    if (turn.is_overfull || !watch_stream_keep_partial(w, &partial)) {
+    if (slice.is_overfull || !watch_stream_keep_partial(w, &partial)) {
         bytes_clear(&partial);
         watch_large_begin(w);
         has_more = true;
@@ -219,7 +219,7 @@ bool watch_events_send(struct range_watch *w)
             watch_events_cancel(w, (struct etcd_watch_response){.cancel_reason = reason});
         return false;
     }
-    if (!gets_turn(w))
+    if (!gets_slice(w))
         return false;
     if (w->stream->rpc->status != GRPC_OK) /* it sends nothing more, and its watches end */
         return false;
@@ -229,7 +229,7 @@ bool watch_events_send(struct range_watch *w)
     return false;
 }
 
-/* A turn has its own limits, so it does not look at the time. */
+/* A time slice has its own limits, so it does not look at the time. */
 void watch_events_serve(struct watch *in_feed, uint64_t until_us)
 {
     struct range_watch *w = in_feed->owner;

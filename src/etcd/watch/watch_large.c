@@ -91,7 +91,7 @@ static enum large_result measure(struct range_watch *w)
     struct feed *feed = watch_stream_feed(w->stream);
     unsigned steps = 0, changes = 0;
 
-    while (steps < WATCH_TURN_STEPS_MAX && changes < WATCH_TURN_CHANGES_MAX) {
+    while (steps < WATCH_SLICE_REVISIONS_MAX && changes < WATCH_SLICE_CHANGES_MAX) {
         struct key_change change;
         struct watch_event event;
 
@@ -173,19 +173,19 @@ static bool has_sent_all(const struct large_revision *l)
     return l->begun_count == response_count(l) && l->left_bytes == 0;
 }
 
-/* A turn that has had enough puts its last change back, which keeps that in memory. */
+/* A time slice that has had enough puts its last change back, which keeps that in memory. */
 static enum large_result send_part(struct range_watch *w)
 {
     struct feed *feed = watch_stream_feed(w->stream);
     const struct bytes *out = rpc_encoded_output(w->stream->rpc);
-    const size_t full_size = out->size + watch_stream_turn_bytes(w->stream);
+    const size_t full_size = out->size + watch_stream_slice_bytes(w->stream);
     unsigned steps = 0, changes = 0;
 
-    while (steps < WATCH_TURN_STEPS_MAX && !has_sent_all(w->large)) {
+    while (steps < WATCH_SLICE_REVISIONS_MAX && !has_sent_all(w->large)) {
         struct key_change change;
         struct watch_event event;
         const enum feed_result result = feed_next(feed, &w->in_feed, &change);
-        const bool has_room = out->size < full_size && changes < WATCH_TURN_CHANGES_MAX;
+        const bool has_room = out->size < full_size && changes < WATCH_SLICE_CHANGES_MAX;
 
         if (result == FEED_WAITING)
             return LARGE_WAITING;

@@ -51,10 +51,10 @@ bool watch_stream_event(const struct range_watch *w, const struct key_change *ch
 
 /* ---- memory ---- */
 
-size_t watch_stream_turn_bytes(const struct watch_stream *s)
+size_t watch_stream_slice_bytes(const struct watch_stream *s)
 {
-    return atomic_load(&s->rpc->etcd->held_bytes) < WATCH_AMPLE_HELD_BYTES ? WATCH_LONG_TURN_BYTES
-                                                                           : WATCH_SHORT_TURN_BYTES;
+    return atomic_load(&s->rpc->etcd->held_bytes) < WATCH_AMPLE_HELD_BYTES ? WATCH_LONG_SLICE_BYTES
+                                                                           : WATCH_SHORT_SLICE_BYTES;
 }
 
 bool watch_stream_keep_partial(struct range_watch *w, struct bytes *events)
@@ -172,7 +172,7 @@ static void leave_queue(struct range_watch *w)
     watch_stream_wake_next(w->stream);
 }
 
-bool watch_stream_take_turn(struct range_watch *w)
+bool watch_stream_begin_slice(struct range_watch *w)
 {
     struct watch_stream *s = w->stream;
     const bool is_next = TAILQ_EMPTY(&s->queue) || TAILQ_FIRST(&s->queue) == w;

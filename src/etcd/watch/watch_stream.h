@@ -81,7 +81,7 @@ void watch_stream_remove(struct range_watch *w);
 /* Returns whether the watch may send now, which requires that the client has read enough of the
  * earlier output, and that no other watch is sending a large revision. Otherwise the watch is
  * queued, and is marked as due when it can send. */
-bool watch_stream_take_turn(struct range_watch *w);
+bool watch_stream_begin_slice(struct range_watch *w);
 /* Gives `w` exclusive use of the stream, to send a large revision. Call it during the watch's time
  * slice. */
 void watch_stream_claim(struct range_watch *w);
@@ -92,7 +92,7 @@ void watch_stream_release(struct range_watch *w);
 void watch_stream_wake_next(struct watch_stream *s);
 /* Returns the number of bytes that a watch may produce in one time slice. The limit is lower while
  * all RPCs together hold a lot of memory. */
-size_t watch_stream_turn_bytes(const struct watch_stream *s);
+size_t watch_stream_slice_bytes(const struct watch_stream *s);
 /* Moves the events of the open revision to w->partial, at the end of a time slice. Returns false if
  * the `partial` buffers of all watches together would exceed WATCH_PARTIAL_BYTES_MAX. */
 bool watch_stream_keep_partial(struct range_watch *w, struct bytes *events);

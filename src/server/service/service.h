@@ -667,7 +667,7 @@ struct service_load service_load(struct node *n);
 /* Records that the event loop is running. The loop must call it in every iteration. After the first
  * call, service_notifier wakes the event loop periodically, and the member reports itself as
  * stalled (making no progress) if the calls stop. */
-void service_record_turn(struct node *n);
+void service_record_iteration(struct node *n);
 /* Returns whether a load balancer should send clients to this member: there is a leader, and the
  * member keeps up with it. If not, it writes the reason to `why`. */
 bool service_ready(struct node *n, char *why, unsigned size);

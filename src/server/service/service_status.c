@@ -136,9 +136,9 @@ static bool awaits_vote(const struct shared *s)
     return self == NULL || !self->stays_learner;
 }
 
-void service_record_turn(struct node *n)
+void service_record_iteration(struct node *n)
 {
-    atomic_store_explicit(&n->shared.stall.loop_has_turned, true, memory_order_relaxed);
+    atomic_store_explicit(&n->shared.stall.loop_has_run, true, memory_order_relaxed);
 }
 
 bool service_ready(struct node *n, char *why, unsigned size)

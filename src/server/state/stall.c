@@ -34,7 +34,7 @@ static bool has_something_to_watch(const struct stall *stall)
     for (unsigned i = 0; i < STALL_THREADS; i++)
         if (stall->threads[i].works)
             return true;
-    return stall->reason != NULL || atomic_load(&stall->loop_has_turned);
+    return stall->reason != NULL || atomic_load(&stall->loop_has_run);
 }
 
 raft_time stall_poll_due(const struct shared *s)
@@ -45,10 +45,10 @@ raft_time stall_poll_due(const struct shared *s)
     return has_something_to_watch(&s->stall) ? s->stall.poll_at : RAFT_NEVER;
 }
 
-/* From its first turn on the event loop always has a job: to make a turn when it is woken. */
+/* Once started, the event loop always has a job: to run an iteration when it is woken. */
 static void inspect_loop(struct shared *s)
 {
-    if (atomic_exchange(&s->stall.loop_has_turned, false))
+    if (atomic_exchange(&s->stall.loop_has_run, false))
         stall_job_begins(s, STALL_EVENT_LOOP);
     if (s->stall.threads[STALL_EVENT_LOOP].works)
         requests_wake_loop(s);

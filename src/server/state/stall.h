@@ -34,7 +34,7 @@ struct stall {
     uint64_t store_progress;
     /* True if the event loop has run an iteration since the last check. The event loop sets this
      * flag without the mutex. */
-    atomic_bool loop_has_turned;
+    atomic_bool loop_has_run;
     const char *reason; /* a sentence that names the stalled thread, or NULL if there is no stall */
 };
 
