@@ -9,25 +9,25 @@
 #include "etcd/rpc/rpc_output.h"
 #include "etcd/rpc/transport.h"
 
-struct part {
+struct child {
     struct pipeline *pipeline;
     struct rpc *rpc;
     size_t bytes; /* its share of pipeline.bytes and of etcd.pipelined_bytes */
-    STAILQ_ENTRY(part) link;
+    STAILQ_ENTRY(child) link;
 };
 
 struct pipeline {
     struct rpc *stream;
-    STAILQ_HEAD(part_list, part) parts; /* in the order of their requests */
+    STAILQ_HEAD(child_list, child) children; /* in the order of their requests */
     size_t bytes;
     bool is_adding; /* so the stream is within rpc_advance, and goes on by itself */
 };
 
 static void drop_first(struct pipeline *p)
 {
-    struct part *first = STAILQ_FIRST(&p->parts);
+    struct child *first = STAILQ_FIRST(&p->children);
 
-    STAILQ_REMOVE_HEAD(&p->parts, link);
+    STAILQ_REMOVE_HEAD(&p->children, link);
     p->bytes -= first->bytes;
     p->stream->etcd->pipelined_bytes -= first->bytes;
     rpc_close(first->rpc);
@@ -36,20 +36,20 @@ static void drop_first(struct pipeline *p)
 
 /* ---- the hooks of the stream ---- */
 
-static bool has_parts(const struct rpc *stream)
+static bool has_children(const struct rpc *stream)
 {
     const struct pipeline *p = stream->kept;
 
-    return !STAILQ_EMPTY(&p->parts);
+    return !STAILQ_EMPTY(&p->children);
 }
 
-/* A stream without parts always gets one. So each makes progress, and a full one has a part whose
- * end lets it go on. */
+/* A stream without children always gets one. So each makes progress, and a full one has a child
+ * whose end lets it go on. */
 static bool is_full(const struct rpc *stream)
 {
     const struct pipeline *p = stream->kept;
 
-    if (!has_parts(stream))
+    if (!has_children(stream))
         return false;
     return p->bytes >= PIPELINE_STREAM_MAX_BYTES || stream->etcd->pipelined_bytes >= PIPELINE_MEMBER_MAX_BYTES;
 }
@@ -58,14 +58,14 @@ static void free_pipeline(struct rpc *stream)
 {
     struct pipeline *p = stream->kept;
 
-    while (has_parts(stream))
+    while (has_children(stream))
         drop_first(p);
     free(p);
 }
 
 /* ---- responses ---- */
 
-/* The error of a part ends the stream, after the responses to the requests before it. */
+/* The error of a child ends the stream, after the responses to the requests before it. */
 static void pass_on(struct rpc *stream, struct rpc *ended)
 {
     CHECK(stream->status == GRPC_OK);
@@ -79,21 +79,21 @@ static void pass_on(struct rpc *stream, struct rpc *ended)
 
 static bool has_response(const struct pipeline *p)
 {
-    const struct part *first = STAILQ_FIRST(&p->parts);
+    const struct child *first = STAILQ_FIRST(&p->children);
 
     return first != NULL && rpc_has_ended(first->rpc);
 }
 
 /* An rpc without a client wakes its transport when it has ended, and keeps its response. */
-static void on_part_ended(struct rpc *r)
+static void on_child_ended(struct rpc *r)
 {
-    const struct part *ended = r->caller.connection;
+    const struct child *ended = r->caller.connection;
     struct pipeline *p = ended->pipeline;
 
     if (!has_response(p))
         return;
     while (has_response(p) && p->stream->status == GRPC_OK) {
-        pass_on(p->stream, STAILQ_FIRST(&p->parts)->rpc);
+        pass_on(p->stream, STAILQ_FIRST(&p->children)->rpc);
         drop_first(p);
     }
     if (!p->is_adding)
@@ -104,34 +104,34 @@ static void on_part_ended(struct rpc *r)
 
 static struct pipeline *pipeline_of(struct rpc *stream)
 {
-    static const struct rpc_hooks hooks = {.goes_on = has_parts, .is_full = is_full, .end = free_pipeline};
+    static const struct rpc_hooks hooks = {.goes_on = has_children, .is_full = is_full, .end = free_pipeline};
     struct pipeline *p = stream->kept;
 
     if (p != NULL)
         return p;
     p = xcalloc(1, sizeof *p);
     p->stream = stream;
-    STAILQ_INIT(&p->parts);
+    STAILQ_INIT(&p->children);
     rpc_keep(stream, &hooks, p);
     return p;
 }
 
 void pipeline_add(struct rpc *stream)
 {
-    static const struct rpc_transport transport = {.wake = on_part_ended};
+    static const struct rpc_transport transport = {.wake = on_child_ended};
     struct pipeline *p = pipeline_of(stream);
-    struct part *part = xcalloc(1, sizeof *part);
-    struct rpc *r = rpc_new(stream->etcd, &transport, part);
+    struct child *child = xcalloc(1, sizeof *child);
+    struct rpc *r = rpc_new(stream->etcd, &transport, child);
 
     CHECK(stream->execution.state == RPC_IDLE);
     r->method = stream->method;
-    r->stats.is_part = true;
+    r->stats.is_pipelined = true;
     rpc_set_client(r, stream->caller.address, stream->caller.ip);
 
-    *part = (struct part){.pipeline = p, .rpc = r, .bytes = sizeof *r + stream->request_bytes.size};
-    STAILQ_INSERT_TAIL(&p->parts, part, link);
-    p->bytes += part->bytes;
-    stream->etcd->pipelined_bytes += part->bytes;
+    *child = (struct child){.pipeline = p, .rpc = r, .bytes = sizeof *r + stream->request_bytes.size};
+    STAILQ_INSERT_TAIL(&p->children, child, link);
+    p->bytes += child->bytes;
+    stream->etcd->pipelined_bytes += child->bytes;
 
     p->is_adding = true;
     rpc_submit(r, &stream->caller.user, bytes_view(&stream->request_bytes));

@@ -2,16 +2,15 @@
  *
  * A lease renewal needs a round trip to a majority, and on a follower also a round trip to the
  * leader. A client may renew many leases on one stream. If those renewals ran one at a time, some
- * leases would expire first. Each request therefore becomes a "part": a separate RPC without a
- * client connection. Concurrent parts share a round trip, as the requests of different clients
- * do. */
+ * leases would expire first. Each request therefore runs in its own child RPC, which has no client
+ * connection. Concurrent child RPCs share a round trip, as the requests of different clients do. */
 #ifndef ETCD_RPC_PIPELINE_H
 #define ETCD_RPC_PIPELINE_H
 
 #include "etcd/rpc/rpc.h"
 
-/* Starts a part for the request in stream->request_bytes. The stream's own RPC does not wait for
- * the part, and so can take its next request immediately. The pipeline stores its state in
+/* Starts a child RPC for the request in stream->request_bytes. The stream's own RPC does not wait
+ * for the child, and so can take its next request immediately. The pipeline stores its state in
  * stream->kept and stream->hooks, so nothing else may use those fields. The event loop calls this
  * function for each request on the stream, in place of the method's handler. */
 void pipeline_add(struct rpc *stream);

@@ -311,7 +311,7 @@ struct rpc_stats {
     bool is_reset;         /* true if the transport has rejected the RPC without a status */
     /* True if the RPC runs one request of a client's stream (pipeline.h). It then counts as a
      * client's request, although it has no connection. */
-    bool is_part;
+    bool is_pipelined;
     struct exceeded_limit exceeded_limit; /* the user's rate limit that rejected the RPC */
     struct bytes unknown_path;
     /* Storage for caller.address, in case the client disconnects while a callback is offloaded. */

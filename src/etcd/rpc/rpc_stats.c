@@ -132,7 +132,7 @@ static enum outcome outcome_of(const struct rpc *r)
 
 static enum ended_unit unit_of(const struct rpc *r)
 {
-    if (r->stats.is_part)
+    if (r->stats.is_pipelined)
         return ENDED_REQUEST_IN_STREAM;
     if (r->execution.has_request && r->method->pipeline != NULL)
         return ENDED_STREAM_OF_REQUESTS;
@@ -144,7 +144,7 @@ void rpc_stats_record_end(struct rpc *r)
     struct stopwatch *stopwatch = &r->stats.stopwatch;
     struct ended_request ended;
 
-    if (!rpc_has_client(r) && !r->stats.is_part)
+    if (!rpc_has_client(r) && !r->stats.is_pipelined)
         return;
     stopwatch_switch(stopwatch, stopwatch->use, clock_now_us());
     ended = (struct ended_request){
