@@ -117,35 +117,35 @@ static bool find_offset(struct view word, int64_t *east_ms)
     return true;
 }
 
-/* ---- readings ---- */
+/* ---- local times ---- */
 
-static struct tm local_time_of(int64_t wall_ms)
+static struct tm local_time_of(int64_t utc_ms)
 {
-    const time_t seconds = (time_t)(wall_ms / 1000);
+    const time_t seconds = (time_t)(utc_ms / 1000);
     struct tm local = {.tm_zone = ""};
 
     (void)localtime_r(&seconds, &local);
     return local;
 }
 
-/* Tries the offset that the local clocks had at `near_ms`. False: they never showed the reading
- * with it, under that name. */
-static bool find_local_moment(struct view word, uint64_t reading_ms, int64_t near_ms, uint64_t *wall_ms)
+/* Tries the offset that the local clocks had at `near_ms`. False: they never showed that time with
+ * it, under that name. */
+static bool find_local_moment(struct view word, uint64_t local_ms, int64_t near_ms, uint64_t *utc_ms)
 {
     const long east_s = local_time_of(near_ms).tm_gmtoff;
-    const int64_t moment_ms = (int64_t)reading_ms - 1000 * (int64_t)east_s;
+    const int64_t moment_ms = (int64_t)local_ms - 1000 * (int64_t)east_s;
     const struct tm then = local_time_of(moment_ms);
 
     if (then.tm_gmtoff != east_s)
         return false;
     if (word.size > 0 && !text_equals_in_any_case(word, then.tm_zone))
         return false;
-    *wall_ms = (uint64_t)MAX(moment_ms, 0);
+    *utc_ms = (uint64_t)MAX(moment_ms, 0);
     return true;
 }
 
-/* The offsets of the day before and of the day after are all that the reading can have. */
-static int local_moment_of(struct view word, uint64_t reading_ms, uint64_t *wall_ms, struct why *why)
+/* The offsets of the day before and of the day after are all that the local time can have. */
+static int local_moment_of(struct view word, uint64_t local_ms, uint64_t *utc_ms, struct why *why)
 {
     const int64_t day_ms = MINUTE_MS * 60 * 24;
     uint64_t first_ms = 0, second_ms = 0;
@@ -154,8 +154,8 @@ static int local_moment_of(struct view word, uint64_t reading_ms, uint64_t *wall
         return why_set(why, ERR_INVALID,
                        "needs the local time zone, but the zone in TZ is not installed; correct TZ, as in "
                        "TZ=Europe/Berlin, or install tzdata. Without it, it takes a time with UTC or an offset");
-    const bool has_first = find_local_moment(word, reading_ms, (int64_t)reading_ms - day_ms, &first_ms);
-    const bool has_second = find_local_moment(word, reading_ms, (int64_t)reading_ms + day_ms, &second_ms);
+    const bool has_first = find_local_moment(word, local_ms, (int64_t)local_ms - day_ms, &first_ms);
+    const bool has_second = find_local_moment(word, local_ms, (int64_t)local_ms + day_ms, &second_ms);
 
     if (!has_first && !has_second && word.size > 0)
         return why_set(
@@ -168,25 +168,25 @@ static int local_moment_of(struct view word, uint64_t reading_ms, uint64_t *wall
     if (has_first && has_second && first_ms != second_ms)
         return why_set(why, ERR_INVALID, "takes %s or %s for a local time that a daylight saving change repeats",
                        timestamp_of(first_ms).text, timestamp_of(second_ms).text);
-    *wall_ms = has_first ? first_ms : second_ms;
+    *utc_ms = has_first ? first_ms : second_ms;
     return 0;
 }
 
-int zone_wall_time_of(struct view word, uint64_t reading_ms, uint64_t *wall_ms, struct why *why)
+int zone_local_to_utc(struct view word, uint64_t local_ms, uint64_t *utc_ms, struct why *why)
 {
     int64_t east_ms = 0;
 
     if (!find_offset(word, &east_ms))
-        return local_moment_of(word, reading_ms, wall_ms, why);
-    *wall_ms = (uint64_t)MAX((int64_t)reading_ms - east_ms, 0);
+        return local_moment_of(word, local_ms, utc_ms, why);
+    *utc_ms = (uint64_t)MAX((int64_t)local_ms - east_ms, 0);
     return 0;
 }
 
-uint64_t zone_reading_of(struct view word, uint64_t wall_ms)
+uint64_t zone_utc_to_local(struct view word, uint64_t utc_ms)
 {
     int64_t east_ms = 0;
 
     if (!find_offset(word, &east_ms))
-        east_ms = 1000 * (int64_t)local_time_of((int64_t)wall_ms).tm_gmtoff;
-    return (uint64_t)((int64_t)wall_ms + east_ms);
+        east_ms = 1000 * (int64_t)local_time_of((int64_t)utc_ms).tm_gmtoff;
+    return (uint64_t)((int64_t)utc_ms + east_ms);
 }

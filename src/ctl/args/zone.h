@@ -1,8 +1,7 @@
 /* zone.h -- this machine's time zone, and the zones that the user names in a time.
  *
- * A "wall time" is an absolute time, in ms since 1970 UTC. A "reading" is the time that a clock in
- * some zone shows, in the same unit: the wall time plus the zone's offset. For example, at the wall
- * time 12:00 UTC, the reading in the zone +02:00 is 14:00. */
+ * A UTC time is in milliseconds since 1970. A local time is in the same unit: it is the UTC time
+ * plus the zone's offset. For example, 12:00 UTC is the local time 14:00 in the zone +02:00. */
 #ifndef CTL_ARGS_ZONE_H
 #define CTL_ARGS_ZONE_H
 
@@ -20,10 +19,10 @@ bool zone_is_found(void);
  * empty view. */
 struct view zone_find_word(const char *text);
 
-/* zone_wall_time_of converts a reading in the zone `word` to a wall time, and zone_reading_of does
- * the reverse. An empty `word` means this machine's zone. On ERR_INVALID, *why is a message to
- * print after the name of the option that gave the time. */
-int zone_wall_time_of(struct view word, uint64_t reading_ms, uint64_t *wall_ms, struct why *why);
-uint64_t zone_reading_of(struct view word, uint64_t wall_ms);
+/* These convert between UTC and the local time of the zone that `word` names. An empty `word` means
+ * this machine's zone. On ERR_INVALID, *why is a message to print after the name of the option that
+ * gave the time. */
+int zone_local_to_utc(struct view word, uint64_t local_ms, uint64_t *utc_ms, struct why *why);
+uint64_t zone_utc_to_local(struct view word, uint64_t utc_ms);
 
 #endif
