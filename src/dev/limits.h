@@ -1,7 +1,8 @@
 /* limits.h -- limits and tuning of raftd dev.
  *
- * The "lesson" is a web page that animates the cluster. A "viewer" is one open copy of that page. A
- * "update" is one event that is sent to the viewers, such as an input to a member's Raft core. */
+ * The lesson is a web page that animates the cluster, and a viewer is a browser tab that shows it.
+ * raftd dev sends each viewer an update for every event, such as an input to a member's Raft
+ * core. */
 #ifndef DEV_LIMITS_H
 #define DEV_LIMITS_H
 
@@ -21,11 +22,11 @@
 #define DEV_LISTEN_POLLS_MAX 1000
 /* Interval at which the members' logs are checked for new lines. */
 #define DEV_LOG_POLL_MS 50
-/* The help is printed after this many checks of the logs, so that it appears below the members'
- * startup messages. */
+/* Number of checks of the logs after which the help text is printed. The delay puts the text below
+ * the members' startup messages. */
 #define DEV_HELP_AFTER_POLLS 30
-/* Members report the inputs of their Raft cores to raftd dev (net/dev_channel.h). This is the
- * maximum number of reports that raftd dev reads before it resumes copying data between members. */
+/* Maximum number of reports that raftd dev reads before it returns to relaying peer traffic. A
+ * member sends a report for each input to its Raft core (net/dev_channel.h). */
 #define DEV_REPORTS_AT_ONCE_MAX 64
 /* Maximum bytes of a command from the prompt or the lesson, including the NUL. */
 #define DEV_LINE_MAX 200
@@ -52,13 +53,13 @@
 /* Number of entries at the end of a member's log whose terms an update contains. It must match
  * COLUMNS in lesson/logs.js. */
 #define LESSON_LOG_ENTRIES 12
-/* While the lesson is open, each message between members is delayed by the election timeout divided
- * by this number. Messages are then slow enough to see, and a round trip is still shorter than the
+/* The latency of messages between members is the election timeout divided by this number, while the
+ * lesson is open. Messages are then slow enough to see, and a round trip is still shorter than the
  * heartbeat interval. */
 #define LESSON_LATENCY_PART 8
-/* When a member's connection closes, its peer learns of that only after this many message delays,
- * which is three election timeouts. When a leader crashes, the followers therefore time out before
- * they notice the closed connection. The lesson then shows an election as in the Raft paper. */
+/* Delay before a peer notices a closed connection, as a multiple of the message latency. It equals
+ * three election timeouts. Without it, the followers would notice a crashed leader at once, and the
+ * lesson could not show the election timeout of the Raft paper. */
 #define LESSON_CLOSE_LATENCIES (3 * LESSON_LATENCY_PART)
 
 _Static_assert(START_LEAD_MS < DEV_LISTEN_POLLS_MAX * DEV_LISTEN_POLL_MS, "the first member has time to elect itself");

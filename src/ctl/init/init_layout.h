@@ -11,8 +11,8 @@
 #include "ctl/init/init_machines.h"
 
 #define LAYOUT_DEFAULT_DIR "raftd-cluster"
-/* Where a machine's subdirectory is installed on that machine. raftd.service reads its options file
- * from there. */
+/* The directory on each machine in which that machine's generated files are installed.
+ * raftd.service reads its options file from there. */
 #define LAYOUT_ON_MACHINE "/etc/raftd"
 
 /* Names in the top directory. */

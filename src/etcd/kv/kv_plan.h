@@ -1,18 +1,19 @@
-/* kv_plan.h -- translates a KV request into the steps of one store transaction (wire/txn.h). A step
- * is a comparison, a read or a write, or a SKIP, which jumps over a number of later steps.
+/* kv_plan.h -- translates a KV request into the steps of one store transaction (wire/txn.h). The
+ * steps form a flat list of instructions: COMPARE, READ, PUT, DELETE, and SKIP, which is a forward
+ * jump.
  *
  * Each function validates the whole request, checks the user's permissions, and appends the steps
  * to r->txn_steps. On error, it fails the RPC and returns false. kv_response.c walks the request in
  * the same order, and expects the output of exactly these steps:
  *
  *     Range          READ
- *     Put            READ if prev_kv is requested, PUT
+ *     Put            READ (only if prev_kv is requested), PUT
  *     DeleteRange    READ, DELETE
  *     Txn            COMPARE ...                  a failed comparison skips to the failure branch
- *                    SKIP 0, which marks the success branch
+ *                    SKIP of 0 steps, which records that the success branch runs
  *                    the steps of the success operations
  *                    SKIP over the failure branch
- *                    SKIP 0, which marks the failure branch
+ *                    SKIP of 0 steps, which records that the failure branch runs
  *                    the steps of the failure operations */
 #ifndef ETCD_KV_KV_PLAN_H
 #define ETCD_KV_KV_PLAN_H
@@ -22,8 +23,8 @@
 #include "etcd/message/messages.h"
 #include "etcd/rpc/rpc.h"
 
-/* The requirements of a Txn. They cover both branches, because the branch that runs is not known in
- * advance. */
+/* How a Txn must be executed. The flags cover both branches, because the branch that runs is not
+ * known in advance. */
 struct kv_needs {
     bool writes;       /* true if any step writes, so the Txn must go through the log */
     bool linearizable; /* for a read-only Txn: true if a stale read is not sufficient */

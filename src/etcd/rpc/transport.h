@@ -1,6 +1,7 @@
-/* transport.h -- the interface of an RPC (rpc.h) to its transport, which delivers the requests and
- * takes the responses. The transports are grpc.c, gateway.c, forward.c, pipeline.c and
- * internal_request.c. Only the event loop's thread may call these functions. */
+/* transport.h -- the interface between an RPC (rpc.h) and its transport. A transport passes
+ * requests to the RPC, and sends the RPC's responses. The transports are grpc.c, gateway.c,
+ * forward.c, pipeline.c and internal_request.c. Only the event loop's thread may call these
+ * functions. */
 #ifndef ETCD_RPC_TRANSPORT_H
 #define ETCD_RPC_TRANSPORT_H
 
@@ -30,13 +31,13 @@ struct etcd {
     struct rpc_list awaiting_response[FORWARD_BUCKETS];
     bool needs_flush;     /* true if forward.c has queued a message that is not sent yet */
     uint64_t last_number; /* the last result of rpc_unique_number */
-    /* Memory of the RPCs that run the requests of streams concurrently (pipeline.h). */
+    /* Bytes of memory used by all pipelined lease renewals (pipeline.h). */
     size_t pipelined_bytes;
-    /* Memory of the events that watches have collected but not sent, because they have not yet read
-     * the rest of the revision (watch_stream.h). */
+    /* Bytes of memory used by watch events that wait for the remaining events of their revision
+     * (watch_stream.h). */
     size_t partial_bytes;
     /* True if clients should use another server, for example because this one has not joined a
-     * cluster yet. It is updated periodically, and for each new gRPC connection. */
+     * cluster yet. The flag is updated periodically, and for each new gRPC connection. */
     bool is_outside_cluster;
     /* When a periodic check first found that there is no leader; 0 while there is a leader. */
     uint64_t leaderless_since_ms;
@@ -45,7 +46,7 @@ struct etcd {
     const struct request_type *request_types[REQUEST_TYPES_MAX];
     /* The metrics category of requests for an unknown path. */
     const struct request_type *other_request_type;
-    /* Memory of all RPCs; pool threads also read it. */
+    /* Bytes of memory used by all RPCs. Pool threads also read this field. */
     atomic_size_t held_bytes;
 };
 
@@ -59,8 +60,8 @@ struct rpc_transport {
     void (*encode)(struct rpc *r, struct bytes *out);
     /* Called when the RPC has output or has ended. The callback may close the RPC. */
     rpc_callback *wake;
-    /* Called to let the client send more input, once every request that has fully arrived has been
-     * handled. NULL if all input arrives at once. */
+    /* Called when the RPC has handled all complete requests in its input. The transport then lets
+     * the client send more. NULL if all input arrives at once. */
     rpc_callback *request_input;
     bool has_json; /* true if the client reads JSON instead of protobuf */
 };
@@ -79,18 +80,18 @@ static inline bool rpc_is_internal(const struct rpc *r)
 /* ---- starting an RPC ---- */
 
 struct rpc *rpc_new(struct etcd *e, const struct rpc_transport *transport, void *connection);
-/* Sets the method that method_table.h has found for `path`. If `method` is NULL, the RPC fails. */
+/* Sets the RPC's method, which the caller has looked up by `path` (method_table.h). A NULL `method`
+ * means an unknown path, and fails the RPC. */
 void rpc_set_method(struct rpc *r, const struct rpc_method *method, struct view path);
-/* Sets the client. `address` (IP:PORT) must stay valid while the RPC has its client. `ip` is
- * copied. */
+/* Sets the client. `address` (IP:PORT) must stay valid until rpc_close. `ip` is copied. */
 void rpc_set_client(struct rpc *r, const char *address, const char *ip);
 /* Sets the deadline from a grpc-timeout header value. An empty or malformed value sets no
  * deadline. */
 void rpc_set_timeout(struct rpc *r, struct view text);
 
-/* Identifies the user of a client's RPC from the credentials and the certificate, and fails the RPC
- * unless it is admitted. After the setters above, call either rpc_begin or rpc_submit exactly once,
- * even if the RPC has already failed. */
+/* Authenticates the client from its credentials and certificate, and runs the admission checks. If
+ * they reject the request, the RPC fails. Every RPC needs exactly one call of rpc_begin or
+ * rpc_submit, after the rpc_set_* calls, even if it has already failed. */
 void rpc_begin(struct rpc *r, struct view credentials, const struct certificate *certificate);
 /* Like rpc_begin, for an RPC without a client connection. Also adds the RPC's only request, and
  * starts handling it. */
@@ -101,8 +102,8 @@ void rpc_submit(struct rpc *r, const struct user *user, struct view request);
 size_t rpc_request_max(const struct etcd *e); /* the size limit of one protobuf request */
 /* Adds input that consists of requests in gRPC frames. */
 void rpc_add_input(struct rpc *r, struct view frames);
-/* Records the total number of bytes that the client has sent, for the timeout of slow clients. A
- * transport that uses rpc_add_input need not call it. */
+/* Records the total number of bytes that the client has sent, which is used to detect slow clients.
+ * rpc_add_input does this automatically. */
 void rpc_record_received(struct rpc *r, uint64_t bytes);
 /* Adds one request in protobuf, without the prefix of a gRPC frame. */
 void rpc_add_request(struct rpc *r, struct view request);

@@ -5,10 +5,9 @@
  *   surveys_begin  --->  FRAME_SURVEY           --->  surveys_take_questions
  *   surveys_heard  <---  FRAME_SURVEY_RESPONSE  <---  surveys_respond
  *
- * A member builds its response after the request has arrived. The response is therefore also recent
- * enough for all earlier surveys by the same surveying member. For that reason, only one request
- * and one response are kept for each peer, however many clients are waiting. Surveys need no
- * leader, and do not enter the log. */
+ * If a member has several surveys open, the response to the newest one also serves the older ones,
+ * because its data is more recent. Only one request and one response are therefore kept for each
+ * peer, however many clients are waiting. Surveys need no leader, and do not enter the log. */
 #ifndef SERVER_STATE_SURVEYS_H
 #define SERVER_STATE_SURVEYS_H
 
@@ -20,18 +19,18 @@
 #include "wire/frame.h"
 #include "wire/survey.h"
 
-/* The index in surveys.slots at which a member surveys itself. The lower indexes are for the peers,
- * in the order of shared.peers. */
+/* The index of this member's own slot in surveys.slots. The lower indexes are for the peers, in the
+ * order of shared.peers. */
 #define SURVEYS_OWN_SLOT RAFT_MEMBERS_MAX
 
 struct shared;
 
-/* The state of the surveys between this member and one peer. Each number identifies a survey, and 0
- * means none. */
+/* The state of the surveys between this member and one peer. The integer fields hold survey numbers
+ * (surveys_begin), or 0 for none. */
 struct survey_slot {
     /* The fields of this group are for the surveys that this member makes. */
     uint64_t to_request; /* the survey whose request the peer's sender task has yet to send */
-    uint64_t settled;    /* the last survey that has an outcome */
+    uint64_t settled;    /* the last survey that got a response or failed */
     enum survey_outcome outcome;
     struct bytes heard; /* the peer's response, if `outcome` says that there is one */
 
@@ -54,13 +53,14 @@ struct surveys {
  * repeat after a restart. Otherwise a late response to a survey from before the restart could match
  * a new survey. */
 uint64_t surveys_begin(struct shared *s, uint64_t now_us);
-/* Returns the slot of `member` once the survey `number` has an outcome for that member, such as a
- * response or a failure. Returns NULL until then. */
+/* Returns the slot of `member` once that member has responded to the survey `number`, or the
+ * request has failed. Returns NULL until then. */
 const struct survey_slot *surveys_heard(const struct shared *s, raft_id member, uint64_t number);
 void surveys_end(struct shared *s);
 
 /* ---- the surveyed member ---- */
 
+/* Marks all pending requests as taken. Call it before building the response. */
 void surveys_take_questions(struct shared *s);
 /* Responds to the requests that surveys_take_questions has taken. */
 void surveys_respond(struct shared *s, struct view response);

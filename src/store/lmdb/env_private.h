@@ -8,7 +8,8 @@
 #define META_DBI  1u /* the unnamed database: what mdb_dbi_open gives for no name */
 #define FIRST_DBI 2u /* LMDB numbers the tables in the order in which they are opened */
 #define ENV_LOCK  "/lock.mdb"
-/* A code that raftd adds to LMDB's. It means that the transaction must be repeated (ERR_AGAIN). */
+/* raftd's own return code, outside the range of LMDB's codes. It means that the transaction must be
+ * repeated (ERR_AGAIN). */
 #define ENV_REPEAT (MDB_KEYEXIST - 1)
 
 /* The name of the record that holds the size of LMDB's page header. If the record is missing,
@@ -27,8 +28,8 @@ struct env_file *env_file_use(struct env *e);
 void env_file_release(struct env_file *f);
 /* Ends the reader's LMDB transaction permanently, instead of keeping it for renewal. */
 void env_reader_clear(struct env_reader *r);
-/* Moves an open reader to the last visible commit of its file. The reader must have no cursor.
- * After an error, the caller may only end the reader with env_read_end. */
+/* Renews an open reader, so that it sees the latest commit of its file. The reader must have no
+ * cursor. After an error, the caller may only end the reader with env_read_end. */
 int env_reader_renew(struct env *e, struct env_reader *r);
 /* Writes a record like env_meta_put, but needs no open environment, and returns LMDB's code. */
 int env_put_meta(MDB_txn *txn, const char *name, struct view value);
@@ -48,7 +49,8 @@ int env_file_open(struct env *e, struct env_file *f, struct why *why);
 void env_adopt(struct env *e, struct env_file *f);
 
 /* env_space.c */
-/* Finds out whether the file system can punch holes, once the file is open. */
+/* Tests whether the file system can punch holes, and sets e->no_holes if it cannot. The file must
+ * be open. */
 void env_probe_holes(struct env *e);
 /* Extends the file before LMDB needs the space. Returns 0 or ERR_IO. Only the writer may call it,
  * between transactions. */
@@ -59,22 +61,21 @@ int env_stay_ahead(struct env *e);
  * frees their memory. Returns LMDB's code. Call it before each change. It invalidates views into
  * the transaction's pages. */
 int env_spill(struct env *e, MDB_txn *txn, size_t next_value_size);
-/* If more than `allowed` pages are dirty, writes them to the file and frees their memory, except
- * for those that a cursor is at. `table` must name an existing table, but it does not matter which.
- * Returns LMDB's code. */
+/* Spills the dirty pages if there are more than `allowed`. Pages on which a cursor is positioned
+ * stay in memory. `table` is the name of any existing table. Returns LMDB's code. */
 int env_spill_beyond(MDB_txn *txn, const char *table, uint64_t allowed);
 /* Frees LMDB's list of spilled pages, which old versions of LMDB leak. Call it before the
  * transaction commits or aborts. */
 void env_spill_end(MDB_txn *txn);
 
-/* env_split.c: these functions work like mdb_cursor_put, mdb_cursor_del and mdb_txn_commit. If LMDB
- * fails to split a page (MDB_PAGE_FULL), and repeating the transaction can avoid that, they return
- * ENV_REPEAT. */
+/* env_split.c: these functions work like mdb_cursor_put, mdb_cursor_del and mdb_txn_commit. They
+ * also work around an LMDB defect that makes a page split fail (MDB_PAGE_FULL). They return
+ * ENV_REPEAT if the caller must repeat the transaction for that purpose. */
 int env_split_put(struct env *e, MDB_cursor *c, MDB_val *key, MDB_val *value, unsigned flags);
 int env_split_delete(struct env *e, MDB_cursor *c);
 int env_split_commit(struct env *e, MDB_txn *txn);
-/* Makes the writer try every put and delete in a nested transaction first, so that a failed page
- * split never forces it to repeat a transaction. */
+/* Prevents ENV_REPEAT from puts and deletes: from now on, each is first tried in a nested
+ * transaction, which can be discarded if a page split fails. */
 void env_split_never_repeat(struct env *e);
 
 #endif

@@ -5,15 +5,15 @@
  * each. So a write becomes durable here, and a "checkpoint" later moves many writes to LMDB at
  * once.
  *
- * The file has two halves. Records are written in generations 1, 2, 3, ...; generation g is in half
- * g % 2 and overwrites generation g - 2, which must have been checkpointed by then. Each write is
- * one record, and begins at a new disk block:
+ * The file has two halves. A "generation" is one pass of records through a half. Generation g uses
+ * half g % 2, and overwrites generation g - 2, which must have been checkpointed by then. Each
+ * write is one record, and begins at a new disk block:
  *
  *      0  u64  checksum of everything after it, up to the end of the entries
  *      8  u64  magic "raftdjnl"
  *     16  u64  generation
- *     24  u64  salt: random, chosen with the file and also kept in the tables, so that no client's
- *              value can pass for a record
+ *     24  u64  salt: a random number that is also stored in the tables. It prevents a client's
+ *              value from being mistaken for a record
  *     32  u64  sequence number: one more than in the record before, across generations
  *     40  u64  term, u64 vote: the hard state
  *     56  u64  index, u64 term: the log's "base", the position before its first entry
@@ -22,20 +22,19 @@
  *     84  u32  bytes of all entries
  *     88  the entries, as in entry.h
  *
- * In the file, every 504 bytes of a record are followed by their checksum, seeded with the salt. A
- * disk writes a sector of 512 bytes completely or not at all, so every sector has a valid checksum,
- * old or new, or was never written and is all zeros.
+ * In the file, every 504 bytes of a record are followed by their checksum, seeded with the salt.
+ * Together they fill a sector of 512 bytes, which a disk writes atomically. Even after a crash,
+ * every sector therefore has a valid checksum, or is all zeros because it was never written.
  *
  * One write is in flight at a time, so a crash can leave only the last record incomplete: some of
  * its sectors still hold older data, but all have valid checksums. Such a record was never
- * acknowledged. An invalid sector is corruption, and so is an invalid record before a valid one.
- * Corruption is an error, because a member that has lost entries or votes that it acknowledged must
- * not vote.
+ * acknowledged. An invalid sector, or an invalid record before a valid one, can only be corruption.
+ * The journal then cannot be opened, because a member that has lost entries or votes that it
+ * acknowledged must not vote.
  *
- * A write that failed for lack of space may still be in the file, in part or completely. If the
- * process then crashes, the next start, which reads the journal back (a "replay"), may find that
- * write and apply it. The next append, or a checkpoint of the generation, removes that possibility.
- * The module is not thread-safe. */
+ * A write that failed for lack of space may still be in the file, in part or completely. After a
+ * crash, the replay of the journal at startup could apply that write. The next append, or a
+ * checkpoint of the generation, invalidates it. The module is not thread-safe. */
 #ifndef STORE_LOG_LOG_JOURNAL_H
 #define STORE_LOG_LOG_JOURNAL_H
 
@@ -89,8 +88,7 @@ void log_journal_close(struct log_journal *j); /* does nothing if the journal is
 
 /* Returns whether the current generation has space for a record with `bytes` bytes of entries. */
 bool log_journal_has_space(const struct log_journal *j, uint64_t bytes);
-/* Returns whether the journal's file still has a name, that is, whether it has not been
- * unlinked. */
+/* Returns false if the journal's file has been deleted (unlinked) while it is open. */
 bool log_journal_is_linked(const struct log_journal *j);
 /* Begins the next generation, without writing anything. The generation before the current one must
  * have been checkpointed. */
