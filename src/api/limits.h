@@ -15,8 +15,7 @@
 #define JSON_DEPTH_MAX 8
 /* Maximum size of a request body that a server signs with the cluster secret, in bytes. */
 #define SIGNED_BODY_MAX_BYTES 65536
-/* Some requests for a key need no body. If such a request has a body anyway, the body is read and
- * discarded. This is its maximum size, in bytes. */
+/* Maximum size, in bytes, of a body that is read and discarded because its request needs none. */
 #define IGNORED_BODY_MAX_BYTES 65536
 /* Maximum length of a timestamp in a query parameter, in bytes. */
 #define QUERY_TIME_MAX_BYTES 64
@@ -54,9 +53,9 @@ _Static_assert(JSON_BODY_MAX_BYTES <= SIGNED_BODY_MAX_BYTES, "each request about
 /* Maximum size of a transaction's body that is buffered before it is parsed, in bytes. A larger
  * body is parsed as it arrives. */
 #define TXN_SMALL_MAX_BYTES (9u << 20)
-/* For a transaction with a chunked body, whose size is unknown, memory is reserved in steps of this
- * many bytes. If memory is short, the first reservation can always wait, but a later one may be
- * refused (front/memory.h). To make refusals rare, the step is so large that only the largest
+/* Bytes of memory that are reserved at a time for a transaction with a chunked body, whose size is
+ * unknown. If memory is short, the first reservation can always wait, but a later one may be
+ * refused (front/memory.h). To make refusals rare, the value is so large that only the largest
  * transactions need a second reservation. */
 #define TXN_CLAIM_STEP_BYTES TXN_SMALL_MAX_BYTES
 
@@ -75,7 +74,7 @@ _Static_assert(TXN_BYTES_MAX + 3 * (size_t)RECORD_KEY_MAX < COMMAND_PART_MAX, "a
  * absent. */
 #define HISTORY_LIMIT_DEFAULT 100
 
-/* Maximum number of keys in each of the lists of keys in an undo's response. */
+/* Maximum length of each list of keys in an undo's response. */
 #define UNDO_NAMED_MAX 100
 /* Maximum number of keys that an undo's error message names. */
 #define UNDO_IN_TEXT_MAX 5
@@ -94,11 +93,10 @@ _Static_assert(UNDO_IN_TEXT_MAX <= UNDO_NAMED_MAX, "the sentence names the first
 
 /* Maximum number of bytes of an invalid permission that the error message quotes. */
 #define USERS_WORD_QUOTED_BYTES 40
-/* Each member sends the others a "report of last requests", which says when it last received a
- * request from each user (users/last_uses.h). This is the maximum number of users in the report.
- * The most recently active users come first. */
+/* Maximum number of users for which a member reports the time of their last request to the other
+ * members (users/last_uses.h). The most recently active users come first. */
 #define LAST_USES_MAX 10000
-/* Number of bytes that each user takes in a report of last requests. */
+/* Number of bytes that each user takes in a member's report of last request times. */
 #define LAST_USE_BYTES 40
 /* Maximum number of users for which a member reports the last use of an old token. An old token is
  * one that is being replaced (rotated) and is still valid. For any further users, every request
@@ -112,8 +110,8 @@ _Static_assert((LAST_USES_MAX + OLD_TOKEN_USES_MAX) * LAST_USE_BYTES < SURVEY_RE
 
 /* Maximum number of rows in the lists of watches and of slow requests in /activity. */
 #define ACTIVITY_ROWS_MAX 100
-/* The lists of clients, users and prefixes are ranked in three ways: by requests, by bytes and by
- * time. This many of the top rows are kept from each ranking. */
+/* Number of top rows that are kept from each ranking of clients, users or prefixes. They are ranked
+ * by requests, by bytes and by time. */
 #define ACTIVITY_HEAVIEST_MAX 50
 /* Timeout for a leader to confirm its leadership with a quorum, before it lists its leases for
  * /activity. A leader without a quorum thus still responds to /activity in time, but omits the

@@ -53,8 +53,7 @@ struct watch {
     /* The position of the next change to deliver. It is more precise than `index`, because it may
      * be in the middle of a revision. */
     struct history_position next;
-    /* The index of the last entry that may have a change for this watch. Only the entries that the
-     * feed has examined are considered. */
+    /* The last of the entries examined so far that may have a change for this watch. */
     raft_index until;
     raft_index open; /* the entry whose changes the watch has received only in part, or 0 */
     /* The last log entry from which the watch has read a value, if that entry is larger than a
@@ -63,9 +62,8 @@ struct watch {
     raft_index large_entry;
     /* Identifies the change list that the watch is reading, by the index of its first entry. */
     raft_index list;
-    /* The offset of the next change to examine, within the change list that the watch is reading.
-     * If `hold` is not NULL, the watch is reading the list that `hold` keeps in memory. Otherwise
-     * it is reading the list that the field `list` identifies. */
+    /* The offset of the watch's next change within its change list. That is the list of `hold` if
+     * `hold` is set, and otherwise the one that `list` identifies. */
     size_t offset;
     struct prefix_item by_prefix;
     LIST_ENTRY(watch) link;
@@ -74,16 +72,15 @@ struct watch {
 
     /* A reference that keeps a partly read change list in memory (feed_private.h), or NULL. */
     struct hold *hold;
-    /* The position from which `hold` covers this watch. The change list that `hold` keeps in memory
-     * has all of the watch's changes from that position onwards. */
+    /* The position from which the list of `hold` has all changes for this watch. */
     struct history_position held_from;
     LIST_ENTRY(watch) same_hold;
 
     /* True if the watch reads from the store, until a catch-up batch brings it up to date. */
     bool prefers_store;
     bool is_waiting; /* true if the watch is waiting for a catch-up batch */
-    /* While a catch-up batch is being read for this watch, this points to the watch's element in
-     * the batch's list of watches (feed.order). Otherwise it is NULL. */
+    /* The watch's element in feed.order, the catch-up batch that is being read. NULL if no batch is
+     * being read for this watch. */
     struct watch **ordered;
     TAILQ_ENTRY(watch) waiting;
 };

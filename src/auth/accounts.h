@@ -72,10 +72,10 @@ void accounts_hash_token(struct view token, uint8_t hash[AUTH_TOKEN_HASH_SIZE]);
 /* Records that the token with this hash was used at `time_s`, if the token belongs to `user`. */
 void accounts_record_token_use(struct account *user, const uint8_t hash[AUTH_TOKEN_HASH_SIZE], int64_t time_s);
 /* Returns whether a stored user is inactive. Users are inactive after an import from an etcd
- * cluster with authentication disabled, because such a cluster may have forgotten accounts. An
- * inactive user cannot log in with a password or a certificate. The user becomes active when
- * authentication is first enabled, or when the user gets a new password. The user's token is always
- * accepted, because only raftd can have issued a token. */
+ * cluster with authentication disabled, because such a cluster may contain old accounts that its
+ * operators have forgotten. An inactive user cannot log in with a password or a certificate. The
+ * user becomes active when authentication is first enabled, or when the user gets a new password.
+ * The user's token is always accepted, because only raftd can have issued a token. */
 bool accounts_is_inactive(const struct accounts *all, const struct account *user);
 /* Computes the user's login token, an HMAC under the cluster's secret key for logins. Returns false
  * if the user has no password or is inactive, or if the cluster has no login key yet. */

@@ -33,10 +33,10 @@
 /* The time limit for receiving a request is HTTP_BODY_MS, plus 1 ms for each HTTP_BYTES_A_MS bytes
  * received. For example, 64 000 bytes add one second. */
 #define HTTP_BYTES_A_MS 64
-/* Assumed reading rate of a slow client, in bytes per millisecond. The server cannot see a client
- * read from the client's own socket buffer, so it estimates the reading time from this rate. The
- * manual promises to tolerate clients that read 30 KB/s. This rate is lower, to allow for clients
- * that read unevenly. */
+/* Assumed reading rate of a slow client, in bytes per millisecond. The server cannot observe how
+ * fast a client empties its receive buffer, so it estimates the time from this rate. The manual
+ * promises to tolerate clients that read 30 KB/s. This rate is lower, to allow for clients that
+ * read unevenly. */
 #define HTTP_READ_BYTES_A_MS 25
 /* Interval at which a stopping server checks whether all requests have finished. */
 #define HTTP_DRAIN_POLL_MS 2
@@ -128,9 +128,8 @@ _Static_assert(RESPONSE_SMALL_BYTES < RESPONSE_THREAD_BUFFER_BYTES, "a small ans
 #define MEMORY_BUDGET_BYTES (256u << 20)
 /* Maximum size of a request or response that needs no claim. */
 #define MEMORY_SMALL_BYTES BODY_GATHERED_MAX_BYTES
-/* Each worker may hold some memory for bodies and values without a claim. This allowance is the
- * budget divided by this number, and then by the number of workers. With the default options, the
- * longest value fits in it. */
+/* A worker may use budget / MEMORY_ALLOWANCE_DIVISOR / number of workers bytes for bodies and
+ * values without a claim. With the default options, that suffices for the largest value. */
 #define MEMORY_ALLOWANCE_DIVISOR 2u
 /* A request claims this many times its size, because it is in memory in three forms: as received,
  * as a transaction, and as a log entry. */
@@ -138,7 +137,7 @@ _Static_assert(RESPONSE_SMALL_BYTES < RESPONSE_THREAD_BUFFER_BYTES, "a small ans
 /* Maximum time for which a claim waits for memory before its request is rejected. It is less than
  * the 5 s after which etcdctl gives up. */
 #define MEMORY_WAIT_MS 3000
-/* Transfer rate, in bytes per millisecond, that extends the time limit of a claim. While other
+/* Minimum transfer rate of a client that holds a claim, in bytes per millisecond. While other
  * claims are waiting, a client may hold its claim for HTTP_STALL_MS if it is sending, or for
  * HTTP_STREAM_STALL_MS if it is reading. Each MEMORY_BYTES_A_MS bytes transferred add 1 ms to that
  * limit, so a megabyte adds one second. There is no limit while no claim is waiting. */

@@ -2,10 +2,10 @@
  * recordings (wire/recording.h) and their replay (server/replay.h).
  *
  * An "input" is a call of a function of raft.h that changes a running member, other than
- * raft_next_event. Each such function has a name, its "verb", in the list below. A "tap" is a
- * callback that sees each such call before it takes effect. The core is deterministic, because its
- * random number generator is part of the state: the same inputs applied to the same state give
- * exactly the same result. */
+ * raft_next_event. Its "verb" identifies the function (RAFT_VERBS). A "tap" is a callback that
+ * observes each input before the input takes effect. The core is deterministic, because its random
+ * number generator is part of the state: the same inputs applied to the same state give exactly the
+ * same result. */
 #ifndef RAFT_INPUT_H
 #define RAFT_INPUT_H
 

@@ -26,9 +26,8 @@
  * D3  raft_next_apply returns entries up to min(commit, durable), so the store never applies an
  *     entry that is not yet on disk.
  * D4  One disk write is in flight at a time. A truncation at index i lowers the durable index to
- *     i - 1. It also limits the write in flight, which can then raise the durable index no further
- *     than i - 1. If an entry is replaced while it is being written, that write therefore cannot
- *     mark the replacement as durable. */
+ *     i - 1. A write that was in flight at the truncation cannot raise it above i - 1, because that
+ *     write contains the old entries and not their replacements. */
 #ifndef RAFT_RAFT_H
 #define RAFT_RAFT_H
 
@@ -308,9 +307,8 @@ void raft_write_failed(struct raft *r, raft_time now);
  * `index`. */
 void raft_applied(struct raft *r, raft_time now, raft_index index);
 /* Reports that a leader's snapshot at `pos` has replaced the store, and that the store is synced to
- * disk. The core ignores the snapshot if it has already applied entries beyond `pos`. If it has
- * applied exactly up to `pos`, the snapshot may still supply a configuration that this member
- * lacks.
+ * disk. The core ignores the snapshot if the applied index is already beyond `pos`. If the applied
+ * index equals pos.index, the snapshot may still supply a configuration that this member lacks.
  *
  * If the process crashes before the next log write, the log on disk may not contain `pos`. At the
  * restart, the caller must then reset the log to begin after `pos`, and recover from that log. */
@@ -326,8 +324,8 @@ void raft_bumped(struct raft *r, raft_time now, raft_index index);
 /* Compacts the log: the store is durable up to `index`, so the entries up to there may be deleted.
  * The core retains the last 32 of them. It also retains the entries that a peer needs if the peer
  * is slow, is receiving a snapshot, or has not caught up since it received one. It never retains
- * more than `keep_max` entries. The caller sets that limit to the point at which another snapshot
- * is cheaper than sending the entries. */
+ * more than `keep_max` entries. The caller chooses that limit so that sending more entries would
+ * cost more than sending a snapshot. */
 void raft_compact(struct raft *r, raft_index index, uint64_t keep_max);
 
 enum raft_read_state { RAFT_READ_WAIT, RAFT_READ_READY, RAFT_READ_LOST };
@@ -402,8 +400,8 @@ struct raft_progress {
     bool full;       /* true if the peer's last response reported a full disk */
     /* True if the peer has lost entries that it had acknowledged (up to `match`), for example
      * because it runs on an older copy of its disk. This leader ignores the peer's responses and
-     * counts it in no quorum. The caller must stop the peer, because it may also have lost
-     * votes. */
+     * counts it in no quorum. The caller must stop the peer, which may also have forgotten how it
+     * voted. */
     bool forgot;
     /* In state RAFT_NEEDS_SNAPSHOT, the peer needs a snapshot at this position or later. */
     struct raft_pos snapshot;

@@ -43,8 +43,8 @@ _Static_assert(RAFT_MEMBERS_MAX - 1 + NODE_NON_MEMBERS <= RAFT_PEERS_MAX,
 /* Minimum interval between log lines about rejected connections. A server that lacks the cluster
  * secret (-secret) keeps retrying, and would otherwise flood the log. */
 #define RECEIVER_REFUSAL_LOG_MS 10000
-/* While a long message is arriving or being decoded, a receiver tells the Raft core that its peer
- * is alive. It does so this many times per election timeout. */
+/* Number of times per election timeout that a receiver reports its peer as alive (raft_contact),
+ * while a long message is arriving or being decoded. */
 #define RECEIVER_CONTACTS_A_TIMEOUT 6u
 /* Maximum number of unused nonces that a member remembers. A server that sends a membership request
  * proves that it knows the cluster secret by signing one such nonce (service_secret.c). */

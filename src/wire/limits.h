@@ -53,8 +53,8 @@ _Static_assert(COMMAND_KEY_MAX < 1 << 14, "a command has two flags above the siz
 /* Bytes that each record counts towards AUTH_STATE_MAX_BYTES in addition to its key and value. */
 #define AUTH_RECORD_OVERHEAD 96u
 /* Hard maximum of the total size of users, roles and rate limits, in bytes. It is higher than
- * AUTH_STATE_MAX_BYTES, because a password or token can be set even when that limit is reached.
- * Setting them can make a small user record more than twice as large. */
+ * AUTH_STATE_MAX_BYTES, because a password or token can be set even when AUTH_STATE_MAX_BYTES is
+ * reached, and can make a small user record more than twice as large. */
 #define AUTH_STATE_BOUND_BYTES (3 * (uint64_t)AUTH_STATE_MAX_BYTES)
 
 _Static_assert(AUTH_NAME_MAX <= ORIGIN_TEXT_MAX, "the history has the whole name of a user");
@@ -133,14 +133,14 @@ _Static_assert(COMMAND_COMPARES_REPORTED % 64 == 0, "a result has a bit for each
 /* Maximum total size, in bytes, of the records that are read by a transaction that goes through the
  * log. A transaction that reads more still takes effect, but its output is dropped. */
 #define TXN_WRITE_OUTPUT_MAX (64u << 20)
-/* The applier ends a batch early once its transactions have read this many bytes, because those
- * bytes are copied while the mutex is held. */
+/* Bytes of transaction output at which the applier ends a batch early. The output is copied while
+ * the mutex is held. */
 #define CHANGES_OUTPUTS_FULL (4u << 20)
 /* Maximum total size, in bytes, of the changed users and roles in a change list. Beyond this limit
  * the applier reloads all users and roles. */
 #define CHANGES_AUTH_MAX (8u << 20)
-/* A change list is indexed by key once readers have scanned it this many times without finding
- * their keys. By then the scans have cost about as much as building the index. */
+/* Number of unsuccessful scans of a change list after which the list is indexed by key. By then the
+ * scans have cost about as much as building the index. */
 #define CHANGES_PASSES_UNINDEXED 4u
 /* Number of changes that are sorted and added to a change list's index at a time, which takes a few
  * milliseconds. */
@@ -167,7 +167,8 @@ _Static_assert(JSON_LINE_MAX_BYTES >= JSON_ESCAPED_MAX * OPTIONS_VALUE_SIZE_MAX 
 /* Length of an unfinished line, in bytes, at which the reader tests whether the line can still
  * become valid JSON. This keeps a file without a newline from being buffered whole. */
 #define JSON_LINE_SCANNED_BYTES (64u << 10)
-/* Number of bytes at the start of such a long line that are searched for the opening brace. */
+/* Number of bytes that are searched for the opening brace of a line that has reached
+ * JSON_LINE_SCANNED_BYTES. */
 #define JSON_LINE_BEGIN_BYTES 64
 /* Number of bytes at the start of a rejected file that are examined to recognize another program's
  * format. */

@@ -28,7 +28,7 @@ struct reader {
     /* The input's header. JSON Lines set only `cluster` and `position`, which may be 0. */
     struct dump_header header;
     uint64_t count, line; /* records and lines read */
-    /* Records read, excluding leases and those of an unfinished restore. */
+    /* The number of keys read. Leases, and the keys of an unfinished restore, are not counted. */
     uint64_t keys;
     struct auth_census census; /* the users, roles and rate limits read or skipped so far */
     bool in_lines;             /* true if the header of a JSON Lines backup has been read */

@@ -1,8 +1,8 @@
 /* snapshot_transfer.h -- the frames of a snapshot transfer: a leader sends its store as a dump
  * (dump.h) in chunks.
  *
- * With a chunk that has no bytes, the leader announces a dump, or asks how much of it the receiver
- * has. The response to each chunk is the offset up to which the receiver has the file. */
+ * The receiver responds to each chunk with the number of bytes that it has. The leader sends an
+ * empty chunk to announce a dump, or to query that number. */
 #ifndef WIRE_SNAPSHOT_TRANSFER_H
 #define WIRE_SNAPSHOT_TRANSFER_H
 

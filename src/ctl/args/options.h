@@ -100,10 +100,8 @@ struct user_input {
      * invalid. */
     enum option_error error;
     const char *wrong;
-    /* An argument that was read as an option, but that the user may have meant as an operand
-     * beginning with a dash, such as a value for put. The field is set by each invalid or
-     * abbreviated option, and is cleared by each non-option word. NULL if there is no such
-     * argument. */
+    /* The last invalid or abbreviated option, unless a non-option word follows it; otherwise NULL.
+     * The user may have meant it as an operand that begins with a dash, such as a value for put. */
     const char *possible_operand;
 };
 

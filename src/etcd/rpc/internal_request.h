@@ -7,8 +7,8 @@
  * safe to apply twice.
  *
  * The "owner" is the code that begins the request. A request starts and ends in later iterations of
- * the event loop, so the owner's callback never runs inside one of the owner's own calls. Only the
- * event loop's thread may call these functions. */
+ * the event loop, so the completion callback is never called from within internal_request_begin.
+ * Only the event loop's thread may call these functions. */
 #ifndef ETCD_RPC_INTERNAL_REQUEST_H
 #define ETCD_RPC_INTERNAL_REQUEST_H
 

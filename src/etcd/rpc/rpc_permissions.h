@@ -15,15 +15,15 @@
 
 /* Returns whether the user has the permission for the key, or for the range if `range_end` is not
  * empty. An empty key without a range end means all keys. If the result is false, the handler must
- * return. The RPC has then either failed, or is waiting for an inquiry, after which the handler
- * runs again from its start.
+ * return. The RPC has then either failed, or is waiting for recent user changes from the leader
+ * (auth/inquiry.h). After that wait, the handler runs again from its start.
  *
  * The handler also restarts if the users change during one of its reads. It must therefore check
  * permissions before it does anything else. */
 bool rpc_may(struct rpc *r, enum permission_type permission, struct view key, struct view range_end);
-/* Like rpc_may, for the calls that etcd reserves for root, such as Compact and Defragment. Any user
- * from the users file passes, as in releases up to 0.3.0. The handler may check further permissions
- * itself. */
+/* Like rpc_may, for the calls that etcd reserves for root, such as Compact and Defragment. Every
+ * user in the users file is allowed, as in releases up to 0.3.0. The handler may check further
+ * permissions itself. */
 bool rpc_may_maintain(struct rpc *r);
 /* Logs a rejection as rpc_may does, for a handler that rejects a user in another way. */
 void rpc_log_refusal(const struct rpc *r);

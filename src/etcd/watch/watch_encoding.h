@@ -1,8 +1,8 @@
 /* watch_encoding.h -- encodes the events of a watch in protobuf or in the gateway's JSON.
  *
- * A large event is sent in many parts. To allow this, any byte range of the encoded event, called a
- * "window", can be produced by itself. The bytes of a value that lie outside the window are skipped
- * without being encoded. */
+ * A large event is sent in many parts. The encoder can therefore produce any byte range of an
+ * event, called a "window". The bytes of a value that lie outside the window are skipped without
+ * being encoded. */
 #ifndef ETCD_WATCH_WATCH_ENCODING_H
 #define ETCD_WATCH_WATCH_ENCODING_H
 

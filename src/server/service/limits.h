@@ -17,8 +17,8 @@
 #define SERVICE_IDENTITY_MS 1000
 /* Timeout for the other members' responses to a query for their activity (service_survey.h). */
 #define SERVICE_SURVEY_MS 2000
-/* Maximum time for which an invited server waits for its requests in progress to end, before it
- * accepts the invitation. A server without client data can be invited to join another cluster. */
+/* A server without client data can be invited to join another cluster. This is the maximum time for
+ * which it waits for its current requests to end, before it accepts the invitation. */
 #define SERVICE_SETTLE_MS 500
 
 _Static_assert(SERVICE_IDENTITY_MS < SERVICE_DEADLINE_MS, "a server that stays silent leaves time to add it");
@@ -66,8 +66,8 @@ _Static_assert(SERVICE_DEADLINE_MS > SERVICE_SPACE_TRIES * SERVICE_SPACE_PAUSE_U
 /* A transaction's deadline is extended by 1 ms for each SERVICE_TXN_BYTES_A_MS bytes of its encoded
  * operations. */
 #define SERVICE_TXN_BYTES_A_MS 2048u
-/* Even a full store accepts new users, roles and rate limits as long as those records total less
- * than this many bytes. */
+/* Total size of users, roles and rate limits, in bytes, up to which even a full store accepts new
+ * ones. */
 #define SERVICE_AUTH_FREE_BYTES (256u << 10)
 /* Maximum size of a value whose TTL a full store still renews, in bytes. A renewal that needs a log
  * entry rewrites the whole record. Up to this size, the renewal may use the disk space that is

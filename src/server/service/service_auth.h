@@ -49,9 +49,9 @@ bool service_auth_may_lag(struct node *n);
  * service_auth_vouch_for_thread covers the writes of the current thread, and
  * service_auth_vouch_for_call covers the call `c`.
  *
- * A write fails with LOST if a leader of an earlier term changed the users after the recorded
- * version. The permission check has missed that change, which may have been acknowledged before the
- * client sent its request. The caller must therefore check the permissions again. */
+ * A new leader may check permissions before it has applied an earlier leader's change to the users.
+ * That change may already have been acknowledged, for example a revocation. The write then fails
+ * with LOST, and the caller must check the permissions again. */
 void service_auth_vouch_for_thread(uint64_t version);
 void service_auth_vouch_for_call(struct service_call *c, uint64_t version);
 

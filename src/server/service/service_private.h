@@ -36,8 +36,8 @@ enum service_code service_may_begin(const struct shared *s);
  * - The store has the format of a release before 0.3.0.
  * - The store has not yet applied the entry that added this member. Such a store may be too old to
  *   show that authentication has been enabled.
- * Because older formats fail this check, code that serves clients may assume that there is a
- * history, and that commands carry their time and user (the envelope). */
+ * Code that serves clients may therefore assume that there is a history, and that commands carry
+ * their time and user (the envelope). */
 bool service_serves_keys(const struct shared *s);
 /* Decides whether to retry a write that has failed with `code`. If the code is NO_LEADER or LOST,
  * it pauses briefly and returns true. It returns false instead if `until` has passed, or if this

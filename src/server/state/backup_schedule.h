@@ -15,8 +15,8 @@
 
 struct shared;
 
-/* The time of a past event: the event happened `ms` milliseconds before `as_of`. A single raft_time
- * would not do, because the event may precede the start of the monotonic clock. */
+/* The time of a past event, which happened `ms` milliseconds before `as_of`. A raft_time cannot
+ * represent it, because the event may precede the start of the monotonic clock. */
 struct backup_age {
     uint64_t ms;
     raft_time as_of;

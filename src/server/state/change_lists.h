@@ -20,7 +20,8 @@ struct change_lists {
     size_t begin, end, capacity;
     uint64_t bytes; /* the total size of the lists */
     /* The first entry that was not yet listed when a watch last asked for a list
-     * (change_lists_after). The lists count as being read only while this index is above `base`. */
+     * (change_lists_after). If it is not above `base`, no watch is keeping up with the lists, and
+     * fewer are retained. */
     raft_index next_unread;
     bool awaited; /* true if the event loop is to be woken when the next list is added */
 };

@@ -91,12 +91,11 @@ _Static_assert(TAIL_WINDOW_BYTES + OPTIONS_VALUE_SIZE_MAX + RECORD_KEY_MAX < TAI
  * Discarding more would hold the mutex too long. The rest are discarded when further entries are
  * applied, or when the timer wheel advances. */
 #define COUNTDOWNS_ENDED_MAX 16384u
-/* Longest TTL that restarts in full under a new leader. A longer TTL keeps its remaining time. All
- * members need the same value. */
+/* Longest TTL that a new leader restarts from its beginning. A longer TTL keeps its remaining time.
+ * This limit must be the same on all members. */
 #define COUNTDOWNS_SHORT_MS 60000u
-/* A leader records the passing of time in its log entries, so that long TTLs can continue under the
- * next leader (elapsed.h). While there is no other command, it proposes an entry for that purpose
- * at this interval. */
+/* Interval at which an idle leader proposes an entry that only records the elapsed time. The next
+ * leader needs that time to continue long TTLs (elapsed.h). */
 #define ELAPSED_PERIOD_MS 30000
 
 _Static_assert(COUNTDOWNS_SLOT_MS < RECORD_TTL_MIN_MS, "the wheel is finer than the shortest TTL");
@@ -120,17 +119,16 @@ _Static_assert(ELAPSED_PERIOD_MS < COUNTDOWNS_SHORT_MS, "the counter is logged w
 /* Number of free bytes on the disk below which the log returns its free pages to the file system.
  * It does so after each periodic measurement of the disk. */
 #define SPACE_DISK_LOW_BYTES (256u << 20)
-/* Free space that the history may never use, as a number of writes of the maximum size. The history
- * is trimmed as free space shrinks, and is empty when only this much space is left. The history is
- * therefore gone before the member is full. A member becomes full when it has no space for one
- * write of the maximum size, and stays full until it has space for one and a half. */
+/* Free space that the history may never use, as a multiple of the maximum size of a write. A member
+ * counts as full below 1 such write, and until it has space for 1.5 again. The value is higher than
+ * both, so the whole history is discarded before the member becomes full. */
 #define SPACE_SETS_RESERVED 2u
 /* Maximum assumed ratio of the disk space that the history's LMDB pages take to the size of the
  * history's data. */
 #define SPACE_PAGE_OVERHEAD 2u
-/* Number of bytes of the history's free space that stay available for small changes. The rest of
- * that space may be set aside for entries that are not applied yet. If those entries could take all
- * of it, even a small change would not fit, and the whole history would be dropped. */
+/* Bytes of the history's free space that unapplied entries cannot reserve. Without this minimum, a
+ * large backlog would leave no space for even a small change, and the whole history would be
+ * dropped. */
 #define SPACE_SMALL_CHANGES_BYTES (512u << 10)
 /* Number of bytes that a leader assumes each follower keeps free for deletes. Followers do not
  * report this size. */
@@ -138,16 +136,16 @@ _Static_assert(ELAPSED_PERIOD_MS < COUNTDOWNS_SHORT_MS, "the counter is logged w
 /* Size, in bytes, that a leader assumes for each follower's ballast, a preallocated file that is
  * released when the disk is full. Followers do not report this size. */
 #define SPACE_PEER_BALLAST_BYTES (BALLAST_BYTES_MAX / 2)
-/* Applying an entry makes LMDB copy existing pages. The leader can estimate their worst-case size
- * without reading the store. It uses that estimate if the estimate is at most
- * 1/SPACE_NEGLIGIBLE_PART of the free disk space. Otherwise it reads the entry's keys to get a
- * better estimate. */
+/* Divisor of the free disk space that gives the threshold for a negligible cost. The leader must
+ * estimate how many bytes of pages LMDB will copy to apply an entry. If the worst case is within
+ * the threshold, the leader assumes it. Otherwise it looks up the entry's keys for a better
+ * estimate. */
 #define SPACE_NEGLIGIBLE_PART 32u
 
 _Static_assert(SPACE_SETS_RESERVED >= 2, "the history is gone before a member is full");
 
-/* Members report their free space periodically (retention.h). The leader ignores a member's free
- * space once this many reports are missing. */
+/* Number of missed free-space reports (retention.h) after which the leader ignores a member's last
+ * report. */
 #define RETENTION_REPORTS_MISSED 3u
 /* A member sends a free-space report immediately if one of its values has changed by more than
  * 1/RETENTION_NEWS_PART of the value in the last report. */
@@ -161,12 +159,12 @@ _Static_assert(SPACE_SETS_RESERVED >= 2, "the history is gone before a member is
 /* Minimum interval between log lines which report that the history was discarded for lack of
  * space. */
 #define RETENTION_LOSS_LOG_MS 60000u
-/* If only a minority of the members are low on space, the leader waits for this time before it
- * trims the history for their sake. */
+/* If only a minority of the members are low on space, the leader waits this long before it trims
+ * the history. */
 #define RETENTION_WAIT_MS 600000u
-/* Interval between the steps in which the history is trimmed for a minority of members that are low
- * on space. The steps begin after RETENTION_WAIT_MS. Each step drops half of the history that those
- * members have no space for, and the interval lets them free its pages. */
+/* Interval between trims of the history for a minority that is low on space, once RETENTION_WAIT_MS
+ * has passed. Each trim drops half of the excess. The interval gives those members time to free the
+ * pages. */
 #define RETENTION_STEP_MS 10000u
 /* Divisor in the size threshold for an "oversized" revision. The leader limits the history to each
  * member's "ceiling", which is the largest history that the member recently had space for
@@ -234,8 +232,8 @@ _Static_assert(SNAPSHOT_WINDOW_MIN <= SNAPSHOT_WINDOW_FIRST && SNAPSHOT_WINDOW_F
 /* Maximum number of bytes of a corrupt record's key that a log line shows. */
 #define INTEGRITY_KEY_LOGGED_BYTES 64u
 
-/* Number of consecutive reports with a differing hash, from one member, after which the leader logs
- * that no majority agrees on a hash. By then all voters have had time to report. */
+/* Number of consecutive hash mismatches with one member after which the leader logs that no
+ * majority agrees on a hash. By then all voters have had time to report. */
 #define INTEGRITY_PATIENCE 3u
 
 /* ---- scheduled backups ---- */
@@ -260,8 +258,8 @@ _Static_assert(SNAPSHOT_WINDOW_MIN <= SNAPSHOT_WINDOW_FIRST && SNAPSHOT_WINDOW_F
  * sender is alive. A shorter message may be a rejection from a former leader, which must not delay
  * an election. */
 #define DELIVER_BULK_MIN_BYTES 1024u
-/* If two processes run as the same member, the other members reject the second one. That process
- * exits once it has been rejected for this time. */
+/* Time after which a process exits if its peers keep rejecting it because another process is
+ * running as the same member. */
 #define DUPLICATE_TIMEOUT_MS 3000
 /* Minimum interval between log lines about a peer whose term is implausibly far ahead. */
 #define ABSURD_TERM_LOG_MS 10000
@@ -271,9 +269,9 @@ _Static_assert(SNAPSHOT_WINDOW_MIN <= SNAPSHOT_WINDOW_FIRST && SNAPSHOT_WINDOW_F
 #define FORMAT_UPGRADE_POLL_MS 100
 
 /* Age up to which a new cluster of one member, created empty or imported from etcd, is provisional.
- * A provisional cluster stops serving if another cluster connects to this address and expects its
- * own member here (split_brain.h). In an older cluster, such connections cause only a warning. The
- * value is chosen to outlast an outage of the other cluster. */
+ * A provisional cluster stops serving if another cluster still lists this server's address as a
+ * member, and connects to it (split_brain.h). In an older cluster, such connections cause only a
+ * warning. The value is chosen to outlast an outage of the other cluster. */
 #define PROVISIONAL_MS (UINT64_C(24) * 3600 * 1000)
 /* Time for which a connection from another cluster (split_brain.h) counts as recent, in election
  * timeouts. It is long enough to span an election in that cluster. */

@@ -68,8 +68,8 @@ struct peer {
      * immediately, and the leader proposes a configuration that contains them. */
     struct hello last_hello;
     bool moved;
-    /* True if the peer is the leader but is not in this member's configuration. If this member's
-     * address has changed, such a peer must be told the new address too. */
+    /* True if the peer is the leader but is not in this member's configuration. Like the members,
+     * it must be told when this member's address changes. */
     bool leads;
     /* The peer's latest description of itself, such as its version. Written by the receiver
      * threads. */

@@ -31,8 +31,8 @@ struct peer;
 struct dump {
     bool ready;        /* true if the file is complete, at DATADIR/dump */
     struct dump_id id; /* identifies the snapshot */
-    /* The file is not sent before this time, by which all members have reported the hashes of their
-     * stores (integrity.h). The delay keeps a wrong store from being copied. */
+    /* The earliest time at which the file is sent. The delay lets all members report the hashes of
+     * their stores (integrity.h), so that a diverged store is not copied. */
     raft_time offer_at;
     raft_time check_at; /* when to check whether the file is still needed */
     raft_time retry_at; /* when to retry after a failure; 0 means now */
@@ -52,8 +52,8 @@ struct snapshot_out {
      * The peer then also needs the entries after the snapshot. */
     bool lacks_log;
     bool is_full; /* true if the peer reports that it lacks space */
-    /* If the peer needs a snapshot but does not respond, the leader keeps the file until this time.
-     * Otherwise the field is 0. */
+    /* The time until which the leader keeps the file for a peer that needs a snapshot but does not
+     * respond, or 0. */
     raft_time awaits_it;
     /* True if a transfer of `id` has begun. The fields below describe that transfer. */
     bool begun;

@@ -14,8 +14,8 @@
 /* Lowest allowed value of the store's size limit (-max-db-size), in bytes. A lower value is raised
  * to this one. */
 #define KV_SIZE_MIN (1u << 20)
-/* A sixteenth of the size limit is a reserve for deletes, which commands that set keys cannot use.
- * This is the minimum size of that reserve, in bytes. */
+/* Minimum size of the reserve for deletes, in bytes. The reserve is a sixteenth of the store's size
+ * limit, and commands that set keys cannot use it. */
 #define KV_RESERVE_MIN (512u << 10)
 /* Maximum size of the reserve for deletes, in bytes. */
 #define KV_RESERVE_MAX (64u << 20)
@@ -32,11 +32,11 @@
  * checked only by the scrubber (a background task), so that the startup time does not grow with the
  * store. */
 #define KV_STARTUP_CHECK_BYTES (64u << 20)
-/* Bytes of the file whose pages the scrubber checks in one read transaction (a step). Steps are
+/* Bytes of the file whose pages the scrubber checks in one read transaction. The transactions are
  * short, because LMDB cannot reuse pages that are freed while a read transaction is open. */
 #define KV_PAGE_STEP_BYTES (16u << 20)
-/* Maximum number of steps in which the scrubber checks the whole file. Each step rereads all branch
- * pages, so a large file gets larger steps instead of more steps. */
+/* Maximum number of read transactions in which the scrubber checks the whole file. Each rereads all
+ * branch pages, so a large file gets longer transactions instead of more. */
 #define KV_PAGE_STEPS_MAX 256u
 /* Maximum size, in bytes, of the text that explains why a store is quarantined (must not be
  * read). */
@@ -67,11 +67,11 @@ _Static_assert(KV_DISK_RESERVE < KV_DISK_NEAR_BYTES, "every set checks the disk 
  * they are released to the file system even if the disk has space. Otherwise overwrites with values
  * of mixed sizes would slowly grow the file. */
 #define KV_FREE_PART 2u
-/* Pages can be released to the file system only some commits after they were freed. So when a
- * commit frees at least this many bytes, the store makes extra commits, even without entries. */
+/* Bytes that a commit must free to trigger extra, empty commits. These are needed because a freed
+ * page can be released to the file system only a few commits later. */
 #define KV_RETURN_MIN_BYTES (64u << 10)
-/* Maximum number of extra commits (see KV_RETURN_MIN_BYTES) after which no page could be released
- * to the file system. When this number is reached, the store stops making extra commits. */
+/* Number of extra commits (KV_RETURN_MIN_BYTES) that may fail to release any page before the store
+ * stops making them. */
 #define KV_RETURN_TRIES 10u
 
 /* ---- commits ---- */
@@ -98,11 +98,11 @@ _Static_assert(KV_DUMP_REST_MS < 1000, "it is given as tv_nsec");
 /* Number of hash buckets in the table of unpublished changes. A table that is full of small changes
  * has about one bucket for each change. */
 #define KV_RECENT_BUCKETS 16384u
-/* Bytes that a new change list reserves for each entry of its batch, so that the list of small
- * writes never has to be reallocated. The unused part is freed when the list is complete. */
+/* Bytes that a new change list reserves for each entry of its batch. With small writes, the list
+ * then needs no reallocation. The unused part is freed when the list is complete. */
 #define KV_CHANGE_RESERVED_BYTES 512u
-/* Size of a change list, in bytes, up to which each change also includes the record that it has
- * replaced. The rest of the list's capacity is left for the changes themselves. */
+/* Size of a change list, in bytes, beyond which further changes omit the key's previous record. The
+ * rest of the list's capacity is left for the changes themselves. */
 #ifndef KV_PREVIOUS_BYTES_MAX /* the simulator's values are small */
 #define KV_PREVIOUS_BYTES_MAX (CHANGES_BYTES_MAX / 4)
 #endif
@@ -120,9 +120,8 @@ _Static_assert(KV_DUMP_REST_MS < 1000, "it is given as tv_nsec");
 /* Maximum number of compacted history rows that one commit deletes, in addition to two for each row
  * that its transaction has added. The deletion takes about 10 ms. */
 #define KV_TRIM_ROWS 16384u
-/* The history stores replaced records in pieces of one page (kv_rows.c). This is the maximum number
- * of compacted pieces that one commit deletes, in addition to two for each piece that it has
- * added. */
+/* Maximum number of compacted pieces that one commit deletes, in addition to two for each piece
+ * that it has added. A piece is one page of the old records that the history stores (kv_rows.c). */
 #define KV_TRIM_PIECES 2048u
 /* Maximum number of keys for which an undo searches the history in one scan (struct kv_lookup). The
  * table for these keys takes 8 MB, and an undo has at most three such tables. */

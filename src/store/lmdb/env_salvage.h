@@ -32,17 +32,17 @@ bool env_salvage_trusts_free_list(const struct env_salvage *s);
 struct env_row {
     struct view key, value; /* the value is empty if it cannot be read */
     /* True if the row may belong to another table, because it is uncertain which table owns the
-     * row's page. With ENV_PAGES_LINKED, that may be any table. Otherwise, the tables in
-     * env_salvage_visit.lookalikes are ruled out. */
+     * row's page. Such a row never comes from a table in env_salvage_visit.lookalikes, except with
+     * ENV_PAGES_LINKED. */
     bool may_be_foreign;
 };
 
 struct env_salvage_visit {
     unsigned table;
     enum env_pages pages;
-    /* The other tables whose rows look like the rows of `table`, with the bit 1 << N for table N.
-     * The caller could not recognize such rows as foreign. A page that may belong to one of these
-     * tables is therefore skipped, except with ENV_PAGES_LINKED. */
+    /* A bit mask of the other tables whose rows the caller cannot distinguish from those of
+     * `table`. Bit N stands for table N. A page that may belong to one of these tables is therefore
+     * skipped, except with ENV_PAGES_LINKED. */
     uint32_t lookalikes;
     void *context;
     int (*on_row)(void *context, const struct env_row *row); /* an error ends the visit */

@@ -40,8 +40,8 @@ _Static_assert(JOURNAL_RECORD_MAX <= JOURNAL_WRITE_MAX, "the largest record can 
 /* Minimum number of entries that are deleted at once. Smaller deletions are postponed, because each
  * deletion rewrites one page on each level of LMDB's B-tree. */
 #define LOG_DELETED_MIN 32u
-/* Average entry size, in bytes, above which even a single entry is deleted at once. The B-tree
- * pages that a deletion rewrites are small compared with such an entry. */
+/* Average entry size, in bytes, above which LOG_DELETED_MIN does not apply. The B-tree pages that a
+ * deletion rewrites are small compared with such an entry. */
 #define LOG_LARGE_ENTRY_BYTES (64u << 10)
 /* Maximum number of entries whose deletion is recorded in the journal but has not reached LMDB yet.
  * Exceeding this limit triggers a checkpoint immediately, because a larger backlog would make the
@@ -58,9 +58,9 @@ _Static_assert(LOG_DELETED_MAX <= LOG_DEFERRED_MAX, "the deletions of a small wr
 /* Maximum number of threads that read the log at the same time. A further reader gets
  * ERR_NO_RESOURCES. */
 #define LOG_READERS 32u
-/* Bytes of free LMDB pages whose disk blocks an idle log keeps when it releases disk space. The
- * next deletion of entries needs pages with allocated blocks, and releasing so few would hardly
- * help a full disk. As an exception, such pages are released if they adjoin other free pages. */
+/* Bytes of free LMDB pages whose disk blocks an idle log keeps when it releases disk space. Even on
+ * a full disk, the next deletion of entries must write some pages. The amount is approximate,
+ * because a run of adjacent free pages is released as a whole. */
 #define LOG_IDLE_KEPT_BYTES (3u << 20)
 
 _Static_assert(RAFT_MEMBERS_MAX + 2 <= LOG_READERS, "the senders, the applier and a snapshot transfer can all read");
