@@ -195,7 +195,7 @@ bool kv_store_needs_trim(const struct kv_store *s)
     return false;
 }
 
-uint64_t kv_store_progress(const struct kv_store *s)
+uint64_t kv_store_steps(const struct kv_store *s)
 {
     (void)s;
     return 0;

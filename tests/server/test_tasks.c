@@ -355,7 +355,7 @@ END_TEST
 static uint64_t steps_of_counting(struct request *r)
 {
     const struct view first = view_of_text("a");
-    const uint64_t before = kv_store_progress(m.kv);
+    const uint64_t before = kv_store_steps(m.kv);
     struct bytes steps = {.limit = BYTES_NO_LIMIT};
     raft_index index = 0;
 
@@ -371,7 +371,7 @@ static uint64_t steps_of_counting(struct request *r)
     run_all(&m);
     ck_assert_uint_eq(status_of(&m).applied, index);
     bytes_clear(&steps);
-    return kv_store_progress(m.kv) - before;
+    return kv_store_steps(m.kv) - before;
 }
 
 START_TEST(ranges_are_read_only_for_a_client_that_waits)

@@ -494,7 +494,7 @@ struct kv_recent *kv_store_recent(struct kv_store *s)
     return s->recent;
 }
 
-uint64_t kv_store_progress(const struct kv_store *s)
+uint64_t kv_store_steps(const struct kv_store *s)
 {
     const struct machine *m = s->machine;
 

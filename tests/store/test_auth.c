@@ -767,7 +767,7 @@ END_TEST
 /* Returns the number of records that the store has looked for. */
 static uint64_t add_and_remove(unsigned users)
 {
-    const uint64_t before = kv_store_progress(s);
+    const uint64_t before = kv_store_steps(s);
 
     for (unsigned i = 0; i < users; i++) {
         DONE(AUTH_ROLE_ADD, numbered("role", i));
@@ -779,7 +779,7 @@ static uint64_t add_and_remove(unsigned users)
         DONE(AUTH_ROLE_REMOVE, numbered("role", i));
         DONE(AUTH_USER_REMOVE, numbered("user", i));
     }
-    return kv_store_progress(s) - before;
+    return kv_store_steps(s) - before;
 }
 
 START_TEST(the_cost_is_linear_in_the_number_of_users)

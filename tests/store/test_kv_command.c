@@ -698,9 +698,9 @@ START_TEST(each_key_of_a_long_entry_counts_as_progress)
 
     upgrade_format();
     TXN(PUT("a", "1"), PUT("b", "2"), PUT("c", "3"), PUT("d", "4"));
-    before = kv_store_progress(s);
+    before = kv_store_steps(s);
     TXN((struct txn_step){.kind = TXN_DELETE, .key = T("a"), .end = T("z")});
-    ck_assert_uint_ge(kv_store_progress(s), before + 4);
+    ck_assert_uint_ge(kv_store_steps(s), before + 4);
 }
 END_TEST
 
@@ -709,9 +709,9 @@ static uint64_t pieces_of_large_commit(void)
     static uint8_t large[1000 * 1000];
 
     apply((struct command){.op = COMMAND_SET, .key = T("a"), .value = view_of(large, sizeof large)});
-    const uint64_t before = kv_store_progress(s);
+    const uint64_t before = kv_store_steps(s);
     ck_assert_int_eq(kv_store_commit(s), 0);
-    return kv_store_progress(s) - before;
+    return kv_store_steps(s) - before;
 }
 
 START_TEST(an_urgent_commit_is_not_flushed_in_small_pieces)

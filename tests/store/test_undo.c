@@ -428,10 +428,10 @@ START_TEST(the_entry_reads_no_row_but_its_own_and_those_after_the_plan)
     ck_assert_uint_le(u->runs.size, 3);
     set_many("other/", 2, "late");
 
-    steps_before = kv_store_progress(s);
+    steps_before = kv_store_steps(s);
     undo(*u);
     ck_assert_uint_eq(result.restored, 3);
-    ck_assert_uint_lt(kv_store_progress(s) - steps_before, 50);
+    ck_assert_uint_lt(kv_store_steps(s) - steps_before, 50);
 }
 END_TEST
 

@@ -30,7 +30,7 @@ struct stall {
         unsigned polls; /* the number of consecutive checks that found it busy without progress */
     } threads[STALL_THREADS];
     raft_time poll_at;
-    /* The store's progress counter (kv_store_progress) at the last check. */
+    /* The store's progress counter (kv_store_steps) at the last check. */
     uint64_t store_progress;
     /* True if the event loop has run an iteration since the last check. The event loop sets this
      * flag without the mutex. */
@@ -44,7 +44,7 @@ void stall_job_begins(struct shared *s, enum stall_thread thread);
 void stall_job_ends(struct shared *s, enum stall_thread thread);
 
 /* The timer calls stall_poll at the time that stall_poll_due returns. `store_progress` is the
- * store's progress counter (kv_store_progress), which also increases while the applier is in the
+ * store's progress counter (kv_store_steps), which also increases while the applier is in the
  * middle of a long piece of work. */
 raft_time stall_poll_due(const struct shared *s);
 void stall_poll(struct shared *s, raft_time now, uint64_t store_progress);

@@ -88,7 +88,7 @@ static void timer_work(void *job)
     struct timer_job *j = job;
 
     j->entry = housekeeping_entry(j->c.envelopes, &j->plan);
-    j->store_progress = kv_store_progress(j->c.kv);
+    j->store_progress = kv_store_steps(j->c.kv);
 }
 
 static void timer_done(struct shared *s, raft_time now, void *job)

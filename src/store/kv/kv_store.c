@@ -503,7 +503,7 @@ void kv_store_set_urgent(struct kv_store *s, bool is_urgent)
     atomic_store_explicit(&s->is_urgent, is_urgent, memory_order_relaxed);
 }
 
-uint64_t kv_store_progress(const struct kv_store *s)
+uint64_t kv_store_steps(const struct kv_store *s)
 {
     return atomic_load(&s->steps);
 }

@@ -149,7 +149,7 @@ void kv_store_set_urgent(struct kv_store *s, bool is_urgent);
 /* Returns a progress counter, which increases with each record that the applier looks up, and with
  * each piece of a long flush or of a snapshot. A caller can use it to distinguish long work from a
  * hung disk. Any thread may call it. */
-uint64_t kv_store_progress(const struct kv_store *s);
+uint64_t kv_store_steps(const struct kv_store *s);
 
 /* Flushes the store, and sets *synced to the index up to which it is durable. */
 int kv_store_sync(struct kv_store *s, raft_index *synced);
