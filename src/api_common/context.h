@@ -66,7 +66,7 @@ struct api_context {
 };
 
 /* The buffers of one thread that runs handlers. The event loop uses its buffers for all requests,
- * so their content is valid only until the handler's current function returns. */
+ * so their content is valid only until the handler's current callback returns. */
 struct scratch {
     struct api_context *api;
     struct service_result result; /* the result of the last service call */

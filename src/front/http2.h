@@ -51,8 +51,8 @@ struct http2_protocol {
  * event loop iteration in which the stream is closed. */
 const char *http2_address(const struct http2_stream *s);
 const char *http2_ip(const struct http2_stream *s);
-/* Returns the estimated time by which a slow client will have read the output that has already
- * reached the client's receive buffer. All streams of a connection share the value. */
+/* Estimates when a slow client will have emptied its receive buffer. All streams of a connection
+ * share the value. */
 uint64_t http2_reading_until_ms(const struct http2_stream *s);
 /* Returns the client's certificate, even an invalid one, or NULL if the client presented none. The
  * result is valid as long as the stream. */

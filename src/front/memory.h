@@ -43,7 +43,7 @@ struct memory_claim {
     /* The claim's number in the order of arrival. A claim that waits a second time keeps its
      * number. */
     uint64_t arrival;
-    /* The time from which the claim counts as holding memory, or 0. memory_is_overdue sets it. */
+    /* When memory_is_overdue first found that the claim holds memory, or 0. */
     uint64_t since_ms;
     bool is_waiting;
     struct memory_wait wait;
@@ -76,8 +76,8 @@ void memory_clear(struct memory *m);
 /* Raises the claim to at least `bytes` without waiting. Returns false if the memory is not
  * available. Any thread that owns the claim may call this function. */
 bool memory_try(struct memory *m, struct memory_claim *c, uint64_t bytes);
-/* Like memory_try, but succeeds only if half of the budget stays free. Use it to claim a generous
- * estimate of a size. The caller then has to measure the true size only if this call fails. */
+/* Like memory_try, but succeeds only if half of the budget stays free. Use it to claim an upper
+ * bound of a size that is expensive to measure, and measure the size only if this call fails. */
 bool memory_try_spare(struct memory *m, struct memory_claim *c, uint64_t bytes);
 /* Raises the claim to wait.bytes, blocking until wait.until_ms at the latest. Only a worker may
  * call this function. Returns false if the claim is rejected. */

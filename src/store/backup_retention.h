@@ -25,9 +25,9 @@ struct backup_retention {
 enum backup_rank {
     BACKUP_EXPIRED,
     BACKUP_RECENT,
-    /* The first backup of a day or week. If the store was idle before that backup, the last backup
-     * before the idle period also has this rank. An idle store writes no backups, so only the
-     * earlier backup shows the data of that period. */
+    /* The first backup of a day or week. The last backup before an idle period also has this rank
+     * if such a backup follows the period. It shows the data during that period, in which no
+     * backups were written. */
     BACKUP_LONG_TERM,
     BACKUP_PINNED /* never removed */
 };
@@ -37,8 +37,8 @@ void backup_retention_sort(struct backup_files *files);
 /* Returns the number of backups whose revision is at most `revision`, the store's revision. The
  * retention rules treat the last of these backups as the newest one. */
 size_t backup_retention_end(const struct backup_files *files, uint64_t revision);
-/* Returns an array with the rank of each file, which the caller frees. If the newest backup is
- * empty of keys, all backups that have keys are kept. */
+/* Returns an array with the rank of each file, which the caller frees. If the newest backup has no
+ * keys, all backups that have keys are kept. */
 enum backup_rank *backup_retention_rank(const struct backup_files *files, const struct backup_retention *rules);
 
 #endif

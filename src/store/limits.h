@@ -13,8 +13,8 @@
 /* Maximum size, in bytes, of the file that identifies the member and its cluster. */
 #define DATADIR_IDENTITY_MAX 4096u
 /* Number of periodic checks (datadir_check_files), about 3 s in total, before a deleted lock file
- * is recreated. The lock file may just be the first file that "rm -r" has deleted. The delay lets
- * the member notice the loss of the other files, and stop. */
+ * is recreated. If "rm -r" is deleting the whole directory, the delay lets the member notice that
+ * and stop. */
 #define DATADIR_LOCK_DELAY_CHECKS 12u
 
 /* ---- scheduled backups on the disk of DATADIR ---- */

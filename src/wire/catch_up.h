@@ -41,7 +41,7 @@ struct catch_up_batch {
     size_t reader_count;
     /* The position at which the scan starts. A reader whose `from` is earlier gets nothing. */
     struct history_position begin;
-    /* The index of the entry that the store must have published before the scan can run. */
+    /* The scan can run only once the store has committed the entry at this index to LMDB. */
     raft_index needed;
     /* True to also read the record that each change has replaced. */
     bool with_previous;

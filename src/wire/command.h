@@ -45,16 +45,16 @@ enum command_op {
     /* The leader raises the compact revision to `compact_revision`. The maximum is the store's
      * revision plus 1, which drops the whole history, including the changes of the current
      * revision. In that case this entry's index becomes the store's revision, although no key
-     * changes. If the store kept its old revision, reads would report a compacted revision, at
-     * which no watch could begin. */
+     * changes. Otherwise the store's current revision would be compacted, and no watch could begin
+     * at the revision that a read reports. */
     COMMAND_AUTO_COMPACT = 12,
     /* A client raises the compact revision. The outcome is ABSENT if `compact_revision` is above
      * the store's revision, or is not above the revision of an earlier COMPACT. */
     COMMAND_COMPACT = 13,
     /* Restores earlier records of keys, as struct undo describes. The outcome is FAILED_CONDITION
-     * if one of the keys was changed again after the revision that is undone, or after the revision
-     * undo.seen. The outcome is ABSENT if the revision is not available, or if the undo needs too
-     * much space (enum command_absence). */
+     * if one of the keys has changed since undo.revision (for UNDO_REVISION) or since undo.seen
+     * (for UNDO_PREFIX). The outcome is ABSENT if the revision is not available, or if the undo
+     * needs too much space (enum command_absence). */
     COMMAND_UNDO = 14,
     /* Restarts the key's TTL (record.started_ms) if the command's condition holds. This does not
      * count as a change of the key. The outcome is ABSENT if the key does not exist or has no TTL
@@ -72,9 +72,9 @@ enum command_op {
 };
 #define COMMAND_OP_LAST COMMAND_AUTH
 
-/* The fields that the leader adds to each command. Two kinds of command may lack an envelope. One
- * is a command that an earlier release has left in the log, even after the upgrade to
- * FORMAT_HISTORY. The other is the COMMAND_FORMAT of a new cluster, which never has one. */
+/* The fields that the leader adds to each command. The COMMAND_FORMAT of a new cluster has no
+ * envelope. A command that an earlier release proposed may also lack one, even if it follows the
+ * upgrade to FORMAT_HISTORY in the log. */
 struct envelope {
     struct origin origin;
     /* The history size limit, in bytes. If the entry's changes would make the history

@@ -32,8 +32,8 @@ void cost_count_records(struct cost *cost, const struct command *c, uint64_t pag
 /* Returns how much one record adds to cost.written, if its key and value fit in a leaf page of
  * LMDB's B-tree. Returns 0 for a larger record. */
 uint64_t cost_in_leaf(const struct record *r, uint64_t page_size);
-/* Returns the bytes that a record takes in a store that is loaded from a dump. The keys arrive in
- * order and fill their pages, whereas the lease index has another order. */
+/* Returns the bytes that a record takes in a store that is loaded from a dump. The estimate assumes
+ * full pages for the keys, which arrive sorted, but not for the lease index. */
 uint64_t cost_when_loaded(const struct record *r, uint64_t page_size);
 /* Returns the bytes of a whole leaf page plus its share of the branch pages. This is an upper bound
  * for cost_in_leaf. */

@@ -154,10 +154,10 @@ struct refusal {
 void refusal_encode(const struct refusal *in, struct bytes *out);
 int refusal_decode(struct view in, struct refusal *out);
 
-/* A description of the member that a leader or candidate expected to find at an address. It is sent
- * when a server of another cluster responds at that address instead. That server uses the
- * description to decide whether to stop serving clients (server/state/split_brain.h). Releases
- * before 0.6.0 neither send nor read this frame. */
+/* A leader or candidate sends this when it connects to a member's address and finds a server of
+ * another cluster there. It describes the member that was expected. The other server uses it to
+ * decide whether to stop serving clients (server/state/split_brain.h). Releases before 0.6.0
+ * neither send nor read this frame. */
 struct expectation {
     char name[MEMBER_NAME_MAX]; /* "" if the sender expected no member */
     char client[ADDRESS_MAX];   /* "": the member was added, but has not started */

@@ -51,13 +51,12 @@ bool access_may_key(struct exchange *x, enum permission_type permission, struct 
  * route requires. Call it after a read, because this member may have applied a revocation while the
  * read was waiting. The memory of the key that was passed to the last check must still be valid. */
 bool access_still_holds(struct exchange *x);
-/* Waits until this member has the leader's user changes, as an inquiry does. A failed permission
- * check waits in the same way by itself. Use this function in a handler that omits data from the
- * response, instead of failing, when the user lacks a permission. Call it only in a worker
- * thread. */
+/* Waits until this member has applied the leader's changes to users. access_may does this
+ * automatically before it rejects a request. A handler needs this function if it silently omits the
+ * data that the user may not read. Call it only in a worker thread. */
 void access_catch_up(struct exchange *x);
-/* Rejects the request as access_may would. It is for a handler that has found by itself, with
- * users_may, that the user lacks the permission. */
+/* Rejects the request as access_may would. Use it in a handler that has called users_may directly,
+ * and found that the user lacks the permission. */
 void access_forbid(struct exchange *x, enum permission_type permission, struct view key);
 /* Rejects the request without naming the affected keys, which the user may not be allowed to know.
  * The argument `keys` is a phrase that the message uses in their place. */

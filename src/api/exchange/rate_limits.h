@@ -9,8 +9,8 @@
 
 /* Checks the rate limits before the handler runs. Returns true if the handler may run, and false if
  * the request has been deferred. A deferred request is normally rejected with status 429 within
- * HTTP_TICK_MS. However, a request that releases a lock or lease is allowed to exceed the limits
- * (auth/throttle.h). A deferred request that turns out to be such a release is restarted. */
+ * HTTP_TICK_MS. If it turns out to release a lock or lease, it is restarted instead, because a
+ * release may exceed the limits (auth/throttle.h). */
 bool rate_limits_admit(struct exchange *x);
 /* Charges the user's rate limit for the part of a write's body that arrived after
  * rate_limits_admit. Call it when the request has ended. */

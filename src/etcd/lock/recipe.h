@@ -35,8 +35,8 @@ struct recipe_keys {
  * for the range, it fails the RPC and returns false, and *out then needs no recipe_keys_clear. */
 bool recipe_keys_init(struct recipe_keys *out, struct rpc *r, struct view name, enum permission_type permission);
 /* Returns whether the user has both `permission` and read permission for the key range. A result of
- * false means that the RPC has either failed or been deferred for an inquiry, after which its
- * handler runs again. In both cases, the handler must return. */
+ * false means that the RPC has either failed or is waiting for recent user changes from the leader,
+ * after which its handler runs again. In both cases, the handler must return. */
 bool recipe_may(struct rpc *r, const struct recipe_keys *keys, enum permission_type permission);
 void recipe_keys_clear(struct recipe_keys *keys);
 

@@ -4,7 +4,7 @@
  * RPC needs no claim. To bound small RPCs as well, the memory of all RPCs is added up (held_bytes
  * in struct etcd). That total may exceed the budget only by fixed amounts (etcd/limits.h).
  *
- * An RPC is "offloaded" while a function of its handler runs in a pool thread (offload.h). */
+ * An RPC is "offloaded" while a callback of its handler runs in a pool thread (offload.h). */
 #ifndef ETCD_RPC_RPC_MEMORY_H
 #define ETCD_RPC_RPC_MEMORY_H
 
@@ -21,7 +21,7 @@
 /* Returns the size of the memory claim that covers both the request and the response. */
 size_t rpc_claim_bytes(const struct rpc *r, size_t response_size);
 /* Claims the memory for a response of this size. Returns false if the memory is not available now.
- * An offloaded function must then return, and is run again from its start when the memory is
+ * An offloaded callback must then return, and is run again from its start when the memory is
  * granted. */
 bool rpc_claim_response(struct rpc *r, size_t size);
 /* Returns the total memory of the response's copies: as read from the store, as encoded, and as

@@ -4,8 +4,8 @@
  * The leader proposes a COMMAND_BUMP. Instead of applying that entry, each member moves its store
  * to the entry's target index, and restarts its log there, as after a snapshot (raft_bumped).
  * Restarting the log discards all entries after the COMMAND_BUMP. While the bump is pending, a
- * leader therefore appends no entry except the no-op of its term. If a member still lacks the
- * COMMAND_BUMP entry when the leader performs the bump, that member receives a snapshot. */
+ * leader therefore appends no entry except the no-op of its term. A member that has not received
+ * the COMMAND_BUMP before the leader performs it needs a snapshot. */
 #ifndef SERVER_STATE_REVISION_BUMP_H
 #define SERVER_STATE_REVISION_BUMP_H
 

@@ -24,7 +24,8 @@ struct backup_command {
     pid_t pid; /* 0 if the program is not running */
     uint64_t started_ms;
     bool is_killed;
-    /* A pipe whose closing, for example by raftd's exit, kills the program's process group. */
+    /* A pipe that raftd holds open. When it closes, for example because raftd exits, the program's
+     * process group is killed. */
     int lifeline[2];
     int output; /* a pipe from the program's stdout and stderr */
     /* The last non-empty line of the output, where programs report the cause of a failure. If the

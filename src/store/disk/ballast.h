@@ -5,10 +5,10 @@
  * space is not dependable: another program may take all of it at any time, even between the
  * response to a write and its LMDB commit.
  *
- * When a write to the log or the store finds the disk full, the write therefore shrinks this file,
- * the "ballast", and uses the released blocks (whole_write.c). Conversely, when raftd punches a
- * hole, the released blocks refill the ballast first. In both cases, another program can take the
- * blocks only in the short time between two system calls.
+ * When a write to the log or the store finds the disk full, raftd therefore shrinks this file, the
+ * "ballast", so that the write can use the released blocks (whole_write.c). Conversely, when raftd
+ * punches a hole, the released blocks refill the ballast first. In both cases, another program can
+ * take the blocks only in the short time between two system calls.
  *
  * The file is kept at exit, so that the next start has the space. Any thread may call these
  * functions, and they take no other lock while they hold the ballast's lock. A ballast argument may
@@ -39,9 +39,9 @@ enum ballast_level {
     BALLAST_LOW,   /* less than half of the full size */
     BALLAST_AMPLE
 };
-/* ballast_left returns the ballast's size in bytes, and ballast_level classifies that size. Both
- * exclude bytes that this process could not use after releasing them: on ext4, released blocks
- * first refill the space that is reserved for root. The functions may query the file system. */
+/* ballast_left returns the ballast's size in bytes, and ballast_level classifies that size. On
+ * ext4, released blocks first refill the space that is reserved for root, so both functions
+ * subtract those blocks. The functions may query the file system. */
 uint64_t ballast_left(struct ballast *b);
 enum ballast_level ballast_level(struct ballast *b);
 

@@ -7,7 +7,7 @@
 /* The ballast's full size, in bytes: enough for the keys and the history that the applier writes in
  * one LMDB transaction. */
 #define BALLAST_BYTES_MAX (16u << 20)
-/* The disk's size divided by this number is an upper limit for the ballast's size. */
+/* The ballast takes at most 1/BALLAST_DISK_PART of the disk. */
 #define BALLAST_DISK_PART 16u
 /* Minimum useful size of the ballast, in bytes: enough for a few LMDB commits that delete keys. A
  * smaller ballast counts as used up (BALLAST_SPENT). */
@@ -23,9 +23,9 @@ _Static_assert(BALLAST_STEP_MIN <= BALLAST_STEP_MAX, "the ballast can grow");
 
 /* ---- yielding to log writes ---- */
 
-/* A large flush of the store is split into pieces (struct file_flush), so that a write to the log
- * does not have to wait for megabytes of pages. If the dirty pages are scattered, each piece has
- * about this many bytes of them. */
+/* Approximate bytes of dirty pages in one piece of a flush, if the pages are scattered. A large
+ * flush of the store is split into pieces (struct file_flush), so that a write to the log does not
+ * have to wait for megabytes of pages. */
 #define FILE_FLUSH_BYTES (128u << 10)
 /* Size of a piece, in bytes, when a long flush is split only to report its progress. Each finished
  * piece shows that the disk is not hung. Even a slow disk writes a piece in a few seconds. */

@@ -28,8 +28,8 @@ struct kv_version {
     raft_index store_revision;
 };
 struct kv_version kv_version_of(const struct kv_read_txn *t);
-/* Returns whether a cursor over the history can continue in the state `after`. That is the case if
- * the rows that the cursor has read in the state `before` are unchanged in `after`. */
+/* Returns whether the history rows of the state `before` are unchanged in the state `after`, so
+ * that a cursor over them can continue. */
 bool kv_version_has_same_rows(struct kv_version before, struct kv_version after);
 
 struct bookmark {
@@ -53,10 +53,10 @@ void kv_bookmarks_free(struct kv_bookmarks *all); /* `all` may be NULL */
 /* Adds a range bookmark, and takes ownership of its cursor. If the bookmark has no cursor, it
  * replaces any other bookmark without a cursor for the same keys. */
 void kv_bookmarks_add(struct kv_bookmarks *all, struct key_span keys, struct bookmark b);
-/* Finds a range bookmark for exactly these keys. The bookmark must be usable in the store that
- * `file` (as in struct kv_version) and `metadata` describe. If there are several, the one whose
- * revision is nearest to `revision` is chosen. If the bookmark has a cursor, the bookmark is
- * removed, and the caller owns the cursor. */
+/* Finds a range bookmark for exactly these keys. `file` (as in struct kv_version) and `metadata`
+ * describe the current store, and bookmarks that are invalid in it are ignored. If there are
+ * several, the one whose revision is nearest to `revision` is chosen. If the bookmark has a cursor,
+ * the bookmark is removed, and the caller owns the cursor. */
 bool kv_bookmarks_take(struct kv_bookmarks *all, struct key_span keys, raft_index revision, unsigned file,
                        const struct metadata *metadata, struct bookmark *out);
 

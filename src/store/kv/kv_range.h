@@ -20,7 +20,7 @@
 #include "wire/history.h"
 
 struct kv_range_query {
-    struct key_span keys; /* may be a single key only if the three flags below are false */
+    struct key_span keys; /* for a single key, the three flags below must be false */
     raft_index revision;  /* must be neither compacted nor above the store's revision */
     bool descends;
     /* True to count the keys when the range is opened. That scans all of them, unless a bookmark

@@ -1,6 +1,6 @@
-/* log_state.h -- keeps a struct log_state (log_store.h) in step with the writes to a log. Startup
- * and raftd verify both use this module to replay a journal, so they follow the same rules. The
- * module does no I/O. Private to store/. */
+/* log_state.h -- keeps a struct log_state (log_store.h) up to date with the writes to a log.
+ * Startup and raftd verify both use this module to replay a journal, so they follow the same rules.
+ * The module does no I/O. Private to store/. */
 #ifndef STORE_LOG_LOG_STATE_H
 #define STORE_LOG_LOG_STATE_H
 
