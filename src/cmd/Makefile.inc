@@ -12,6 +12,14 @@ raftd_SOURCES = \
 	src/cmd/as_etcd/flags_table.c \
 	src/cmd/as_etcd/member_dir.c \
 	src/cmd/as_etcd/member_dir.h \
+	src/cmd/as_etcd/takeover_draft.c \
+	src/cmd/as_etcd/takeover_draft.h \
+	src/cmd/as_etcd/takeover_election.c \
+	src/cmd/as_etcd/takeover_election.h \
+	src/cmd/as_etcd/takeover_fence.c \
+	src/cmd/as_etcd/takeover_fence.h \
+	src/cmd/as_etcd/takeover_rules.c \
+	src/cmd/as_etcd/takeover_rules.h \
 	src/cmd/as_etcd/translate.c \
 	src/cmd/as_etcd/urls.c \
 	src/cmd/file_watch.c \

@@ -173,6 +173,17 @@ _Static_assert(OPTIONS_VALUE_SIZE_DEFAULT < MMAP_OPEN_BYTES, "usual values come 
  * order to report their size. A measurement takes a few stat calls. */
 #define ETCD_OLD_DATA_POLL_MS 2000
 
+/* ---- taking over an etcd cluster (as_etcd/takeover_rules.h) ---- */
+
+/* Pause between two polls of the other members. A takeover needs about four polls. */
+#define TAKEOVER_POLL_MS 100
+/* A poll that fails after more than this time suggests that the peer's machine is down. */
+#define TAKEOVER_SLOW_MS 500
+/* Time for which such a peer is not polled again, so that it hardly delays the takeover. */
+#define TAKEOVER_SLOW_PAUSE_MS 5000
+/* Time for which a member that could import leaves the import to a more up-to-date member. */
+#define TAKEOVER_PATIENCE_MS 1500
+
 /* ---- raftd preflight: estimates of disk space, which err on the high side ---- */
 
 /* Bytes that a dump needs for a record, in addition to its key and value. */

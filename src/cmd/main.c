@@ -115,10 +115,9 @@ static int end_with(int status, const char *why)
 }
 
 /* `etcd` is NULL unless the program is started as etcd. Returns the exit status. */
-static int run(struct options *o, const struct as_etcd *etcd)
+static int run(struct options *o, struct as_etcd *etcd)
 {
     struct why why = {""};
-    bool succeeded = false;
 
     if (start_check_backup_dir(o, etcd != NULL ? etcd->etcd_dir : o->datadir, &why) != 0)
         return end_with(SUBCOMMAND_USAGE, why.text);
@@ -127,12 +126,11 @@ static int run(struct options *o, const struct as_etcd *etcd)
     if (!o->check && logger_start() != 0)
         return end_with(EXIT_FAILURE, "no thread can be started: see ulimit -u");
     announce(o);
-    succeeded = etcd == NULL || as_etcd_prepare(etcd, o, &why) == 0;
+    const int err = etcd != NULL ? as_etcd_prepare(etcd, o, &why) : 0;
     if (o->check)
-        return succeeded ? start_check(o) : end_with(EXIT_FAILURE, why.text);
+        return err == 0 ? start_check(o) : end_with(EXIT_FAILURE, why.text);
     start_check_backups(o);
-    if (succeeded)
-        succeeded = run_server(o, &why);
+    const bool succeeded = err == 0 ? run_server(o, &why) : err == ERR_STOPPED;
     logger_stop();
     if (!succeeded && why.text[0] != '\0')
         return end_with(EXIT_FAILURE, why.text);

@@ -19,6 +19,7 @@
 #include "base/text.h"
 #include "cmd/apis.h"
 #include "cmd/as_etcd/member_dir.h"
+#include "cmd/as_etcd/takeover_fence.h"
 #include "cmd/limits.h"
 #include "cmd/security_files.h"
 #include "cmd/stop_guard.h"
@@ -105,7 +106,7 @@ static int load_identity(struct run *r, struct why *why)
     return 0;
 }
 
-static bool stop_requested(void)
+bool run_is_stop_requested(void)
 {
     sigset_t pending;
 
@@ -244,6 +245,20 @@ static void report_force_flag(struct run *r)
         log_warn("%s", message);
 }
 
+/* The members that are restarted after a takeover learn its result from this vote. */
+static void report_takeover(struct run *r)
+{
+    struct takeover_fence fence;
+    struct why why = {""};
+
+    if (r->options->etcd_dir == NULL)
+        return;
+    if (takeover_fence_load(r->options->etcd_dir, &fence, &why) == 0)
+        takeover_report_publish(r->node, &(struct takeover_report){.vote = fence.vote});
+    else
+        log_warn("etcd's remaining members cannot join through this member: error=\"%s\"", why.text);
+}
+
 static bool is_local_only(const struct options *o)
 {
     if (o->endpoint_count > 0)
@@ -261,7 +276,7 @@ static const char *peer_url_of(struct run *r)
 
 static int listen_for_old_cluster(struct node *node)
 {
-    return node_listen_for_old_cluster(node, stop_requested);
+    return node_listen_for_old_cluster(node, run_is_stop_requested);
 }
 
 static int serve_clients(struct run *r, struct why *why)
@@ -338,6 +353,7 @@ static int open_member(struct run *r, struct why *why)
                  (unsigned long long)status.log_last);
     }
     security_files_report(&r->files, r->node);
+    report_takeover(r);
     /* A client may write as soon as the port is open. */
     node_await_own_leadership(r->node, START_LEAD_MS);
     follow_backup_auth(r);
@@ -612,7 +628,7 @@ bool run_server(struct options *o, struct why *why)
         .forming = o->forming,
         .cluster_token = o->cluster_token,
         .bootstraps = !o->joins && o->id == 1 && o->cluster_size > 1,
-        .stop = stop_requested,
+        .stop = run_is_stop_requested,
     };
     struct run r = {.options = o, .join = join};
     enum node_news ending = NODE_INVITED;
@@ -626,4 +642,30 @@ bool run_server(struct options *o, struct why *why)
         ending = run_member(&r, why);
     security_files_clear(&r.files);
     return ending != NODE_FAILED;
+}
+
+int run_unjoined(const struct options *given, const char *datadir, run_work *work, void *context, struct why *why)
+{
+    struct options *o = xmalloc(sizeof *o);
+    struct run r = {.options = o, .join.targets = ""}; /* with targets, it does not bootstrap */
+    int err = 0;
+
+    *o = *given;
+    o->datadir = datadir;
+    o->etcd_dir = NULL;
+    o->join = NULL;
+    o->backup_dir = NULL;
+    o->record = NULL;
+    err = security_files_init(&r.files, o, why);
+    if (err == 0)
+        err = http_clients_max((unsigned)o->threads, &(unsigned){0}, why);
+    if (err == 0)
+        err = open_member(&r, why);
+    if (err == 0)
+        err = work(context, r.node, why);
+    close_member(&r, clock_now_ms());
+    datadir_close(r.datadir);
+    security_files_clear(&r.files);
+    free(o);
+    return err;
 }

@@ -11,6 +11,14 @@
 /* Runs a server, from opening DATADIR until the member stops or is removed. Returns false on
  * failure, and *why then gives the cause unless it has already been logged. */
 bool run_server(struct options *o, struct why *why);
+/* Starts a server in the empty directory `datadir`, calls `work`, and stops the server again. The
+ * server belongs to no cluster: it responds to probes and status requests, and rejects all others.
+ * Returns the error of the start, or the result of `work`. */
+struct node;
+typedef int run_work(void *context, struct node *node, struct why *why);
+int run_unjoined(const struct options *given, const char *datadir, run_work *work, void *context, struct why *why);
+/* Returns whether SIGTERM or SIGINT is pending. */
+bool run_is_stop_requested(void);
 
 /* Runs raftd -check, which changes nothing. Prints a line to stderr for each error, or a line to
  * stdout that says what a start would do. Returns the exit status. */

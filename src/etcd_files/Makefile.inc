@@ -9,6 +9,8 @@ libetcd_files_a_SOURCES = \
 	src/etcd_files/buckets.h \
 	src/etcd_files/etcd_dir.c \
 	src/etcd_files/etcd_dir.h \
+	src/etcd_files/etcd_membership.c \
+	src/etcd_files/etcd_membership.h \
 	src/etcd_files/export.c \
 	src/etcd_files/export.h \
 	src/etcd_files/export_auth.c \

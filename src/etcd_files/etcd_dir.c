@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/mman.h>
-#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -17,7 +16,6 @@
 #include "etcd_files/bbolt.h"
 #include "etcd_files/fields.h"
 #include "etcd_files/limits.h"
-#include "etcd_files/redo.h"
 
 #define NAME_DIGITS 16u /* hexadecimal, of each number in a file name */
 #define MIGRATE     "see raftd-etcd(7), MIGRATING FROM ETCD"
@@ -27,9 +25,6 @@
 enum { SNAP_FILE_CRC = 1, SNAP_FILE_SNAPSHOT };
 enum { SNAPSHOT_V2_STORE = 1, SNAPSHOT_METADATA };
 enum { METADATA_MEMBERS = 1 };
-enum { MEMBERS_LAST_LIST = 4 }; /* voters, learners, and both again during a joint configuration */
-enum { CHANGE_TYPE = 2, CHANGE_MEMBER };
-enum { TYPE_ADD_VOTER, TYPE_REMOVE, TYPE_UPDATE, TYPE_ADD_LEARNER };
 enum { V2_METHOD = 2, V2_PATH };
 
 /* ---- files ---- */
@@ -143,6 +138,18 @@ int etcd_dir_open(struct etcd_dir *d, const char *path, const char *wal_path, st
     return err != 0 ? err : open_segments(d, why);
 }
 
+int etcd_dir_sync(const struct etcd_dir *d, struct why *why)
+{
+    int err = file_explain(why, file_result(fsync(d->db_fd)), "sync", d->db_path.text);
+
+    for (size_t i = 0; i < d->segment_count && err == 0; i++) {
+        const struct path path = segment_path(d, i);
+
+        err = file_explain(why, file_sync(path.text), "sync", path.text);
+    }
+    return err != 0 ? err : file_explain(why, dir_sync(d->wal_path.text), "sync", d->wal_path.text);
+}
+
 void etcd_dir_close(struct etcd_dir *d)
 {
     wal_clear(&d->wal);
@@ -155,89 +162,6 @@ void etcd_dir_close(struct etcd_dir *d)
     unmap(d->db);
     if (d->db_fd >= 0)
         close(d->db_fd);
-}
-
-/* ---- membership ----
- *
- * The members are those of the Raft snapshot, with the changes in the WAL. The database's members
- * bucket is not reliable: after a restore by etcd 3.4 it still lists the old cluster. */
-
-struct member_set {
-    uint64_t ids[ETCD_DIR_MEMBERS_MAX];
-    size_t count;
-    bool is_incomplete;
-};
-
-static void remove_member(struct member_set *s, uint64_t id)
-{
-    for (size_t i = 0; i < s->count; i++) {
-        if (s->ids[i] == id)
-            s->ids[i] = s->ids[--s->count];
-    }
-}
-
-static void add_member(struct member_set *s, uint64_t id)
-{
-    remove_member(s, id);
-    if (s->count < ETCD_DIR_MEMBERS_MAX)
-        s->ids[s->count++] = id;
-    else
-        s->is_incomplete = true;
-}
-
-static bool is_in_members_bucket(struct bbolt *db, uint64_t id)
-{
-    char key[NAME_DIGITS + 1];
-    struct bbolt_bucket bucket;
-    struct bbolt_extent value;
-
-    snprintf(key, sizeof key, "%" PRIx64, id);
-    return bbolt_find_bucket(db, "members", &bucket) && bbolt_find(db, bucket, view_of_text(key), &value);
-}
-
-/* etcd can reject an addition when applying it, for example for a duplicate peer URL. If the
- * outcome of a change is unknown, this assumes the outcome that prevents the import. */
-static void change_members(const struct etcd_dir *d, struct bbolt *db, const struct wal_entry *e, struct member_set *s)
-{
-    const uint64_t type = field_number(e->data, CHANGE_TYPE), id = field_number(e->data, CHANGE_MEMBER);
-    const bool is_self = id == d->wal.member;
-
-    if (e->type != WAL_ENTRY_MEMBERSHIP) {
-        s->is_incomplete = true;
-    } else if (type == TYPE_REMOVE) {
-        if (is_self || e->index <= MAX(d->wal.commit, d->applied))
-            remove_member(s, id);
-    } else if (type != TYPE_UPDATE) {
-        if (is_self || e->index > d->applied || is_in_members_bucket(db, id))
-            add_member(s, id);
-    }
-}
-
-static int check_members(const struct etcd_dir *d, struct bbolt *db, struct view at_snapshot, struct why *why)
-{
-    struct member_set s = {.count = 0};
-    struct pb_item item;
-
-    while (pb_next(&at_snapshot, &item)) {
-        if (item.number <= MEMBERS_LAST_LIST)
-            add_member(&s, item.value);
-    }
-    for (size_t i = 0; i < d->wal.count; i++) {
-        if (d->wal.entries[i].type != WAL_ENTRY_REQUEST)
-            change_members(d, db, &d->wal.entries[i], &s);
-    }
-    if (s.count > 1)
-        return why_set(why, ERR_REFUSED,
-                       "%.100s belongs to an etcd cluster of %zu members; " MIGRATE
-                       ", or stop all members and start only one with --force-new-cluster. If etcd lists only one "
-                       "member, " REDO_REMEDY,
-                       d->member_path.text, s.count);
-    if (s.count == 0 || s.ids[0] != d->wal.member || s.is_incomplete)
-        return why_set(
-            why, ERR_REFUSED,
-            "%.200s belongs to an etcd member that was removed or has not finished joining its cluster; " MIGRATE,
-            d->member_path.text);
-    return 0;
 }
 
 /* ---- the v2 store, which keeps clients' keys under /1 ---- */
@@ -317,18 +241,19 @@ static int map_snapshot(const struct etcd_dir *d, struct view *file, struct why 
     return 0;
 }
 
-static int check_cluster(const struct etcd_dir *d, struct bbolt *db, struct why *why)
+static int read_cluster(struct etcd_dir *d, struct bbolt *db, struct why *why)
 {
     struct view file = {NULL, 0}, members = d->wal.snapshot.members;
     int err = map_snapshot(d, &file, why);
     const struct view snapshot = field_bytes(file, SNAP_FILE_SNAPSHOT);
+    const struct view v2_store = field_bytes(snapshot, SNAPSHOT_V2_STORE);
 
     if (members.size == 0)
         members = field_bytes(field_bytes(snapshot, SNAPSHOT_METADATA), METADATA_MEMBERS);
-    if (err == 0 && !d->ignores_members)
-        err = check_members(d, db, members, why);
     if (err == 0)
-        err = check_v2_keys(d, field_bytes(snapshot, SNAPSHOT_V2_STORE), why);
+        err = check_v2_keys(d, v2_store, why);
+    if (err == 0)
+        etcd_membership_read(&(struct etcd_membership_source){&d->wal, db, d->applied, members, v2_store}, &d->members);
     unmap(file);
     return err;
 }
@@ -350,7 +275,7 @@ int etcd_dir_read(struct etcd_dir *d, struct why *why)
         return err;
     if (bbolt_init(&db, d->db_fd, d->db.size)) {
         d->applied = bbolt_find_number(&db, "meta", "consistent_index");
-        err = check_cluster(d, &db, why);
+        err = read_cluster(d, &db, why);
     }
     if (db.err != 0)
         return why_set(why, db.err, "cannot import %.150s: %s", d->db_path.text, db.why.text);

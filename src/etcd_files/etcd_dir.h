@@ -9,6 +9,7 @@
 #ifndef ETCD_FILES_ETCD_DIR_H
 #define ETCD_FILES_ETCD_DIR_H
 
+#include "etcd_files/etcd_membership.h"
 #include "etcd_files/wal.h"
 #include "store/disk/file.h"
 
@@ -24,21 +25,20 @@ struct etcd_dir {
     size_t segment_count;
     uint64_t checksum; /* the checksum of the database and the WAL's segment files */
 
-    /* The caller may set this before etcd_dir_read, to accept the directory even if its cluster had
-     * other members. */
-    bool ignores_members;
-
     /* Set by etcd_dir_read: */
     struct wal wal;
-    uint64_t applied;
+    uint64_t applied; /* the index of the last entry that the database contains */
+    struct etcd_membership members;
 };
 
 /* Locks and maps the files that exist. `wal_path` may be NULL. Returns ERR_LOCKED if etcd is
  * running. Call etcd_dir_close even after an error. */
 int etcd_dir_open(struct etcd_dir *d, const char *path, const char *wal_path, struct why *why);
-/* Reads the WAL. Returns ERR_REFUSED if this etcd has v2 keys, or if it was not its cluster's only
- * member and `ignores_members` is false. */
+/* Reads the WAL and the members. Returns ERR_REFUSED if this etcd has v2 keys. */
 int etcd_dir_read(struct etcd_dir *d, struct why *why);
+/* Makes the database and the WAL durable as they were read. A killed etcd may have left writes that
+ * a power failure would undo. */
+int etcd_dir_sync(const struct etcd_dir *d, struct why *why);
 void etcd_dir_close(struct etcd_dir *d);
 
 /* Reads only the WAL, without locks, while etcd may be running. Returns ERR_REFUSED if this etcd

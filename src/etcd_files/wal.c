@@ -16,8 +16,8 @@
 #define CRC_POLYNOMIAL 0x82f63b78u
 #define V2_ID_TAG      0x08u
 
-enum { METADATA_MEMBER = 1 };
-enum { ENTRY_TYPE = 1, ENTRY_INDEX = 3, ENTRY_DATA };
+enum { METADATA_MEMBER = 1, METADATA_CLUSTER };
+enum { ENTRY_TYPE = 1, ENTRY_TERM, ENTRY_INDEX, ENTRY_DATA };
 enum { HARD_STATE_COMMIT = 3 };
 enum { SNAPSHOT_INDEX = 1, SNAPSHOT_TERM, SNAPSHOT_MEMBERS };
 enum { REQUEST_V2 = 2 };
@@ -54,11 +54,17 @@ uint64_t wal_last_index(const struct wal *w)
     return w->count > 0 ? w->entries[w->count - 1].index : w->snapshot.index;
 }
 
+uint64_t wal_term_at(const struct wal *w, uint64_t index)
+{
+    CHECK(index <= wal_last_index(w));
+    return index > w->snapshot.index ? w->entries[index - w->snapshot.index - 1].term : w->snapshot.term;
+}
+
 /* A gap discards the entries before it. That is an error only if no later snapshot covers them. */
 static void add_entry(struct wal *w, struct view data)
 {
-    const struct wal_entry e = {field_number(data, ENTRY_INDEX), field_number(data, ENTRY_TYPE),
-                                field_bytes(data, ENTRY_DATA)};
+    const struct wal_entry e = {field_number(data, ENTRY_INDEX), field_number(data, ENTRY_TERM),
+                                field_number(data, ENTRY_TYPE), field_bytes(data, ENTRY_DATA)};
 
     while (w->count > 0 && wal_last_index(w) != e.index - 1)
         w->count--;
@@ -71,6 +77,7 @@ static void add_entry(struct wal *w, struct view data)
     w->entries[w->count++] = e;
 }
 
+/* A snapshot from a leader may replace a longer log of an earlier term. */
 static void add_snapshot(struct wal *w, struct view data)
 {
     const struct wal_snapshot s = {field_number(data, SNAPSHOT_INDEX), field_number(data, SNAPSHOT_TERM),
@@ -81,7 +88,7 @@ static void add_snapshot(struct wal *w, struct view data)
         return;
     w->snapshot = s;
     for (size_t i = 0; i < w->count; i++) {
-        if (w->entries[i].index > s.index)
+        if (w->entries[i].index > s.index && w->entries[i].term >= s.term)
             w->entries[kept++] = w->entries[i];
     }
     w->count = kept;
@@ -99,6 +106,7 @@ static bool add_record(struct wal *w, const struct wal_record *r, size_t offset)
     case WAL_METADATA:
         if (w->member == 0)
             w->member = field_number(r->data, METADATA_MEMBER);
+        w->cluster = field_number(r->data, METADATA_CLUSTER);
         return w->member == field_number(r->data, METADATA_MEMBER);
     case WAL_ENTRY:
         add_entry(w, r->data);

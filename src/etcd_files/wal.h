@@ -16,8 +16,8 @@
 /* The types of record. The comments list the protobuf fields of a record's data, by field
  * number. */
 enum wal_record_type {
-    WAL_METADATA = 1, /* 1 member ID */
-    WAL_ENTRY,        /* 1 type, 3 index, 4 data; replaces all entries from that index onwards */
+    WAL_METADATA = 1, /* 1 member ID, 2 cluster ID */
+    WAL_ENTRY,        /* 1 type, 2 term, 3 index, 4 data; replaces all entries from that index on */
     WAL_HARD_STATE,   /* 1 term, 2 vote, 3 commit index */
     WAL_CRC,          /* no data; begins each segment */
     WAL_SNAPSHOT      /* 1 index, 2 term, and since etcd 3.5: 3 the members */
@@ -26,13 +26,13 @@ enum wal_record_type {
 enum { WAL_ENTRY_REQUEST, WAL_ENTRY_MEMBERSHIP };
 
 struct wal_entry {
-    uint64_t index, type;
+    uint64_t index, term, type;
     struct view data;
 };
 
 /* All fields are initially zero. */
 struct wal {
-    uint64_t member, commit;
+    uint64_t member, cluster, commit;
     struct wal_snapshot {
         uint64_t index, term;
         struct view members;   /* Raft's ConfState; empty in etcd 3.4 */
@@ -53,6 +53,9 @@ int wal_read_last_segment(struct wal *w, struct view segment, struct why *why);
 void wal_clear(struct wal *w);
 
 uint64_t wal_last_index(const struct wal *w);
+/* Returns the term of the entry at `index`, which must not be beyond the last entry. For an index
+ * that the snapshot covers, returns the snapshot's term. */
+uint64_t wal_term_at(const struct wal *w, uint64_t index);
 uint32_t wal_crc(uint32_t previous, struct view data);
 
 /* If the entry is a request to etcd's old v2 store, returns that request. Otherwise it returns an

@@ -12,6 +12,8 @@ libserver_a_SOURCES = \
 	src/server/join/peer_http.c \
 	src/server/join/peer_http.h \
 	src/server/join/seeker.c \
+	src/server/join/takeover_report.c \
+	src/server/join/takeover_report.h \
 	src/server/limits.h \
 	src/server/node.c \
 	src/server/node.h \

@@ -198,6 +198,7 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
     s->self.is_restored = self->is_restored;
     s->self.backup_auth = self->backup_auth;
     s->self.bootstrap_size = self->bootstrap_size;
+    s->self.takeover_quorum = self->takeover_quorum;
     s->self.etcd = o->etcd;
     s->self.is_imported = o->is_imported;
     s->join_policy.initial_peers = o->initial_peers;

@@ -86,6 +86,21 @@ START_TEST(only_a_snapshot_covers_a_gap)
 }
 END_TEST
 
+START_TEST(a_snapshot_replaces_entries_of_earlier_terms)
+{
+    for (uint8_t index = 1; index <= 3; index++)
+        wal_write(&writer, WAL_ENTRY, view_of((uint8_t[]){0x10, 4, 0x18, index}, 4));
+    wal_write(&writer, WAL_SNAPSHOT, view_of((uint8_t[]){0x08, 1, 0x10, 3}, 4));
+    ck_assert_int_eq(read_all(), 0);
+    ck_assert_uint_eq(wal_term_at(&wal, 1), 3);
+    ck_assert_uint_eq(wal_term_at(&wal, 3), 4);
+    wal_write(&writer, WAL_SNAPSHOT, view_of((uint8_t[]){0x08, 2, 0x10, 5}, 4));
+    ck_assert_int_eq(read_all(), 0);
+    ck_assert_uint_eq(wal_last_index(&wal), 2);
+    ck_assert_uint_eq(wal_term_at(&wal, 2), 5);
+}
+END_TEST
+
 START_TEST(a_segment_continues_the_previous_checksum)
 {
     struct wal_writer next;
@@ -182,6 +197,7 @@ static void tests(TCase *tc)
     tcase_add_test(tc, the_checksum_is_crc32c);
     tcase_add_test(tc, an_entry_replaces_all_from_its_index);
     tcase_add_test(tc, only_a_snapshot_covers_a_gap);
+    tcase_add_test(tc, a_snapshot_replaces_entries_of_earlier_terms);
     tcase_add_loop_test(tc, a_segment_continues_the_previous_checksum, 0, 2);
     tcase_add_test(tc, only_the_last_segment_may_be_truncated);
     tcase_add_test(tc, only_the_last_write_may_lack_a_sector);

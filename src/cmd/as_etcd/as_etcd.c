@@ -170,18 +170,19 @@ static int record_force_flag(const struct options *o, struct why *why)
     return err;
 }
 
-static struct etcd_takeover takeover_of(const struct as_etcd *e, const struct options *o)
+static struct etcd_takeover takeover_of(struct as_etcd *e, struct options *o)
 {
     return (struct etcd_takeover){.etcd_dir = e->etcd_dir,
                                   .wal_dir = flags_get(&e->flags, "wal-dir"),
                                   .datadir = o->datadir,
-                                  .name = o->name,
+                                  .options = o,
+                                  .join = e->takeover_peers,
                                   .history_size = o->has_force_flag ? 0 : o->history_size,
                                   .ignores_members = o->has_force_flag};
 }
 
 /* start_check reports all other errors. */
-static int check_directory(const struct as_etcd *e, const struct options *o, struct why *why)
+static int check_directory(struct as_etcd *e, struct options *o, struct why *why)
 {
     struct etcd_takeover takeover = takeover_of(e, o);
 
@@ -189,7 +190,7 @@ static int check_directory(const struct as_etcd *e, const struct options *o, str
     return e->dir_err == 0 && takeover.datadir[0] != '\0' ? etcd_takeover_check(&takeover, why) : 0;
 }
 
-static int prepare_directory(const struct as_etcd *e, const struct options *o, struct why *why)
+static int prepare_directory(struct as_etcd *e, struct options *o, struct why *why)
 {
     const struct etcd_takeover takeover = takeover_of(e, o);
     int err = e->dir_err;
@@ -206,7 +207,7 @@ static int prepare_directory(const struct as_etcd *e, const struct options *o, s
     return err != 0 ? err : record_force_flag(o, why);
 }
 
-int as_etcd_prepare(const struct as_etcd *e, const struct options *o, struct why *why)
+int as_etcd_prepare(struct as_etcd *e, struct options *o, struct why *why)
 {
     log_info("raftd started as etcd: version=%s", PACKAGE_VERSION);
     log_names("etcd flags without effect", &e->ignored);

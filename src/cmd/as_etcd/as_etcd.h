@@ -25,7 +25,7 @@ struct as_etcd {
     struct endpoint endpoints[OPTIONS_ENDPOINTS_MAX];
     struct address client, peer, peer_listen;
     char peer_url[sizeof "https://" + ADDRESS_MAX];
-    char members[OPTIONS_JOIN_MAX];
+    char members[OPTIONS_JOIN_MAX], takeover_peers[OPTIONS_JOIN_MAX];
     bool has_http_peer_url, has_https_peer_url;
     bool is_restored;     /* true if raftd restore created the member's data */
     struct bytes ignored; /* the flags that have no effect, each preceded by a space */
@@ -42,13 +42,14 @@ void as_etcd_print_help(void);
 void as_etcd_print_version(void);
 /* Logs the settings that have no effect, and then prepares --data-dir for the start:
  * - If the member has been reset, it moves raftd's old data aside (member_dir.h).
- * - It imports etcd's own data, if there is any (etcd_takeover.h).
+ * - It takes over etcd's own data, if there is any (etcd_takeover.h). This may change *o, and
+ *   returns ERR_STOPPED if a signal ends the wait for other members.
  * - It creates the file by which later starts detect a reset.
  * - It carries out --force-new-cluster.
  *
  * If o->check is set, it changes nothing, and only verifies that etcd's files do not conflict with
  * raftd's data. */
-int as_etcd_prepare(const struct as_etcd *e, const struct options *o, struct why *why);
+int as_etcd_prepare(struct as_etcd *e, struct options *o, struct why *why);
 
 /* Helpers of as_etcd_parse, which translate the parsed flags into *o. as_etcd_translate_urls
  * handles the flags that contain URLs. */

@@ -23,7 +23,6 @@
 #include "store/log/log_store.h"
 
 #define MARKER_FILE "/member/snap/raftd-marker"
-#define GUARD       "/member/snap/.touch"
 #define ID_FILE     "/" DATADIR_MARKER_ID
 #define OLD_PREFIX  MEMBER_DIR_DATA ".old-"
 #define ID_DIGITS   16
@@ -89,19 +88,14 @@ static int read_id(const char *directory, const char *name, uint64_t *id, struct
 
 static int write_id(const char *directory, const char *name, uint64_t id, struct why *why)
 {
-    const struct path path = path_add(directory, name), draft = path_add(path.text, ".new");
+    const struct path path = path_add(directory, name);
     char text[ID_DIGITS + sizeof "\n" EXPLANATION];
-    int err = dir_make_with_parents(path_parent(path.text).text, why);
+    const int err = dir_make_with_parents(path_parent(path.text).text, why);
 
     if (err != 0)
         return err;
     snprintf(text, sizeof text, "%016" PRIx64 "\n" EXPLANATION, id);
-    err = file_save(draft.text, text, strlen(text));
-    if (err == 0)
-        err = file_result(rename(draft.text, path.text));
-    if (err == 0)
-        err = dir_sync_parent(path.text);
-    return file_explain(why, err, "write", path.text);
+    return file_explain(why, file_replace(path.text, text, strlen(text)), "write", path.text);
 }
 
 /* ---- inspecting ---- */
@@ -145,7 +139,7 @@ static int check_without_data(const struct member_dir *m, struct why *why)
                        top, top, to_reset);
     if (m->marker_id != 0)
         why_set(&cause, 0, "the marker in member belongs to other data: delete %.60s%s", top, to_reset);
-    else if (!has_db && contains(top, "/member") && !contains(top, GUARD))
+    else if (!has_db && contains(top, "/member") && !contains(top, MEMBER_DIR_GUARD))
         why_set(&cause, 0,
                 "%.80s/member exists, but contains no etcd database or marker: mount or restore it, or remove it to "
                 "start with an empty store",
@@ -388,22 +382,22 @@ static int tie_to_marker(const struct member_dir *m, struct why *why)
 }
 
 /* An etcd that was killed may have left a file of the guard's name. */
-static void create_guard(const char *top)
+int member_dir_guard(const char *top, struct why *why)
 {
-    const struct path guard = path_add(top, GUARD);
-    struct why why = {""};
+    const struct path guard = path_add(top, MEMBER_DIR_GUARD);
 
     (void)unlink(guard.text);
-    if (dir_make_with_parents(guard.text, &why) != 0)
-        log_warn("etcd is not kept from starting on this directory: error=\"%s\"", why.text);
+    const int err = dir_make_with_parents(guard.text, why);
+    return err != 0 ? err : file_explain(why, dir_sync_parent(guard.text), "sync the directory of", guard.text);
 }
 
 int member_dir_mark(const struct member_dir *m, struct why *why)
 {
     const int err = contains(m->datadir.text, ID_FILE) ? 0 : tie_to_marker(m, why);
+    struct why cause = {""};
 
-    if (err == 0 && contains(m->top.text, MARKER_FILE))
-        create_guard(m->top.text);
+    if (err == 0 && contains(m->top.text, MARKER_FILE) && member_dir_guard(m->top.text, &cause) != 0)
+        log_warn("etcd is not kept from starting on this directory: error=\"%s\"", cause.text);
     return err;
 }
 

@@ -8,7 +8,7 @@
  * it.
  *
  *     member/snap/raftd-marker        the marker, which contains a random ID
- *     member/snap/.touch/             the guard, an empty directory that keeps etcd from starting
+ *     member/snap/.touch/             the guard, a directory that keeps etcd from starting
  *     raftd-data/                     raftd's data
  *     raftd-data/scratch.etcd-marker  the ID of the marker that this data belongs to
  *     raftd-data.old-ID/              data that was set aside because its marker was gone
@@ -24,7 +24,8 @@
 
 #include "store/disk/file.h"
 
-#define MEMBER_DIR_DATA "/raftd-data"
+#define MEMBER_DIR_DATA  "/raftd-data"
+#define MEMBER_DIR_GUARD "/member/snap/.touch"
 /* While this file exists in raftd's data directory, --force-new-cluster has no effect. A start with
  * that flag creates the file, so that the flag acts only once. The file is also added to data that
  * is set aside. */
@@ -56,6 +57,8 @@ int member_dir_arrange(const struct member_dir *m, struct why *why);
  *
  * The function creates `datadir` if that is missing, so call it after any import of etcd's data. */
 int member_dir_mark(const struct member_dir *m, struct why *why);
+/* Creates the guard durably, unless it exists. */
+int member_dir_guard(const char *top, struct why *why);
 
 /* Returns raftd's data directory if `path` is a --data-dir that contains one, and otherwise `path`.
  * If that data is stale, sets *warning to a message that says how to restore the marker. `warning`

@@ -38,8 +38,9 @@
 
 /* The wishes of the command line. */
 struct order {
-    const char *path; /* of DATADIR */
-    const char *name; /* of the member; NULL: any */
+    const char *path;              /* of DATADIR */
+    const char *name;              /* of the member; NULL: any */
+    const struct members *members; /* NULL: only a member with that name */
     raft_index above;
     bool ignores_auth;
     bool keeps_history; /* only if no client can have seen a later revision than the backup's */
@@ -54,22 +55,47 @@ struct restoration {
     struct identity identity;
 };
 
-static void make_identity(struct restoration *r, struct raft_pos last)
+/* The first start sets the member's addresses. */
+static void make_only_member(struct members *members, const char *name)
 {
-    const char *name = r->order->name;
-    struct members *members = &r->position.members;
     struct member *self = &members->list[0];
 
+    members->count = 1;
+    *self = (struct member){
+        .id = clock_random_id(), .role = RAFT_VOTER, .client = "localhost:4001", .peer = "localhost:14001"};
+    if (name != NULL)
+        snprintf(self->name, sizeof self->name, "%s", name);
+    else
+        member_name_generate(clock_random(), self->name);
+    self->created_ns = clock_wall_ns();
+}
+
+/* Returns 0 if the first member's copy of the data is enough. */
+static unsigned takeover_quorum(const struct members *members)
+{
+    unsigned future_voters = 0;
+
+    for (unsigned i = 0; i < members->count; i++)
+        future_voters += !members->list[i].stays_learner;
+    return future_voters > 1 ? future_voters / 2 + 1 : 0;
+}
+
+static void make_identity(struct restoration *r, struct raft_pos last)
+{
+    struct members *members = &r->position.members;
+
+    if (r->order->members != NULL)
+        *members = *r->order->members;
+    else
+        make_only_member(members, r->order->name);
     r->identity.cluster = clock_random_id();
-    r->identity.id = clock_random_id();
+    r->identity.id = members->list[0].id;
+    memcpy(r->identity.name, members->list[0].name, sizeof r->identity.name);
+    r->identity.takeover_quorum = takeover_quorum(members);
     r->identity.is_restored = true;
     /* Enabled authentication is restored with the store, and needs no option. */
     if (!r->order->ignores_auth && !r->backup->header.metadata.auth.is_on)
         r->identity.backup_auth = dump_auth_mode(&r->backup->header);
-    if (name != NULL)
-        snprintf(r->identity.name, sizeof r->identity.name, "%s", name);
-    else
-        member_name_generate(clock_random(), r->identity.name);
     r->position.applied =
         (struct raft_pos){.index = new_cluster_first_index(last.index, r->order->above), .term = last.term + 1};
     r->position.config_index = r->position.applied.index;
@@ -83,12 +109,6 @@ static void make_identity(struct restoration *r, struct raft_pos last)
     r->position.metadata.auth = r->backup->header.metadata.auth;
     r->position.metadata.auth.revision = MAX(r->position.metadata.auth.revision, AUTH_FIRST_REVISION);
     r->identity.joined = r->position.applied.index;
-    members->count = 1;
-    /* The first start sets its addresses. */
-    *self = (struct member){
-        .id = r->identity.id, .role = RAFT_VOTER, .client = "localhost:4001", .peer = "localhost:14001"};
-    memcpy(self->name, r->identity.name, sizeof self->name);
-    self->created_ns = clock_wall_ns();
 }
 
 static int write_store(struct restoration *r, struct why *why)
@@ -118,10 +138,10 @@ static int fill_datadir(struct restoration *r, struct why *why)
     return err;
 }
 
-int restore_dump(struct reader *dump, struct datadir *datadir, const char *name, struct why *why)
+int restore_dump(struct reader *dump, struct datadir *datadir, const struct members *members, struct why *why)
 {
     /* etcd would enforce users with these files, but certificates only by its own flags. */
-    const struct order order = {.name = name,
+    const struct order order = {.members = members,
                                 .ignores_auth = dump_auth_mode(&dump->header) != AUTH_MODE_USERS,
                                 .keeps_history = import_has_history(&dump->header)};
     struct restoration r = {.order = &order, .backup = dump, .datadir = datadir};

@@ -5,10 +5,10 @@
 #include "store/datadir.h"
 #include "wire/reader.h"
 
-/* Restores a backup into a new, empty data directory (datadir_create), as a new single-member
- * cluster. The backup's header must already have been read from `dump`. `name` is the member's
- * name, and may be NULL. If reading the backup fails, the error is in `dump`. *why describes all
- * other errors. */
-int restore_dump(struct reader *dump, struct datadir *datadir, const char *name, struct why *why);
+/* Restores a backup into a new, empty data directory (datadir_create), as a new cluster. The
+ * backup's header must already have been read from `dump`. The first of `members` is this member,
+ * and any others must be unstarted learners. If reading the backup fails, the error is in `dump`.
+ * *why describes all other errors. */
+int restore_dump(struct reader *dump, struct datadir *datadir, const struct members *members, struct why *why);
 
 #endif

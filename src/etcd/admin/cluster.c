@@ -40,7 +40,7 @@ static bool serves_etcd_clients(const struct service_member *m)
 /* A member that was added as a voter is listed as such until it starts, as in etcd. */
 static bool is_listed_as_learner(const struct service_member *m)
 {
-    return m->is_unnamed ? m->stays_learner : !m->voter;
+    return m->client[0] == '\0' ? m->stays_learner : !m->voter;
 }
 
 /* The configuration has no schemes: either all members use peer TLS, or none does. */

@@ -40,10 +40,14 @@ static void note_call(struct node *n, const struct foreign_call *call)
     struct shared *s = node_lock(n);
     const raft_time now = clock_now_ms();
     const bool is_new = now >= s->split_brain.called_until || !s->split_brain.last.is_etcd;
+    const bool is_expected = split_brain_expects_etcd(s, call->from);
 
-    split_brain_record_call(s, now, call);
+    if (is_expected)
+        split_brain_record_remaining_etcd(s, now, call->from);
+    else
+        split_brain_record_call(s, now, call);
     node_unlock(n, &s);
-    if (is_new)
+    if (is_new && !is_expected)
         log_limited(LOG_LEVEL_ERROR, "etcd peers", "a peer runs etcd: address=%s error=\"" NO_MIXED_CLUSTER "\"",
                     call->from);
 }
@@ -59,7 +63,7 @@ void etcd_peer_report(struct node *n, const char *address)
 /* /version is left out, because raftd's client port has that route, too. */
 bool etcd_peer_has_route(struct view target)
 {
-    static const char *const roots[] = {"raft", "members", "downgrade"};
+    static const char *const roots[] = {"raft", "members", "downgrade", "leases"};
 
     if (!text_skip(&target, "/"))
         return false;

@@ -108,6 +108,8 @@ static json_t *route(struct node *n, const struct http_peer_request *q, struct s
 
     if (is(q->method, "GET") && is(q->target, "/cluster/identity"))
         return service_json_identity(n, &r->stamp);
+    if (is(q->method, "GET") && is(q->target, "/cluster/takeover"))
+        return takeover_report_json(n);
     if (is(q->method, "POST") && is(q->target, "/cluster/members"))
         return add_member(n, false, q->body, r);
     if (is_claim(q))
@@ -333,7 +335,8 @@ static void serve_request(struct node *n, const struct pending_connection *c, co
     if (redirects(n, q)) {
         respond_with_client_port(&a, n, q->target);
     } else if (etcd_peer_has_route(q->target)) {
-        /* etcd takes 403 and 410 from a peer to mean that it was removed, and exits. */
+        /* etcd takes 403 and 410 from a peer to mean that it was removed, and exits. It takes 404
+         * for a forwarded renewal to mean that the lease has expired. */
         etcd_peer_record_request(n, q);
         set_response(&a, 503, NO_MIXED_CLUSTER);
     } else if (!view_starts_with(q->target, view_of_text("/cluster/"))) {

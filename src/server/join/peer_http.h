@@ -4,6 +4,7 @@
  * each other's peer URLs, as in etcd.
  *
  *   GET /cluster/identity        {"cluster":ID,"id":ID,"name":NAME}; cluster is 0 before joining
+ *   GET /cluster/takeover        the state of a takeover of etcd (takeover_report.h)
  *   POST /cluster/members        a server joins; a follower responds 307 with the leader's port
  *   POST /cluster/invitation     a leader invites this server to join its cluster
  *   DELETE /cluster/members/ID   a member asks the leader to remove the member with this ID

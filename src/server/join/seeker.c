@@ -62,7 +62,7 @@ static void note_cluster(struct shared *s, struct seeker_job *j)
     const struct foreign_seed *foreign = NULL;
 
     address_format(&j->target, seed.address, sizeof seed.address);
-    if (f->id != 0 || f->is_etcd)
+    if (f->id != 0 || (f->is_etcd && !split_brain_expects_etcd(s, seed.address)))
         seeds_record_response(s, j->position, &seed);
     else
         seeds_record_silence(s, j->position);

@@ -5,6 +5,7 @@ const struct condition_kind condition_kinds[CONDITIONS] = {
     [CONDITION_FENCED] = {.code = "fenced", .is_critical = true, .stops_writes = true},
     [CONDITION_RESTORED_APART] = {.code = "restored_apart", .is_critical = true, .stops_writes = true},
     [CONDITION_BOOTSTRAP_INCOMPLETE] = {.code = "bootstrap_incomplete", .is_critical = true, .stops_writes = true},
+    [CONDITION_TAKEOVER_WAITING] = {.code = "takeover_waiting", .is_critical = true, .stops_writes = true},
     [CONDITION_STORE_QUARANTINED] = {.code = "store_quarantined", .is_critical = true},
     [CONDITION_STORES_DIFFER] = {.code = "stores_differ", .is_critical = true},
     [CONDITION_CERTIFICATE_INVALID] = {.code = "certificate_invalid", .is_critical = true},
@@ -16,6 +17,7 @@ const struct condition_kind condition_kinds[CONDITIONS] = {
     [CONDITION_NO_THREADS] = {.code = "no_threads", .is_critical = true},
 
     [CONDITION_OTHER_CLUSTER] = {.code = "other_cluster"},
+    [CONDITION_TAKEOVER_INCOMPLETE] = {.code = "takeover_incomplete"},
     [CONDITION_OLD_COPY] = {.code = "old_copy"},
     [CONDITION_LITTLE_SPACE] = {.code = "little_space"},
     [CONDITION_NO_HOLES] = {.code = "no_holes"},

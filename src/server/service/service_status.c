@@ -150,6 +150,8 @@ bool service_ready(struct node *n, char *why, unsigned size)
 
     if (s->lifecycle.failure != 0)
         snprintf(why, size, "%s", s->lifecycle.failure_why.text);
+    else if (condition_holds(&s->conditions, CONDITION_TAKEOVER_WAITING))
+        snprintf(why, size, "%s", s->conditions.messages[CONDITION_TAKEOVER_WAITING].text);
     else if (s->lifecycle.phase == PHASE_JOINING)
         snprintf(why, size, "not yet a member of a cluster");
     else if (s->lifecycle.phase == PHASE_DRAINING || s->lifecycle.phase == PHASE_INVITED ||

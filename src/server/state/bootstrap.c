@@ -2,11 +2,23 @@
 
 #include "server/state/shared.h"
 
+static unsigned count_copies(const struct shared *s)
+{
+    const struct members *all = &s->membership.latest;
+    unsigned copies = 0;
+
+    for (const struct member *m = all->list; m < all->list + all->count; m++)
+        copies += m->role == RAFT_VOTER || (!m->stays_learner && raft_caught_up(s->raft, m->id));
+    return copies;
+}
+
 /* A member that an operator has removed in the meantime counts as having joined. */
 bool bootstrap_lacks_members(const struct shared *s)
 {
     const struct members *all = &s->membership.latest;
 
+    if (s->self.takeover_quorum != 0)
+        return count_copies(s) < s->self.takeover_quorum;
     return all->count + all->removed_count < s->self.bootstrap_size;
 }
 
@@ -15,6 +27,8 @@ bool bootstrap_is_complete(const struct shared *s)
     const struct members *all = &s->membership.latest;
     unsigned future_voters = 0;
 
+    if (s->self.takeover_quorum != 0)
+        return member_voters(all) >= s->self.takeover_quorum;
     if (s->self.bootstrap_size == 0)
         return true;
     if (bootstrap_lacks_members(s))
@@ -28,6 +42,13 @@ struct why bootstrap_explain(const struct shared *s)
 {
     struct why why = {""};
 
+    if (s->self.takeover_quorum != 0) {
+        why_set(&why, 0,
+                "this member has imported etcd's data, and serves no keys until %u voters have it (now: %u); check the "
+                "logs of the others, and see raftd-etcd(7), MIGRATING FROM ETCD",
+                s->self.takeover_quorum, count_copies(s));
+        return why;
+    }
     why_set(&why, 0,
             "the new cluster serves no keys until all %u members in %s have joined and most have caught up (joined: "
             "%u); check the logs of the others, and start them again",

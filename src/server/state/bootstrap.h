@@ -6,7 +6,12 @@
  * learner until all members have joined. Until then it is the only voter, and hence the leader. The
  * first member also accepts no write until a majority of the future voters have been promoted. The
  * expected number of members is saved on disk (identity.bootstrap_size), so these rules still apply
- * after a restart. */
+ * after a restart.
+ *
+ * The takeover of an etcd cluster is a bootstrap in which the first member begins with data, and
+ * the others are listed from the start. Some of them may still run etcd, so only a majority has to
+ * join (identity.takeover_quorum). The first member promotes no learner until that many members
+ * have the data. Any later leader can therefore serve clients at once. */
 #ifndef SERVER_STATE_BOOTSTRAP_H
 #define SERVER_STATE_BOOTSTRAP_H
 

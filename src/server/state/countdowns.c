@@ -34,6 +34,8 @@ raft_term countdowns_term(const struct shared *s)
         return s->countdowns.term;
     if (!raft_is_leader(s->raft) || !format_upgrade_is_within_window(s))
         return 0;
+    if (!bootstrap_is_complete(s)) /* no client can renew an imported lease yet */
+        return 0;
     if (s->countdowns.term == term || BROKEN(SEARCH_TOO_SOON))
         return term;
     return raft_term_at(s->raft, raft_applied_index(s->raft)) == term ? term : 0;

@@ -108,8 +108,8 @@ struct countdowns {
 };
 
 /* Returns the term in which this member must keep countdowns, or 0 if it must keep none. A member
- * keeps countdowns if it is the leader, has applied all entries of earlier terms, and has a store
- * format on which clients are served (format_upgrade_is_within_window). */
+ * keeps countdowns if it is the leader, has applied all entries of earlier terms, and serves
+ * clients (format_upgrade_is_within_window and bootstrap_is_complete). */
 raft_term countdowns_term(const struct shared *s);
 /* Discards all countdowns and, unless `term` is 0, schedules the search for that term. Returns the
  * old hash table, which the caller passes to countdowns_free after releasing the mutex. */

@@ -87,6 +87,9 @@ struct shared {
         /* The number of servers in the -cluster list from which this member is creating a new
          * cluster. The main thread sets it to 0 once that is complete. */
         unsigned bootstrap_size;
+        /* The number of members that must have the data that this member has imported from etcd.
+         * The main thread sets it to 0 once they have it. */
+        unsigned takeover_quorum;
         bool is_imported; /* true if the data came from etcd's own directory */
         struct etcd_conventions etcd;
     } self;

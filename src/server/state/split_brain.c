@@ -1,5 +1,6 @@
 #include "server/state/split_brain.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
@@ -45,6 +46,29 @@ bool split_brain_is_provisional(const struct shared *s)
     if (s->membership.latest_index != 1 || s->address.moved)
         return false;
     return is_young(s);
+}
+
+/* A member that has no configuration yet cannot tell. */
+bool split_brain_expects_etcd(const struct shared *s, const char *peer)
+{
+    const struct members *all = &s->membership.latest;
+
+    if (!s->self.is_imported)
+        return false;
+    for (const struct member *m = all->list; m < all->list + all->count; m++)
+        if (strcasecmp(m->peer, peer) == 0)
+            return member_is_expected(m);
+    return all->count == 0;
+}
+
+void split_brain_record_remaining_etcd(struct shared *s, raft_time now, const char *peer)
+{
+    struct split_brain *b = &s->split_brain;
+
+    if (s->lifecycle.phase == PHASE_JOINING)
+        return;
+    snprintf(b->remaining_etcd, sizeof b->remaining_etcd, "%s", peer);
+    b->remaining_etcd_until = now + b->recent_ms;
 }
 
 static bool expects_predecessor(const struct shared *s, const struct expectation *e)
@@ -188,6 +212,11 @@ void split_brain_add_conditions(const struct shared *s, raft_time now, struct co
                          split_brain_explain(s).text);
         return;
     }
+    if (now < b->remaining_etcd_until && split_brain_expects_etcd(s, b->remaining_etcd))
+        conditions_raise(out, CONDITION_TAKEOVER_INCOMPLETE,
+                         "the member at %s still runs etcd, which has no quorum and serves stale data; restart that "
+                         "member as raftd",
+                         b->remaining_etcd);
     if (now >= b->called_until || condition_holds(out, CONDITION_OTHER_CLUSTER))
         return;
     if (b->last.is_etcd)

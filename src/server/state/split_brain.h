@@ -63,6 +63,10 @@ struct split_brain {
     raft_time contested_until; /* `cause` is recent until then */
     /* The earliest time at which an etcd caller is next queried for its members. */
     raft_time verify_at;
+    /* The peer address of a member that still runs etcd after a takeover, and the time until which
+     * its last call is recent. */
+    char remaining_etcd[ADDRESS_MAX];
+    raft_time remaining_etcd_until;
 };
 
 /* Sets *out to this cluster's description of the member `id`. A server of another cluster may now
@@ -71,6 +75,11 @@ struct split_brain {
 void split_brain_expect(const struct shared *s, raft_id id, struct expectation *out);
 
 bool split_brain_is_provisional(const struct shared *s);
+/* Returns whether it is normal that the server at the address `peer` runs etcd, because a takeover
+ * of etcd's cluster is in progress. */
+bool split_brain_expects_etcd(const struct shared *s, const char *peer);
+/* Records a call from such a server, so that the operator is reminded to restart it. */
+void split_brain_record_remaining_etcd(struct shared *s, raft_time now, const char *peer);
 void split_brain_record_call(struct shared *s, raft_time now, const struct foreign_call *call);
 
 /* Returns SERVICE_OK if keys may be served, and otherwise SERVICE_FENCED or

@@ -243,6 +243,16 @@ int file_save(const char *path, const void *data, size_t size)
     return file_finish(fd, file_write(fd, 0, data, size));
 }
 
+int file_replace(const char *path, const void *data, size_t size)
+{
+    const struct path draft = path_add(path, ".new");
+    int err = file_save(draft.text, data, size);
+
+    if (err == 0)
+        err = file_result(rename(draft.text, path));
+    return err != 0 ? err : dir_sync_parent(path);
+}
+
 int file_read(int fd, uint64_t offset, void *out, size_t size)
 {
     for (size_t done = 0; done < size;) {

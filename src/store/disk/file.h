@@ -57,6 +57,8 @@ int file_remove_tree(const char *path, struct why *why);
 int file_load(const char *path, void *out, size_t size);
 /* Creates or overwrites a file, and syncs the file but not its directory. */
 int file_save(const char *path, const void *data, size_t size);
+/* Replaces a file atomically and durably, by way of PATH.new. */
+int file_replace(const char *path, const void *data, size_t size);
 /* Syncs a file or directory that another process may have written. */
 int file_sync(const char *path);
 /* Finishes writing a file. `err` is the result of the preceding writes. Syncs the file if `err` is

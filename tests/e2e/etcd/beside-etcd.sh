@@ -25,8 +25,8 @@ try_all() {
 
     as_etcd 3 "$all"
     stands_aside "an empty member" other_cluster
-    for path in raft raft/snapshot leases/internal unknown; do
-        matches "POST /$path gets no status that means a removal" '^(503|404)$' \
+    for path in raft raft/snapshot leases leases/internal; do
+        equals "POST /$path gets no status that means a removal, or a lost lease" 503 \
             "$(curl -s -m "$patience" -o /dev/null -w '%{http_code}' --cacert ca.pem --cert peer.pem --key peer.key -d x "$(peer 3)/$path")"
     done
     wipe 3

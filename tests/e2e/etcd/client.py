@@ -334,6 +334,12 @@ class Grpc(Client):
     def call(self, method, request):
         return decode(method, self.raw(grpc_path(method), encode(METHODS[method][2], request)))
 
+    def hasty(self, method, **request):
+        """For a client that prefers another member to a long wait."""
+        with grpc_errors():
+            send = self.channel.unary_unary(grpc_path(method))
+            return decode(method, send(encode(METHODS[method][2], request), timeout=1, metadata=self.metadata))
+
     def merged_range(self, **request):
         """Calls RangeStream, checks the fields of each chunk, and merges the chunks."""
         with self.stream("range_stream", request) as stream:

@@ -27,8 +27,9 @@ add() { # THROUGH N FLAG...
 for n in 1 2 3; do real_etcd $n "$(listing_of 1 2 3)" --election-timeout=500 --backend-batch-interval=1h; done
 eventually "etcd accepts a write" 20 at 1 put a etcd
 for n in 1 2 3; do kill9 $n; done
-prepare 1
-check "raftd does not take over without the flag" grep -q "cluster of 3 members.*$force" prepare.log
+as_etcd 1
+eventually "without the flag, raftd waits for the other members" 20 reports_condition 1 takeover_waiting
+kill9 1
 as_etcd 1 "$(listing_of 1 2 3)" $force
 await 1
 equals "with the flag it has etcd's data" etcd "$(value_at 1 a)"

@@ -28,7 +28,7 @@ read -r _ lease _ < <(at 9 lease grant 1000)
 at 9 put leased x --lease "$lease" >/dev/null
 pairs 9 >"$dir/expected"
 equals "etcd has the keys" 7 "$(wc -l <"$dir/expected")"
-run_example 'MIGRATING FROM ETCD'
+run_example 'Migrating with a snapshot'
 start_cluster 3
 check "the move brings all keys" cmp "$dir/expected" <(pairs 3)
 

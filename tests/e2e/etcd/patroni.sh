@@ -88,7 +88,7 @@ servers=$(head -qn 1 pg/?/postmaster.pid)
 check "Patroni pauses" timeout "$patience" patronictl -c 0.yml pause --wait test
 kill -TERM "${helpers[@]}"
 wait "${helpers[@]}"
-check "etcd's snapshot is restored" env PATH="$(dirname "$raftd"):$PATH" bash -ec "$(example 'MIGRATING FROM ETCD')"
+check "etcd's snapshot is restored" env PATH="$(dirname "$raftd"):$PATH" bash -ec "$(example 'Migrating with a snapshot')"
 kill_own "$etcd_pid"
 join_restored "${options[@]}"
 equals "raftd has the leader's lock" pg0 "$(at 2 /db//service/test/leader)"

@@ -202,6 +202,8 @@ def several_segments_and_interrupted_imports():
         until(lambda: DRAFT.exists() or OWN.exists())
     if OWN.exists():  # the kill came too late; recreate the state before the rename
         OWN.rename(DRAFT)
+        MARKER.unlink(missing_ok=True)
+        shutil.rmtree(MARKER.parent / ".touch", ignore_errors=True)
     assert compare() >= 70
     assert not DRAFT.exists()
 
@@ -218,11 +220,17 @@ def membership():
             learner = add_learner()
             for key in KEYS:
                 client.set(key)
-        refused("cluster of 2 members.*MIGRATING FROM ETCD")
+        subprocess.run(["cp", "-r", DATA, HOME / "pair"], check=True)
+        with raftd(data=HOME / "pair") as client:
+            same([(m.peerURLs, m.isLearner) for m in client.members().members], [([PEER_URL], None), ([UNUSED_URL], 1)])
+            client.set(b"the only voter needs no other member")
         with etcd(flag, stop=signal.SIGTERM) as client:
             etcdctl("member", "remove", learner)
             assert "already exists" in etcdctl("member", "add", "two", "--peer-urls", PEER_URL, check=False).stderr
             client.set(b"any")
+        subprocess.run(["cp", "-r", DATA, HOME / "alone"], check=True)
+        with raftd(data=HOME / "alone") as client:
+            same(len(client.members().members), 1)
         compare()
 
 

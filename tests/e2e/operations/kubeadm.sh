@@ -218,12 +218,10 @@ await_voters alpha beta gamma
 
 # ---- the migration ----
 
-# etcd rejects a removal until its members have been connected for some seconds.
-remove_from_etcd() { # NODE
-    local list
-    pause 0.5
-    list=$(members) && [[ $list == *alpha* && $list != *$1* ]] && return 0
-    on alpha "$(example kubeadm-snapshot | grep -v ^etcdctl; example kubeadm-remove | sed "s/\bID\b/$(member_id "$1")/")"
+switch_image() { # NODE SED-SCRIPT
+    must "$1: the image is changed" on "$1" "$(example kubeadm-switch | sed "$2")"
+    stop_pod "$1"
+    start_pod "$1"
 }
 
 version_of_first() {
@@ -235,25 +233,17 @@ await "etcd saves a snapshot" on alpha "$(example kubeadm-snapshot)"
 await "the configuration names the new image" on alpha "export KUBECONFIG=/etc/kubernetes/admin.conf
     export KUBE_EDITOR='sed -i -e s/original.invalid/${raftd_image%/*}/ -e s/$etcd_tag/${raftd_image#*:}/'
     $(example kubeadm-edit)"
-for node in gamma beta; do
-    await "etcd removes $node" remove_from_etcd $node
-    await_removal $node
-done
-for node in gamma beta; do
-    must "$node: the manifest is moved away" on $node "$(example kubeadm-stop)"
-    must "$node: and then the data" on $node "$(example kubeadm-empty)"
-done
-write_and_verify alpha
-must "alpha: the image is changed, to the one with etcd's tools" on alpha \
-    "$(example kubeadm-switch | sed "$tools_registry")"
-stop_pod alpha
-start_pod alpha
+switch_image gamma "$registry"
+await "gamma is alive while it waits" on gamma "sleep 0.2; curl -sf -o /dev/null 127.0.0.1:2381/livez"
+write_and_verify alpha beta
+switch_image alpha "$tools_registry"
 await_probes alpha
-write_and_verify alpha
+write_and_verify alpha gamma
+switch_image beta "$registry"
 for node in beta gamma; do
-    join $node
     await_probes $node
     await "$node runs raftd" in_pod $node raftctl ready
+    await "$node is registered" register $node
 done
 await_voters alpha beta gamma
 write_and_verify alpha beta gamma

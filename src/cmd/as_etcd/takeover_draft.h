@@ -1,0 +1,31 @@
+/* takeover_draft.h -- builds raftd's data directory for a takeover of etcd's directory.
+ *
+ * The directory is built as DATADIR.import, the "draft", and is then renamed to DATADIR. An
+ * interrupted takeover therefore leaves no DATADIR, and is simply repeated. `etcd` must have been
+ * read with etcd_dir_read. */
+#ifndef CMD_AS_ETCD_TAKEOVER_DRAFT_H
+#define CMD_AS_ETCD_TAKEOVER_DRAFT_H
+
+#include "cmd/as_etcd/etcd_takeover.h"
+#include "etcd_files/etcd_dir.h"
+#include "raft/raft.h"
+
+/* Returns raftd's ID for etcd's member `id`. All members of etcd's cluster compute the same ID. */
+raft_id takeover_draft_member_id(const struct etcd_dir *etcd, uint64_t id);
+
+/* Makes a draft with etcd's data, as a new cluster in which this member is the only voter. Unless
+ * t->ignores_members is set, etcd's other members are listed as unstarted. */
+int takeover_draft_import(const struct etcd_takeover *t, const struct etcd_dir *etcd, struct why *why);
+/* Makes a draft without data, for a member that will join a cluster. */
+int takeover_draft_empty(const struct etcd_takeover *t, struct why *why);
+/* Adds the checksum of etcd's files to the draft, and renames it to DATADIR. */
+int takeover_draft_publish(const struct etcd_takeover *t, const struct etcd_dir *etcd, struct why *why);
+void takeover_draft_remove(const struct etcd_takeover *t); /* harmless if there is no draft */
+
+/* The content of ETCD_TAKEOVER_FILE. */
+struct takeover_checksum {
+    char text[sizeof "0123456789abcdef\n"];
+};
+struct takeover_checksum takeover_draft_checksum(const struct etcd_dir *etcd);
+
+#endif

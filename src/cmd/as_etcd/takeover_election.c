@@ -1,0 +1,355 @@
+#include "cmd/as_etcd/takeover_election.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/param.h>
+#include <time.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "base/logger.h"
+#include "base/sd_notify.h"
+#include "base/text.h"
+#include "cmd/as_etcd/takeover_draft.h"
+#include "cmd/as_etcd/takeover_fence.h"
+#include "cmd/as_etcd/takeover_rules.h"
+#include "cmd/limits.h"
+#include "cmd/run.h"
+#include "server/node.h"
+
+#define MANUAL "see raftd-etcd(7), MIGRATING FROM ETCD"
+
+struct peer_list {
+    unsigned count;
+    char addresses[RAFT_MEMBERS_MAX][ADDRESS_MAX];
+};
+
+struct election {
+    const struct etcd_takeover *t;
+    const struct etcd_dir *etcd;
+    struct node *node;
+    struct takeover_view view;
+    struct peer_list peers;
+    /* For each peer: its state in words for the operator, and the earliest time of its next
+     * poll. */
+    struct why states[RAFT_MEMBERS_MAX];
+    raft_time poll_at[RAFT_MEMBERS_MAX];
+    /* The reports of the latest poll, and the index of the peer that has sent each. */
+    struct takeover_report reports[RAFT_MEMBERS_MAX];
+    unsigned senders[RAFT_MEMBERS_MAX];
+    raft_time patient_until;
+    struct why status; /* the message that was logged last */
+    bool is_done;
+};
+
+/* ---- etcd's members ---- */
+
+static void add_peer(struct peer_list *list, const struct options *o, struct view address)
+{
+    if (address.size == 0 || text_equals_in_any_case(address, o->peer) || list->count == RAFT_MEMBERS_MAX)
+        return;
+    for (unsigned i = 0; i < list->count; i++)
+        if (text_equals_in_any_case(address, list->addresses[i]))
+            return;
+    CHECK(text_copy(list->addresses[list->count++], ADDRESS_MAX, address) == 0);
+}
+
+/* The log of a lagging member may lack members that --initial-cluster lists. */
+static void add_peers(struct peer_list *list, const struct options *o, const struct etcd_dir *etcd)
+{
+    for (size_t i = 0; i < etcd->members.count; i++)
+        add_peer(list, o, view_of_text(etcd->members.list[i].peer));
+    for (struct view rest = view_of_text(o->initial_peers); rest.size > 0;)
+        add_peer(list, o, text_cut(&rest, ','));
+}
+
+void takeover_election_set_join(const struct etcd_takeover *t, const struct etcd_dir *etcd, const char *first)
+{
+    struct peer_list list = {.count = 0};
+    size_t used = 0;
+
+    add_peer(&list, t->options, view_of_text(first));
+    add_peers(&list, t->options, etcd);
+    for (unsigned i = 0; i < list.count; i++)
+        used += (size_t)snprintf(t->join + used, OPTIONS_JOIN_MAX - used, "%s,", list.addresses[i]);
+    t->options->join = used > 0 ? t->join : NULL;
+    t->options->rejoin = false;
+}
+
+/* These faults would otherwise appear only after etcd has been fenced. */
+static int check_members(const struct election *e, struct why *why)
+{
+    const struct etcd_membership *all = &e->etcd->members;
+    const struct etcd_listed_member *self = etcd_membership_find(all, e->etcd->wal.member);
+    const char *own = e->t->options->peer;
+
+    if (all->count > RAFT_MEMBERS_MAX)
+        return why_set(why, ERR_REFUSED, "etcd's cluster has %zu members, but raftd supports at most %d; " MANUAL,
+                       all->count, RAFT_MEMBERS_MAX);
+    for (const struct etcd_listed_member *m = all->list; m < all->list + all->count; m++) {
+        if (m->peer[0] == '\0')
+            return why_set(why, ERR_REFUSED,
+                           "etcd's member %" PRIx64 " has no http or https peer URL: run etcdctl member update", m->id);
+        if (member_is_local(m->peer) != member_is_local(own))
+            return why_set(why, ERR_REFUSED,
+                           "the peer URLs %s and %s mix loopback and other addresses: run etcdctl member update, or "
+                           "correct --initial-advertise-peer-urls",
+                           own, m->peer);
+    }
+    if (self != NULL && strcasecmp(self->peer, own) != 0)
+        return why_set(why, ERR_REFUSED,
+                       "etcd's cluster knows this member at %s, but the flags give %s: set "
+                       "--initial-advertise-peer-urls to the URL in etcdctl member list",
+                       self->peer, own);
+    if (e->peers.count == 0)
+        return why_set(why, ERR_REFUSED,
+                       "%.200s belongs to an etcd member that has not finished joining its cluster; " MANUAL,
+                       e->etcd->member_path.text);
+    return 0;
+}
+
+static void describe_self(struct election *e)
+{
+    const struct etcd_dir *etcd = e->etcd;
+    const raft_index last = wal_last_index(&etcd->wal), committed = MAX(etcd->wal.commit, etcd->applied);
+    struct takeover_view *v = &e->view;
+
+    v->self.etcd_cluster = takeover_draft_member_id(etcd, 0);
+    v->self.log.member = takeover_draft_member_id(etcd, etcd->wal.member);
+    v->self.log.last = (struct raft_pos){.index = last, .term = wal_term_at(&etcd->wal, last)};
+    v->committed = (struct raft_pos){.index = committed, .term = wal_term_at(&etcd->wal, committed)};
+    for (const struct etcd_listed_member *m = etcd->members.list; m < etcd->members.list + etcd->members.count; m++) {
+        const raft_id id = takeover_draft_member_id(etcd, m->id);
+
+        if (m->role == ETCD_ROLE_VOTER)
+            v->voters.ids[v->voters.count++] = id;
+        if (m->committed_role == ETCD_ROLE_VOTER)
+            v->committed_voters.ids[v->committed_voters.count++] = id;
+        if (id == v->self.log.member)
+            v->self.is_voter = m->role == ETCD_ROLE_VOTER;
+    }
+    v->reports = e->reports;
+}
+
+static const char *name_of(const struct election *e, raft_id id)
+{
+    const struct etcd_membership *all = &e->etcd->members;
+
+    for (const struct etcd_listed_member *m = all->list; m < all->list + all->count; m++)
+        if (takeover_draft_member_id(e->etcd, m->id) == id)
+            return member_name_valid(m->name) ? m->name : m->peer;
+    return "a newer member";
+}
+
+/* ---- polling ---- */
+
+static const char *state_of(const struct election *e, const struct takeover_report *r)
+{
+    if (r->etcd_cluster == e->view.self.etcd_cluster)
+        return "runs raftd";
+    if (r->etcd_cluster != 0)
+        return "belongs to another etcd cluster";
+    if (takeover_rules_is_outdated(&e->view, r))
+        return "has taken over older data, which lacks committed writes";
+    return "runs raftd, but does not expect this member";
+}
+
+/* A peer that is down must not delay every poll by a timeout. */
+static void poll_peer(struct election *e, unsigned i)
+{
+    struct takeover_report *report = &e->reports[e->view.report_count];
+    const raft_time began = clock_now_ms();
+    struct why cause = {""};
+    struct address to;
+    int err = address_parse(e->peers.addresses[i], &to);
+
+    if (err == 0)
+        err = takeover_report_fetch(to, report, &cause);
+    if (err == 0) {
+        e->senders[e->view.report_count++] = i;
+        why_set(&e->states[i], 0, "%s", state_of(e, report));
+    } else if (err == ERR_PERMISSION) {
+        why_set(&e->states[i], 0, "fails peer authentication (%s)", cause.text);
+    } else {
+        why_set(&e->states[i], 0, err == ERR_NOT_FOUND ? "runs etcd" : "does not respond");
+    }
+    if (err != 0 && clock_now_ms() - began > TAKEOVER_SLOW_MS)
+        e->poll_at[i] = clock_now_ms() + TAKEOVER_SLOW_PAUSE_MS;
+}
+
+static void poll_peers(struct election *e)
+{
+    e->view.report_count = 0;
+    for (unsigned i = 0; i < e->peers.count; i++)
+        if (clock_now_ms() >= e->poll_at[i])
+            poll_peer(e, i);
+    e->view.self.is_supported = takeover_rules_is_supported(&e->view);
+    e->view.is_impatient = clock_now_ms() >= e->patient_until;
+}
+
+/* ---- telling the operator ---- */
+
+static struct why describe_wait(const struct election *e, struct takeover_decision d)
+{
+    const unsigned voters = e->view.voters.count;
+    struct why wait = {""};
+
+    if (d.action == TAKEOVER_AWAIT_MAJORITY)
+        why_set(&wait, 0, "%u of etcd's %u voters run raftd", voters / 2 + 1, voters);
+    else if (d.action == TAKEOVER_AWAIT_VOTES)
+        why_set(&wait, 0, "%u of etcd's %u voters have agreed to this member's import", voters / 2 + 1, voters);
+    else
+        why_set(&wait, 0, "%s has imported etcd's data", name_of(e, d.other.member));
+    return wait;
+}
+
+static void report_wait(struct election *e, struct takeover_decision d)
+{
+    struct bytes peers = {.limit = BYTES_NO_LIMIT};
+    struct why status = {""};
+
+    for (unsigned i = 0; i < e->peers.count; i++)
+        bytes_printf(&peers, "; %s %s", e->peers.addresses[i], e->states[i].text);
+    why_set(&status, 0, "waiting until %s; %s%.*s; " MANUAL, describe_wait(e, d).text,
+            e->view.self.vote.member == 0 ? "this member can still be changed back to etcd"
+                                          : "etcd is fenced on this member",
+            (int)peers.size, (const char *)peers.data);
+    bytes_clear(&peers);
+    if (strcmp(status.text, e->status.text) == 0)
+        return;
+    e->status = status;
+    (void)node_set_condition(e->node, CONDITION_TAKEOVER_WAITING, status.text);
+    sd_notify_send("STATUS=%.200s", status.text);
+    log_info("takeover of etcd: status=\"%s\"", status.text);
+}
+
+/* ---- acting ---- */
+
+/* is_importing stays set until the next decision, so that no other member begins in between. */
+static int import(struct election *e, struct why *why)
+{
+    e->view.self.is_importing = true;
+    takeover_report_publish(e->node, &e->view.self);
+    (void)node_set_condition(e->node, CONDITION_TAKEOVER_WAITING, "this member is importing etcd's data");
+    e->status.text[0] = '\0';
+    const int err = takeover_draft_import(e->t, e->etcd, why);
+    e->view.has_draft = err == 0;
+    return err;
+}
+
+static int vote(struct election *e, struct takeover_log candidate, struct why *why)
+{
+    const struct takeover_fence fence = {.vote = candidate, .checksum = e->etcd->checksum};
+    int err = etcd_dir_sync(e->etcd, why);
+
+    if (err == 0)
+        err = takeover_fence_save(e->t->etcd_dir, &fence, why);
+    if (err != 0)
+        return err;
+    if (candidate.member != e->view.self.vote.member)
+        log_info("etcd is fenced on this member, which votes for an etcd log: member=%s term=%" PRIu64
+                 " index=%" PRIu64,
+                 name_of(e, candidate.member), candidate.last.term, candidate.last.index);
+    e->view.self.vote = candidate;
+    return 0;
+}
+
+static int join(struct election *e, struct takeover_decision d, struct why *why)
+{
+    const int err = vote(e, d.other, why);
+
+    takeover_election_set_join(e->t, e->etcd, e->peers.addresses[e->senders[d.report]]);
+    e->is_done = true;
+    return err != 0 ? err : takeover_draft_empty(e->t, why);
+}
+
+static int act(struct election *e, struct takeover_decision d, struct why *why)
+{
+    int err = 0;
+
+    e->view.self.is_importing = false;
+    if (d.action != TAKEOVER_AWAIT_BETTER)
+        e->patient_until = clock_now_ms() + TAKEOVER_PATIENCE_MS;
+    switch (d.action) {
+    case TAKEOVER_IMPORT:
+        return import(e, why);
+    case TAKEOVER_JOIN:
+        return join(e, d, why);
+    case TAKEOVER_FOUND:
+        e->is_done = true;
+        return 0;
+    case TAKEOVER_VOTE:
+        err = vote(e, d.other, why);
+        takeover_report_publish(e->node, &e->view.self);
+        return err;
+    case TAKEOVER_AWAIT_MAJORITY:
+    case TAKEOVER_AWAIT_BETTER:
+    case TAKEOVER_AWAIT_IMPORT:
+    case TAKEOVER_AWAIT_CANDIDATE:
+    case TAKEOVER_AWAIT_VOTES:
+        break;
+    }
+    takeover_report_publish(e->node, &e->view.self);
+    report_wait(e, d);
+    nanosleep(&(struct timespec){.tv_nsec = TAKEOVER_POLL_MS * 1000000L}, NULL);
+    return 0;
+}
+
+static int elect(void *election, struct node *node, struct why *why)
+{
+    struct election *e = election;
+    int err = 0;
+
+    e->node = node;
+    e->patient_until = clock_now_ms() + TAKEOVER_PATIENCE_MS;
+    takeover_report_publish(node, &e->view.self);
+    while (err == 0 && !e->is_done) {
+        poll_peers(e);
+        err = run_is_stop_requested() ? ERR_STOPPED : act(e, takeover_rules_decide(&e->view), why);
+    }
+    return err;
+}
+
+/* A killed process may have left its vote unsynced, so the vote is saved again. */
+static int recover_vote(struct election *e, struct why *why)
+{
+    struct takeover_fence fence;
+    const int err = takeover_fence_load(e->t->etcd_dir, &fence, why);
+
+    if (err != 0 || fence.vote.member == 0 || fence.checksum != e->etcd->checksum)
+        return err;
+    return vote(e, fence.vote, why);
+}
+
+static int run_server_without_data(struct election *e, struct why *why)
+{
+    const struct path directory = path_add(e->t->datadir, ".waiting");
+    int err = file_remove_tree(directory.text, why);
+
+    if (err == 0)
+        err = run_unjoined(e->t->options, directory.text, elect, e, why);
+    (void)file_remove_tree(directory.text, NULL);
+    return err;
+}
+
+int takeover_election_run(const struct etcd_takeover *t, const struct etcd_dir *etcd, struct why *why)
+{
+    struct election *e = xcalloc(1, sizeof *e);
+    int err = 0;
+
+    e->t = t;
+    e->etcd = etcd;
+    add_peers(&e->peers, t->options, etcd);
+    err = check_members(e, why);
+    if (err == 0) {
+        describe_self(e);
+        err = recover_vote(e, why);
+    }
+    if (err == 0)
+        err = run_server_without_data(e, why);
+    free(e);
+    return err;
+}

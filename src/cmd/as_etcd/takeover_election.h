@@ -1,0 +1,18 @@
+/* takeover_election.h -- runs this member's part in the takeover of an etcd cluster with several
+ * members: it polls the other members, and carries out the decisions of takeover_rules.h. */
+#ifndef CMD_AS_ETCD_TAKEOVER_ELECTION_H
+#define CMD_AS_ETCD_TAKEOVER_ELECTION_H
+
+#include "cmd/as_etcd/etcd_takeover.h"
+#include "etcd_files/etcd_dir.h"
+
+/* Returns once this member has founded a cluster or is to join one. It has then made a draft
+ * (takeover_draft.h), which the caller publishes. Meanwhile a server without data responds on the
+ * member's ports, from the temporary directory DATADIR.waiting. Returns ERR_STOPPED after SIGTERM
+ * or SIGINT. */
+int takeover_election_run(const struct etcd_takeover *t, const struct etcd_dir *etcd, struct why *why);
+/* Makes the server join through the other members of etcd's cluster, by setting t->options->join.
+ * `first` is the peer address to try first, and may be "". */
+void takeover_election_set_join(const struct etcd_takeover *t, const struct etcd_dir *etcd, const char *first);
+
+#endif

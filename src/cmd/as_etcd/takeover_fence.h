@@ -1,0 +1,24 @@
+/* takeover_fence.h -- stores a member's vote in a takeover (takeover_rules.h), and thereby keeps
+ * etcd from starting on the member's directory.
+ *
+ * The vote is a file inside the guard directory (member_dir.h). A vote therefore cannot exist
+ * without the guard, and an operator who removes the guard also withdraws the vote. `top` is etcd's
+ * --data-dir. */
+#ifndef CMD_AS_ETCD_TAKEOVER_FENCE_H
+#define CMD_AS_ETCD_TAKEOVER_FENCE_H
+
+#include "server/join/takeover_report.h"
+
+struct takeover_fence {
+    struct takeover_log vote;
+    /* The checksum of etcd's files at the time of the vote. If an operator has replaced those
+     * files, the vote belongs to an earlier takeover. */
+    uint64_t checksum;
+};
+
+/* Reads the vote, or zeroes *out if there is none. */
+int takeover_fence_load(const char *top, struct takeover_fence *out, struct why *why);
+/* Creates the guard, and replaces the vote atomically and durably. */
+int takeover_fence_save(const char *top, const struct takeover_fence *fence, struct why *why);
+
+#endif

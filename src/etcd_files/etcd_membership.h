@@ -1,0 +1,47 @@
+/* etcd_membership.h -- the members of an etcd cluster, according to one member's data directory.
+ *
+ * The members are those of etcd's last Raft snapshot, with the changes in the WAL. etcd can reject
+ * a committed change when applying it, so this module repeats etcd's checks. If it cannot tell
+ * whether a voter was added, it lists the voter, which can only make a majority larger. */
+#ifndef ETCD_FILES_ETCD_MEMBERSHIP_H
+#define ETCD_FILES_ETCD_MEMBERSHIP_H
+
+#include "base/address.h"
+#include "etcd_files/bbolt.h"
+#include "etcd_files/limits.h"
+#include "etcd_files/wal.h"
+
+enum etcd_role { ETCD_ROLE_NONE, ETCD_ROLE_LEARNER, ETCD_ROLE_VOTER };
+
+struct etcd_listed_member {
+    uint64_t id;
+    enum etcd_role role;           /* after all changes in the WAL */
+    enum etcd_role committed_role; /* after the changes that are known to be committed */
+    char name[MEMBER_NAME_MAX];    /* "" if the name is unknown or too long */
+    char peer[ADDRESS_MAX];        /* the first peer URL as HOST:PORT; "" if unknown or invalid */
+};
+
+struct etcd_membership {
+    size_t count;
+    /* Each member has a role, a committed role, or both. */
+    struct etcd_listed_member list[ETCD_DIR_MEMBERS_MAX];
+    bool is_self_removed; /* true if the removal of the directory's owner is committed */
+    /* True if `list` is unreliable: there are too many members, a change has an unknown type, or
+     * several changes are not known to be committed. */
+    bool is_in_doubt;
+};
+
+struct etcd_membership_source {
+    const struct wal *wal;
+    struct bbolt *db;
+    uint64_t applied;       /* the index of the last entry that the database contains */
+    struct view conf_state; /* the member IDs of the Raft snapshot, in protobuf */
+    struct view v2_store;   /* the v2 store of the Raft snapshot, in JSON; may be empty */
+};
+
+/* Fills *out. An error in reading the database is left in source->db. */
+void etcd_membership_read(const struct etcd_membership_source *source, struct etcd_membership *out);
+/* Returns the member with this ID, or NULL. */
+const struct etcd_listed_member *etcd_membership_find(const struct etcd_membership *all, uint64_t id);
+
+#endif

@@ -1,0 +1,104 @@
+#include "server/join/takeover_report.h"
+
+#include <jansson.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "base/text.h"
+#include "net/http_call.h"
+#include "net/peer_tls.h"
+#include "server/join/limits.h"
+#include "server/node.h"
+
+void takeover_report_publish(struct node *n, const struct takeover_report *report)
+{
+    struct shared *s = node_lock(n);
+
+    n->takeover = *report;
+    node_unlock_unchanged(n, &s);
+}
+
+/* ---- responding ---- */
+
+static struct takeover_report current_report(struct node *n)
+{
+    struct shared *s = node_lock(n);
+    const struct members *all = &s->membership.latest;
+    struct takeover_report report = n->takeover;
+
+    report.unstarted_count = 0;
+    for (const struct member *m = all->list; m < all->list + all->count; m++)
+        if (member_is_expected(m))
+            report.unstarted[report.unstarted_count++] = m->id;
+    node_unlock_unchanged(n, &s);
+    return report;
+}
+
+static json_t *encode_log(struct takeover_log log)
+{
+    return json_pack("{s:I, s:I, s:I}", "member", (json_int_t)log.member, "term", (json_int_t)log.last.term, "index",
+                     (json_int_t)log.last.index);
+}
+
+json_t *takeover_report_json(struct node *n)
+{
+    const struct takeover_report r = current_report(n);
+    json_t *unstarted = json_array();
+
+    for (unsigned i = 0; i < r.unstarted_count; i++)
+        CHECK(json_array_append_new(unstarted, json_integer((json_int_t)r.unstarted[i])) == 0);
+    return json_pack("{s:I, s:o, s:b, s:b, s:b, s:o, s:o}", "etcd_cluster", (json_int_t)r.etcd_cluster, "log",
+                     encode_log(r.log), "voter", (int)r.is_voter, "supported", (int)r.is_supported, "importing",
+                     (int)r.is_importing, "vote", encode_log(r.vote), "unstarted", unstarted);
+}
+
+/* ---- requesting ---- */
+
+static uint64_t number_of(const json_t *value)
+{
+    return (uint64_t)json_integer_value(value);
+}
+
+static struct takeover_log decode_log(const json_t *log)
+{
+    return (struct takeover_log){
+        .member = number_of(json_object_get(log, "member")),
+        .last = {.index = number_of(json_object_get(log, "index")), .term = number_of(json_object_get(log, "term"))}};
+}
+
+static int decode(struct view body, struct takeover_report *out)
+{
+    if (body.size == 0 || text_json_depth(body) > PEER_HTTP_BRACKETS_MAX)
+        return ERR_NOT_FOUND;
+    json_auto_t *json = json_loadb((const char *)body.data, body.size, 0, NULL);
+    const json_t *unstarted = json_object_get(json, "unstarted");
+
+    if (!json_is_array(unstarted) || json_array_size(unstarted) > RAFT_MEMBERS_MAX)
+        return ERR_NOT_FOUND;
+    *out = (struct takeover_report){.etcd_cluster = number_of(json_object_get(json, "etcd_cluster")),
+                                    .log = decode_log(json_object_get(json, "log")),
+                                    .is_voter = json_is_true(json_object_get(json, "voter")),
+                                    .is_supported = json_is_true(json_object_get(json, "supported")),
+                                    .is_importing = json_is_true(json_object_get(json, "importing")),
+                                    .vote = decode_log(json_object_get(json, "vote")),
+                                    .unstarted_count = (unsigned)json_array_size(unstarted)};
+    for (unsigned i = 0; i < out->unstarted_count; i++)
+        out->unstarted[i] = number_of(json_array_get(unstarted, i));
+    return 0;
+}
+
+int takeover_report_fetch(struct address to, struct takeover_report *out, struct why *why)
+{
+    struct http_call call = {"GET", "/cluster/takeover", to, NULL, clock_now_ms() + JOIN_QUERY_MS};
+    struct bytes body = {.limit = HTTP_RESPONSE_BODY_MAX};
+    const struct view none = view_of_text("");
+    const int status =
+        peer_tls_is_enabled() ? http_call_peer(&call, none, &body, why) : http_call(&call, none, &body, why);
+    int err = status;
+
+    if (status >= 0)
+        err = status == 200 ? decode(bytes_view(&body), out) : ERR_NOT_FOUND;
+    bytes_clear(&body);
+    return err;
+}

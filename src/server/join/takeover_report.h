@@ -1,0 +1,50 @@
+/* takeover_report.h -- what a server tells the other members of an etcd cluster while they replace
+ * etcd with raftd. It is the response to GET /cluster/takeover on the peer port.
+ * cmd/as_etcd/takeover_rules.h describes the protocol.
+ *
+ * All IDs are raftd's, and are derived from etcd's. All positions are in etcd's Raft log. Call
+ * these functions without the mutex. */
+#ifndef SERVER_JOIN_TAKEOVER_REPORT_H
+#define SERVER_JOIN_TAKEOVER_REPORT_H
+
+#include <stdbool.h>
+
+#include "base/address.h"
+#include "base/err.h"
+#include "raft/raft.h"
+
+struct node;
+struct json_t;
+
+/* A member, and the last entry of its etcd log. */
+struct takeover_log {
+    raft_id member;
+    struct raft_pos last;
+};
+
+struct takeover_report {
+    /* These fields are 0 once the server has left the election, to found or join raftd's
+     * cluster. */
+    uint64_t etcd_cluster;
+    struct takeover_log log;
+    bool is_voter;     /* true if the member is a voter according to its own log */
+    bool is_supported; /* true if it is in contact with a majority that could vote for it */
+    bool is_importing;
+
+    /* The candidate that this member has voted for. The member ID is 0 if it has not voted. */
+    struct takeover_log vote;
+    /* The members of this server's raftd cluster that have not joined yet. takeover_report_publish
+     * ignores these fields, because the server knows them itself. */
+    unsigned unstarted_count;
+    raft_id unstarted[RAFT_MEMBERS_MAX];
+};
+
+/* Sets the report that this server gives from now on. */
+void takeover_report_publish(struct node *n, const struct takeover_report *report);
+/* Returns this server's report as a JSON object, which the caller owns. */
+struct json_t *takeover_report_json(struct node *n);
+/* Requests the report of the server whose peer port is `to`. Returns ERR_NOT_FOUND if the server
+ * responds without a report, as etcd does. The other errors are those of http_call_peer. */
+int takeover_report_fetch(struct address to, struct takeover_report *out, struct why *why);
+
+#endif

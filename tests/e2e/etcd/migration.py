@@ -1,0 +1,271 @@
+"""A cluster of real etcd members becomes a raftd cluster when its members are restarted."""
+import json
+import os
+import random
+import resource
+import shutil
+import signal
+import subprocess
+import time
+
+from cases import TIMEOUT, case, run, same, until
+from client import MIB
+from several import ETCD, HOME, RAFTD, Clients, Cluster, await_ready, etcdctl, listing, member_list, succeeds
+
+WAITS = "waiting until 2 of etcd's 3 voters run raftd; this member can still be changed back to etcd"
+
+
+def await_members(members, expected):
+    await_ready(members)
+    until(lambda: all(member_list(member) == expected for member in members))
+
+
+def etcd_refuses(member):
+    member.start(ETCD)
+    assert member.process.wait(TIMEOUT) != 0 and ".touch" in member.output(), member.output()[-400:]
+
+
+def exits(member, text, *flags, **options):
+    member.start(RAFTD, *flags, **options)
+    same(member.process.wait(TIMEOUT), 1)
+    assert text in member.output(), member.output()[-400:]
+
+
+@case()
+def all_at_once():
+    with Cluster(3) as cluster, Clients(cluster[:]):
+        learner = cluster.add(cluster[0], cluster[:], "--learner")
+        learner.start(ETCD)
+        until(lambda: all(urls for _, _, urls, _ in member_list(cluster[0])))
+        expected = member_list(cluster[0])
+        cluster.stop()
+        for member in cluster:
+            member.start(RAFTD)
+        await_members(cluster, expected)
+        same(sum("imported etcd's data:" in member.output() for member in cluster), 1)
+        same({path.name for member in cluster for path in member.data.iterdir()}, {"member", "raftd-data"})
+
+
+@case()
+def one_at_a_time():
+    with Cluster(3, "--snapshot-count=20") as cluster, Clients(cluster) as clients:
+        first, second, third = cluster
+        expected = member_list(first)
+        first.stop(signal.SIGTERM)
+        before = first.files()
+        first.start(RAFTD)
+        until(lambda: first.says(WAITS) and first.says(f":{third.port + 20} runs etcd"))
+        same((first.conditions(), first.get("/livez").status), ({"takeover_waiting"}, 200))
+        clients.await_writes()
+        same([line for line in first.output().splitlines() if "ERROR" in line], [])
+        same(first.stop(signal.SIGTERM), 0)
+        same(first.files(), before)
+        first.start(ETCD)
+        await_ready(cluster)
+
+        first.start(RAFTD)
+        until(lambda: first.says(WAITS))
+        clients.await_writes(30)
+        second.start(RAFTD)
+        await_ready([first, second])
+        assert "imported etcd's data:" in second.output() and "importing" not in first.output()
+        same(member_list(first), [*expected[:2], (third.name, [third.peer_url], [], False)])
+        until(lambda: "takeover_incomplete" in second.conditions())
+        assert etcdctl(third, "--command-timeout=500ms", "put", "to", "etcd").returncode != 0
+        for member in first, second:
+            etcd_refuses(member)
+            member.start(RAFTD)
+        clients.await_writes()
+        third.start(RAFTD)
+        await_members(cluster, expected)
+        until(lambda: all(one["voter"] for one in cluster_of(first)))
+        until(lambda: not any(member.conditions() for member in cluster))
+        second.stop()
+        clients.await_writes()
+        etcd_refuses(third)
+        third.start(RAFTD)
+
+
+def cluster_of(member):
+    return json.loads(member.get("/cluster").body)["members"]
+
+
+@case()
+def a_snapshot_restored_on_every_member():
+    with Cluster(3) as cluster:
+        expected = member_list(cluster[0])
+        for program in ETCD, RAFTD:  # the second round is the runbook on a cluster that runs raftd
+            value = program[-1].encode()
+            succeeds(cluster[0].call, "put", key=b"saved", value=value)
+            same(etcdctl(cluster[0], "snapshot", "save", HOME / "saved").returncode, 0)
+            succeeds(cluster[0].call, "put", key=b"saved", value=b"too late")
+            cluster.stop()
+            for member in cluster:
+                shutil.rmtree(member.data)
+                subprocess.run(["etcdctl", "snapshot", "restore", HOME / "saved", *member.identity(), listing(cluster)],
+                               check=True, capture_output=True)
+                member.start(RAFTD, "--initial-cluster=")
+            await_members(cluster, expected)
+            same([succeeds(member.call, "range", key=b"saved").kvs[0].value for member in cluster], [value] * 3)
+
+
+@case()
+def the_membership_changes_meanwhile():
+    """By its own log, the first member and any other are a majority."""
+    with Cluster(3) as cluster, Clients(cluster):
+        first, second, third = cluster
+        first.start(RAFTD)
+        until(lambda: first.says(WAITS))
+        [first_id] = [m.ID for m in succeeds(second.call, "members").members if m.name == first.name]
+        succeeds(second.call, "remove", ID=first_id)
+        fourth = cluster.add(second, [second, third])
+        fourth.start(ETCD)
+        await_ready([fourth])
+        second.start(RAFTD)
+        until(lambda: second.says(WAITS) and first.says(f":{second.port + 20} runs raftd"))
+        succeeds(third.call, "put", key=b"etcd still serves")
+        assert not first.guard.exists() and not second.guard.exists()
+        fourth.start(RAFTD)
+        await_ready([second, fourth])
+        assert succeeds(fourth.call, "range", key=b"etcd still serves").kvs
+        same([name for name, *_ in member_list(fourth)], ["m2", "m3", "m4"])
+        until(lambda: first.says("does not expect this member"))
+        third.start(RAFTD)
+
+
+def without_space():
+    resource.setrlimit(resource.RLIMIT_FSIZE, (4 * MIB, 4 * MIB))
+
+
+def fill(member):
+    for number in range(6):
+        succeeds(member.call, "put", key=b"large/%d" % number, value=random.randbytes(MIB))
+
+
+def found_without_a_second_copy(cluster):
+    """The first member votes, but cannot receive the data."""
+    first, second, third = cluster
+    fill(first)
+    first.start(RAFTD, preexec_fn=without_space)
+    lease = succeeds(second.call, "grant", TTL=2).ID
+    third.stop()
+    second.start(RAFTD)
+    until(lambda: second.says("serves no keys until 2 voters have it (now: 1)"))
+    first.stop()
+    return lease
+
+
+@case()
+def nothing_is_served_or_expires_before_a_majority_has_the_data():
+    with Cluster(3) as cluster:
+        first, second, _ = cluster
+        lease = found_without_a_second_copy(cluster)
+        second.start(RAFTD)
+        until(lambda: second.says("serves no keys"))
+        ends = time.monotonic() + 3  # beyond the lease's TTL
+        while time.monotonic() < ends:
+            assert etcdctl(second, "--command-timeout=500ms", "put", "early", "").returncode != 0
+        first.start(RAFTD)
+        assert succeeds(second.call, "timetolive", ID=lease).grantedTTL
+        assert not succeeds(first.call, "range", key=b"early").kvs
+
+
+@case()
+def a_founder_that_was_left_out_of_an_abandonment():
+    with Cluster(3) as cluster:
+        first, second, third = cluster
+        found_without_a_second_copy(cluster)
+        first.abandon()
+        for member in first, third:
+            member.start(ETCD)
+        succeeds(third.call, "put", key=b"afterwards")
+        first.stop(signal.SIGTERM)
+        third.start(RAFTD)
+        until(lambda: third.says("has taken over older data"))
+        first.start(RAFTD)
+        assert succeeds(first.call, "range", key=b"afterwards").kvs
+        second.abandon()
+        second.start(RAFTD)
+        assert succeeds(second.call, "range", key=b"afterwards").kvs
+
+
+@case()
+def refusals_change_nothing():
+    with Cluster(3) as cluster, Clients(cluster) as clients:
+        first, second, third = cluster
+        fill(first)
+        first.stop()
+        exits(first, "knows this member at", "--initial-advertise-peer-urls=http://127.0.0.1:1")
+        first.start(RAFTD)
+        clients.await_writes()
+        exits(second, "cannot", preexec_fn=without_space)
+        assert not first.guard.exists() and [path.name for path in second.data.iterdir()] == ["member"]
+        second.start(ETCD)
+        clients.await_writes()
+        third.start(RAFTD)
+        await_ready([first, third])
+        second.start(RAFTD)
+        await_ready(cluster)
+        second.abandon()  # it would come back without its votes
+        second.start(RAFTD)
+        until(lambda: second.says("does not expect this member"))
+
+
+def restart_at_random(member):
+    member.stop()
+    if member.guard.exists() or random.random() < 0.6:
+        member.start(RAFTD)
+    else:
+        member.start(ETCD)
+    time.sleep(random.choice([0, 0.1, 0.3, 1]) * random.random())
+
+
+@case()
+def random_restarts():
+    for size in [random.choice([3, 5])] if os.environ["SHORT"] else [2, 3, 3, 4, 5]:
+        with Cluster(size, f"--snapshot-count={random.choice([10, 10000])}") as cluster, Clients(cluster) as clients:
+            expected = member_list(cluster[0])
+            if size > 2:
+                random.choice(cluster).stop()  # it lags
+                clients.await_writes()
+            for _ in range(4 * size):
+                restart_at_random(random.choice(cluster))
+            for member in cluster:
+                if member.program is not RAFTD:
+                    member.start(RAFTD)
+            await_members(cluster, expected)
+
+
+@case()
+def a_kill_before_each_change_on_disk():
+    if os.environ["SANITIZED"]:
+        return
+    rules = HOME.parent / "rules"
+    with Cluster(3) as cluster:
+        first, second, third = cluster
+        first.stop()
+        succeeds(second.call, "put", key=b"last")
+        cluster.stop()
+        for member in first, second:
+            subprocess.run(["cp", "-a", "--sparse=always", member.data, f"{member.data}.saved"], check=True)
+        for victim, other in (first, second), (second, first):
+            number, was_killed = 0, True
+            while was_killed:
+                number += random.randint(1, int(os.environ.get("STRIDE", 200 if os.environ["SHORT"] else 50)))
+                cluster.stop()
+                for member in first, second:
+                    shutil.rmtree(member.data)
+                    subprocess.run(["cp", "-a", f"{member.data}.saved", member.data], check=True)
+                rules.write_text(f"all:#{number}:kill\n")
+                other.start(RAFTD)
+                victim.start(RAFTD, env={**os.environ, "LD_PRELOAD": os.environ["IOFAULT"], "IOF_RULES": rules,
+                                         "IOF_PATH": victim.data})
+                until(lambda: victim.process.poll() is not None or "ready to serve" in victim.output())
+                was_killed = "ready to serve" not in victim.output()
+                victim.start(RAFTD)
+                assert succeeds(victim.call, "range", key=b"last").kvs, number
+                assert first.guard.exists() and second.guard.exists(), number
+            assert number > 60, number
+
+
+run()

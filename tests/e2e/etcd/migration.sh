@@ -1,0 +1,14 @@
+#!/usr/bin/env bash
+# A cluster of real etcd members becomes a raftd cluster by restarts. Arguments select cases of
+# migration.py. TAKEOVER_ETCD=PROGRAM tests another release of etcd. STRIDE=1 tries a kill before
+# every change on disk.
+. "$(dirname "$0")/lib.sh"
+need_programs etcd etcdctl
+need_modules grpc
+begin 17
+use_memory
+unset RAFTD_ELECTION_TIMEOUT
+
+export PROGRAM=$raftd BASE_PORT=$base SHORT=$short SANITIZED=$sanitized IOFAULT=${raftd%/*}/tests/e2e/tools/iofault.so
+run_cases migration.py "$@"
+finish
