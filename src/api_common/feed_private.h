@@ -24,8 +24,7 @@ struct hold {
     /* The list that is kept. It is either one of the member's recent change lists, or a "catch-up
      * batch" that was read from the store's history for watches that are behind. */
     struct changes *list;
-    /* If the watches have to send a change again (feed_put_back), this is the log entry that
-     * contains the change's value. Otherwise it is NULL. */
+    /* The log entry with the value of a change that must be sent again (feed_put_back), or NULL. */
     struct entry *entry;
     struct history_position end; /* the position at which `list` ends */
     uint64_t bytes;

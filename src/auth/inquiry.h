@@ -24,9 +24,9 @@
 #include "auth/users.h"
 #include "front/loop.h"
 
-/* Begins a round, which is a linearizable read of no key. The callback must ensure that
- * inquiries_end_round is called, whether or not the leader responds. That may happen immediately,
- * or in a later iteration of the event loop. */
+/* Begins a round, which is a linearizable read of no key. The callback must arrange a call of
+ * inquiries_end_round, immediately or in a later iteration of the event loop, even if the leader
+ * does not respond. */
 typedef void inquiry_round(void *context);
 
 /* Creates the queue of inquiries and adds it to the event loop, which must not be running yet. */

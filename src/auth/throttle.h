@@ -5,14 +5,14 @@
  * any size can therefore be admitted, and later writes are rejected until the excess has drained.
  *
  * The APIs delay the response to a rejected request until the event loop's next periodic check of
- * timeouts (HTTP_TICK_MS). With an immediate response, a client that retries without a pause would
- * keep the event loop as busy as it would without a limit.
+ * timeouts (HTTP_TICK_MS). Otherwise a client that retries at once would cause as much load as if
+ * it had no limit.
  *
  * A "release" is a request that deletes one key with a TTL, or one lease, as a client does to
  * release a lock. The API recognizes a release by reading the key or lease first. A release is
  * admitted even beyond a limit, because other users would otherwise wait for a lock that nobody
- * needs. This exception adds little load, because the expiry of the key or lease would also have
- * cost a log entry.
+ * needs. This exception adds little load, because the key or lease would otherwise expire, which
+ * also takes a log entry.
  *
  * Only the event loop may use these functions. All times come from clock_now_ms. */
 #ifndef AUTH_THROTTLE_H

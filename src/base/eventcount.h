@@ -6,8 +6,8 @@
  * true. After that it may touch only the eventcount, because a waiting thread may already have seen
  * its condition and freed its own data.
  *
- * A semaphore per thread would cost a system call per thread. With few processors, each of those
- * calls would also let the woken thread preempt the waker before it has woken the rest. */
+ * A semaphore per thread would cost a system call per thread. With few processors, each woken
+ * thread could also preempt the waker, and so delay the remaining wake-ups. */
 #ifndef BASE_EVENTCOUNT_H
 #define BASE_EVENTCOUNT_H
 

@@ -35,7 +35,7 @@
  * then, raftctl waits at most this long for the new token. */
 #define CLIENT_TOKEN_FILE_WAIT_MS 10000
 /* Maximum time that raftctl waits before it retries a rate-limited request, even if Retry-After
- * asks for more. It then notices soon if the rate limit is raised. */
+ * asks for more. A raised rate limit thus takes effect soon. */
 #define CLIENT_RETRY_AFTER_MAX_S 60
 
 _Static_assert(RAFT_MEMBERS_MAX <= CLIENT_SERVERS_MAX, "all members of a cluster can be named");
@@ -56,8 +56,8 @@ _Static_assert(RAFT_MEMBERS_MAX <= CLIENT_SERVERS_MAX, "all members of a cluster
 /* Maximum time to wait for the response to a large transaction, which the leader applies before it
  * responds. */
 #define LARGE_TXN_RESPONSE_MS 600000
-/* Maximum time to wait for the dry run of an undo. After a change, raftctl prints the command that
- * would undo the change, and it first tests that command with such a dry run. */
+/* Maximum time to wait for the dry run with which raftctl tests the undo command that it suggests
+ * after a change. */
 #define UNDO_OFFER_MS (SERVICE_DEADLINE_MS + SERVICE_READ_MS)
 /* Minimum time that raftctl waits for data while it downloads a backup. A member sends nothing
  * until it has written the whole backup to its own disk. */
@@ -78,8 +78,7 @@ _Static_assert(SERVICE_DEADLINE_MS + NODE_APPLIER_WAIT_MAX_MS < UNDO_RESPONSE_MS
 /* ---- input ---- */
 
 /* Maximum number of bytes that raftctl reads for a value. Longer input is truncated. A truncated
- * value is never stored, because members reject it: it still exceeds every possible
- * -max-value-size. */
+ * value still exceeds every possible -max-value-size, so members reject it. */
 #define INPUT_MAX_BYTES (OPTIONS_VALUE_SIZE_MAX + (1u << 20))
 /* The longest TTL that a server accepts. */
 #define INPUT_TIME_MAX_S (RECORD_TTL_MAX_MS / 1000)
@@ -126,8 +125,7 @@ _Static_assert(HTTP_BODY_MS + IMPORT_PART_BYTES / HTTP_BYTES_A_MS + SERVICE_DEAD
 #define PREVIEW_DIFF_MAX_BYTES 65536
 
 /* Maximum number of keys that one request fetches when raftctl lists the keys of a past revision.
- * The number is large because each request makes the member read all changes since that
- * revision. */
+ * The number is large because the member scans all later changes for each request. */
 #define PAST_PAGE_KEYS 100000
 /* Maximum number of changes that raftctl history fetches in one request. They are held in memory,
  * each with an old and a new value. */

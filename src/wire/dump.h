@@ -65,10 +65,11 @@ struct dump_header {
 
 /* These functions store and read the cluster's authentication mode (which credentials clients need)
  * in a backup's header. The mode is kept in metadata.changed_ms, which a backup does not need
- * because it has no history. Reusing that field lets releases that predate modes still read the
- * file. In backups from those releases, and in all snapshots, the field holds a time or 0. For such
- * a file, dump_auth_mode returns AUTH_MODE_UNKNOWN. As an exception, it returns AUTH_MODE_USERS for
- * any file whose metadata shows that authentication is enabled. */
+ * because it has no history. Older releases can therefore still read the file.
+ *
+ * dump_auth_mode returns AUTH_MODE_USERS if the metadata shows that authentication is enabled.
+ * Otherwise it returns the stored mode, or AUTH_MODE_UNKNOWN for a snapshot or an older backup, in
+ * which the field holds a time or 0. */
 void dump_set_auth_mode(struct dump_header *h, enum auth_mode mode);
 enum auth_mode dump_auth_mode(const struct dump_header *h);
 

@@ -30,14 +30,13 @@
 /* The suffix that a full recording file gets when a new file is begun. */
 #define RECORDING_OLDER       ".1"
 #define RECORDING_HEADER_SIZE 16
-/* The number of slots that hold previous numbers, for each kind of input. A number is stored as the
- * difference from the value in its slot, and then replaces that value. An input's first number uses
- * the first slot, its second number the second slot, and so on. All numbers beyond the last slot
- * also use the last slot. */
+/* The number of previous values that the delta encoding remembers for each kind of input. An
+ * input's Nth argument is encoded as the difference from slot N, and is then saved in that slot.
+ * Any arguments beyond the last slot share that slot. */
 #define RECORDING_DELTA_SLOTS 16
 /* The number of kinds of input. Differences are computed only between inputs of the same kind.
  * There is one kind for each function of the core, and two for each message type (with and without
- * a description of the entries). */
+ * entry headers). */
 #define RECORDING_KINDS (RAFT_VERB_END + 2 * (RAFT_TIMEOUT_NOW + 1))
 
 /* The beginning of a block's payload. */

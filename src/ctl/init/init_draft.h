@@ -4,10 +4,9 @@
  * then renames each into place. If a rename fails, it reverts the earlier ones. It blocks signals,
  * so only SIGKILL or a crash can leave the work half done.
  *
- * The user can finish interrupted work by running the same command again. However, raftctl init
- * refuses to run if a directory that it should create already exists. To keep a second run
- * possible, draft_commit replaces existing files first, and creates new directories last. On error,
- * these functions exit with EXIT_LOCAL_ERROR. */
+ * The user can finish interrupted work by running the same command again, as long as its new
+ * directories do not exist yet. draft_commit therefore replaces existing files first, and creates
+ * new directories last. On error, these functions exit with EXIT_LOCAL_ERROR. */
 #ifndef CTL_INIT_INIT_DRAFT_H
 #define CTL_INIT_INIT_DRAFT_H
 

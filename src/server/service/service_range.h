@@ -2,11 +2,11 @@
  * as of one revision.
  *
  * A range can be read in two ways. A worker thread, which may block, reads it in one pass, within
- * SERVICE_READ_MS. Alternatively, a thread pool reads it in several steps. Any time may pass
- * between two steps, and each may run in another thread. A range that is read in steps replaces its
- * LMDB read transaction several times a second, so a slow client does not prevent the reuse of the
- * store's old pages. Once the range's revision has been compacted, a new transaction could not read
- * it. The range then keeps its transaction, for up to SERVICE_READ_MS.
+ * SERVICE_READ_MS. Alternatively, a thread pool reads it in several parts. Any time may pass
+ * between two parts, and each may be read by another thread. A range that is read in parts replaces
+ * its LMDB read transaction several times a second, so a slow client does not prevent the reuse of
+ * the store's old pages. Once the range's revision has been compacted, a new transaction could not
+ * read it. The range then keeps its transaction, for up to SERVICE_READ_MS.
  *
  * Besides the errors of any read, these functions report:
  * - TOO_LONG if the budget of work or time is exhausted. The range can continue with a new budget.
@@ -40,8 +40,8 @@ struct service_range_query {
 struct service_range;
 
 /* Both of the following functions open a range. They set r->at to the revision that query->at
- * specifies, and the index, store_revision and metadata in *r to those of the store that is read.
- * On failure they return NULL, and *r has the error. */
+ * specifies. The index, store_revision and metadata in *r describe the state of the store that is
+ * read. On failure they return NULL, and *r has the error. */
 /* Opens a range for a worker, after waiting as service_scan_barrier does. */
 struct service_range *service_range_open(struct node *n, enum service_consistency c,
                                          const struct service_range_query *query, struct service_result *r);
@@ -70,13 +70,13 @@ void service_range_return(struct service_range *range);
 bool service_range_lease_ttl(struct service_range *range, const struct record *record, uint64_t *ttl_ms,
                              struct service_result *r);
 
-/* Ends a step, and pauses the range until service_range_resume. Returns false if too many ranges
+/* Ends a part, and pauses the range until service_range_resume. Returns false if too many ranges
  * are paused, in which case the caller must close this range. */
 bool service_range_pause(struct service_range *range);
-/* Lets a paused range replace its read transaction. Call it several times a second between two
- * steps. It does not block. */
+/* Lets a paused range replace its read transaction. Call it several times a second while the range
+ * is paused. It does not block. */
 void service_range_tick(struct service_range *range);
-/* Begins the next step. Returns false if the range's revision can no longer be read. */
+/* Begins the next part. Returns false if the range's revision can no longer be read. */
 bool service_range_resume(struct service_range *range, struct budget *budget);
 
 #endif

@@ -65,10 +65,9 @@ struct request {
     bool renews;
     struct request_batch *batch; /* the batch that the request is in or was sent with, or NULL */
     struct entry *entry;         /* a write's entry, until it is proposed */
-    /* The time, in microseconds, at which this request's thread must lock and unlock the mutex. A
-     * batch is sent only when some thread releases the mutex, so without this step a batch could
-     * stay unsent after it is due. The field is set in one request of each batch, and is 0 in the
-     * others. */
+    /* The time, in microseconds, at which this request's thread must wake up to send its batch. The
+     * thread locks and unlocks the mutex, because only node_unlock sends batches. The field is set
+     * in one request of each batch, and is 0 in the others. */
     _Atomic uint64_t poll_at;
     struct request_times times;
     struct command_result result;
@@ -199,8 +198,8 @@ struct request *requests_take(struct requests *q);
 /* Makes the next node_unlock wake the event loop, even if none of the loop's requests has ended. */
 void requests_wake_loop(struct shared *s);
 
-/* Returns whether a request is waiting for the result of the entry `index`. A false result cannot
- * become true later, because no request begins to wait for an entry that is already in the log. */
+/* Returns whether a request is waiting for the result of the entry `index`. Once false, the result
+ * stays false, because no request begins to wait for an entry that is already in the log. */
 bool requests_await(const struct shared *s, raft_index index);
 /* Ends the requests for the entry `index` of `term`, which has been applied with `result`. `result`
  * is NULL if the entry is not a command. `outputs` holds the transaction outputs of all entries

@@ -50,12 +50,12 @@ struct standing {
     uint64_t ceiling;
     uint64_t ceiling_data; /* the bytes of keys and values when `ceiling` was recorded */
     raft_time ceiling_at;
-    /* Until this time, the history is kept within `allowance`. This period begins when the member
+    /* The end of the period in which `allowance` is enforced. This period begins when the member
      * has been short of space for RETENTION_WAIT_MS. It is extended while the member is short, or
      * while the history takes more than half of the member's capacity. */
     raft_time heeded_until;
-    /* The history size, in bytes, that the leader permits for this member's sake. It falls in steps
-     * towards the member's capacity. */
+    /* The limit, in bytes, that the leader puts on the history because this member is short of
+     * space. It is lowered gradually towards the member's capacity. */
     uint64_t allowance;
     raft_time step_at; /* the earliest time at which `allowance` falls again */
 };
@@ -91,12 +91,12 @@ struct retention {
     raft_term led_in; /* the term in which this member leads, or 0 if it is not the leader */
     raft_time led_since;
     struct standing standing; /* the leader's record of its own free space */
-    /* The largest capacity and growth that enough followers have to form a majority together with
-     * the leader. The leader's own values are not considered. With five voters, these are the
-     * second highest values among the four followers. */
+    /* The capacity and growth of the best majority that includes the leader, ignoring the leader's
+     * own values. With five voters, these are the second highest values among the four
+     * followers. */
     struct space_report with_self;
-    /* The largest capacity and growth that a majority has, if that majority consists only of
-     * followers. With five voters, these are the third highest values among the four followers. */
+    /* The capacity and growth of the best majority that consists only of followers. With five
+     * voters, these are the third highest values among the four followers. */
     struct space_report without_self;
     raft_id poorest; /* the follower whose capacity is the value in with_self.capacity */
     /* The lowest standing.allowance that is in force for any member. */
@@ -105,14 +105,14 @@ struct retention {
      * share the disk with the history. If that size has grown since a ceiling was recorded, the
      * ceiling is lowered by the difference. If the size has shrunk, the ceiling is raised. */
     struct history_bound ceiling;
-    /* The size in bytes above which a single revision counts as oversized. Such a revision exceeds
-     * a member's ceiling by itself. Trimming would not help that member, which must apply the
-     * revision before it can apply the compaction that removes the revision. The retainer therefore
-     * keeps an oversized revision for a while. */
+    /* The size in bytes above which a single revision counts as oversized. Such a revision alone
+     * exceeds a member's ceiling. Trimming would not help, because the member must apply the
+     * revision before it reaches the compaction entry. The retainer therefore keeps an oversized
+     * revision for a while. */
     uint64_t revision_max;
 
-    /* The term in which retention_displace last asked the retainer to discard the whole history.
-     * The retainer resets it to 0 when it takes up the request. */
+    /* The term of a pending request to discard the whole history (retention_displace), or 0. The
+     * retainer resets it when it handles the request. */
     raft_term displaced_in;
     /* Until this time, members may still be releasing the disk pages of trimmed history. */
     raft_time freeing_until;
@@ -165,8 +165,8 @@ bool retention_waits_for_space(const struct shared *s, raft_time now);
  * The applier can be stuck indefinitely, for example at a deletion whose old values do not fit into
  * the history on this disk. A later compaction entry does not help, because entries are applied in
  * order. After RETENTION_WAIT_MS, this function therefore quarantines the store (marks it as
- * unusable), so that the leader replaces it with a snapshot. It does so only when there is enough
- * free space for that snapshot. */
+ * unusable), so that the leader replaces it with a snapshot. The store is quarantined only if that
+ * snapshot would fit on the disk. */
 void retention_record_stuck(struct shared *s, raft_time now, const struct kv_space *left);
 /* Records that the applier has just deleted `bytes` of keys and values, which are now part of the
  * history. Call it after recording a fresh measurement of the free space
@@ -207,8 +207,7 @@ bool retention_frees_space(const struct shared *s, raft_time now);
 /* Handles a write that needs `lacking` more bytes than this member's disk has free. If the history
  * is at least that large, asks the retainer to discard the whole history, and returns true. */
 bool retention_displace(struct shared *s, uint64_t lacking);
-/* Returns whether retention_displace has made a request in this term that the retainer has not yet
- * taken up. */
+/* Returns whether retention_displace has made a request in this term that is still pending. */
 bool retention_is_displaced(const struct shared *s);
 /* Records that the store has applied the entry `index` without keeping its history, because the
  * history would have exceeded the size limit that the leader wrote into the entry. Logs a

@@ -7,10 +7,9 @@
  * cluster therefore rejects key requests. It does so until another member joins it, or until the
  * seeds have left their clusters.
  *
- * A seed in another cluster is called "foreign". If this cluster was created empty or has ever had
- * a second member, a member only reports a foreign seed, and continues to serve. A member also
- * continues to serve after `raftd recover`, because its seeds are then former members that may
- * return with their old data. */
+ * A seed in another cluster is called "foreign". A member reports a foreign seed but continues to
+ * serve if its cluster was created empty, has ever had a second member, or comes from `raftd
+ * recover`. After a recovery, the seeds are former members that may return with their old data. */
 #ifndef SERVER_STATE_SEEDS_H
 #define SERVER_STATE_SEEDS_H
 

@@ -1,8 +1,8 @@
 /* successor.h -- chooses the member to which a leader transfers leadership [thesis 3.10].
  *
- * A member rejects a transfer if one of its threads is stalled (stall.h), and the leader cannot
- * know that beforehand. After a failed transfer, the leader therefore tries the other voters in
- * turn. All transfers begin here, so that the leader knows which voters it has tried. None of these
+ * A member rejects a transfer if one of its threads is stalled (stall.h), which the leader cannot
+ * know in advance. After a failed transfer, the leader therefore tries the other voters in turn.
+ * All transfers begin here, so that the leader knows which voters it has tried. None of these
  * functions has any effect while a transfer is in progress. */
 #ifndef SERVER_STATE_SUCCESSOR_H
 #define SERVER_STATE_SUCCESSOR_H

@@ -93,9 +93,8 @@ _Static_assert(COMMIT_BYTES / COMMIT_VALUE_COPIES + APPLY_BYTES_MAX + DECIDED_BY
 /* Maximum size, in bytes, of a message that is sent without waking the sender task. If such a
  * message is due, the thread that releases the mutex may send the message itself. */
 #define SEND_NOW_BYTES_MAX (32u << 10)
-/* Delay between sending entries and the sender's next check for messages to send. After this delay
- * the entries are probably committed, and the peer needs the new commit index. The sender sends
- * that index in a message of its own, unless it has further entries to send. */
+/* Time after sending entries at which a sender wakes up to send the new commit index. The entries
+ * are probably committed by then. If further entries are due, they carry the index instead. */
 #define SENDER_POLL_MS 2
 /* A member whose address has changed announces the new address at this interval, until all members
  * know that address. */
@@ -124,8 +123,8 @@ _Static_assert(SENDER_POLL_MS <= RAFT_COMMIT_DELAY_MS, "no commit has to wake th
  * space. */
 #define COMPACT_SPACE_MS 1000u
 /* A write that does not fit waits for a log compaction only if the compaction is about to free at
- * least this many bytes. A smaller amount may consist only of the few compacted entries that the
- * writer routinely leaves on disk, so waiting would not help. */
+ * least this many bytes. The writer always leaves a few compacted entries on disk, so a smaller
+ * amount might never be freed. */
 #define COMPACT_LEAVING_MIN (1u << 20)
 /* After a new snapshot file is ready, log compaction waits this long for the file's transfer to
  * begin. */
@@ -197,7 +196,7 @@ _Static_assert(RECORD_KEY_MAX < COMMAND_PART_MAX / EXPIRER_KEYS_MAX, "an entry h
 /* Maximum number of bytes that the scrubber verifies at a time. The last value may exceed the
  * limit. */
 #define SCRUB_BYTES (1u << 20)
-/* After the scrubber has verified the whole store, it pauses this many times as long as usual. */
+/* The scrubber's pause after a pass over the whole store, as a multiple of its usual pause. */
 #define SCRUB_PASS_FACTOR 120u
 
 /* ---- backup task ---- */

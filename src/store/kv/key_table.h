@@ -23,8 +23,8 @@ struct key_table {
     struct env *env;
     MDB_txn *txn;
     unsigned heads, tails; /* the numbers of the two LMDB tables (env_table) */
-    /* The number of bytes that precede the client's key in each key of this table, such as a lease
-     * id. They do not count towards the length at which a key is split. */
+    /* The size of the prefix, such as a lease id, that precedes the client's key in this table. The
+     * prefix does not count towards the length at which a key is split. */
     unsigned prefix_size;
 };
 
@@ -48,8 +48,7 @@ int key_table_clear(const struct key_table *t); /* deletes all keys */
 struct key_cursor {
     struct key_table table;
     /* The current key and value. A long key is assembled in the cursor, so the view is valid only
-     * until the next call on this cursor. `key` itself may still be passed as an argument to that
-     * call. */
+     * until the next call on this cursor. It may be used as an argument of that call. */
     struct view key;
     MDB_val value;
 

@@ -35,8 +35,8 @@ _Static_assert(ENV_AHEAD_MAX >= ENV_AHEAD_MIN && ENV_AHEAD_MAX % ENV_AHEAD_MIN =
 
 /* Minimum amount of disk space that is worth releasing, in bytes. */
 #define ENV_TRIM_MIN_BYTES (1u << 20)
-/* Maximum duration of one call that trims the file, in milliseconds. The thread that trims also has
- * to write to the environment. */
+/* Maximum duration of one call that trims the file, in milliseconds. The limit is needed because
+ * trimming runs in the writing thread. */
 #define ENV_TRIM_MS 20u
 /* Bytes by which a file may exceed its size limit before it is trimmed. Some excess is normal: LMDB
  * copies each page that it changes, and can reuse the original only later. */
@@ -57,8 +57,8 @@ _Static_assert(ENV_AHEAD_MAX >= ENV_AHEAD_MIN && ENV_AHEAD_MAX % ENV_AHEAD_MIN =
 
 /* ---- pages that LMDB fails to split (env_split.c) ---- */
 
-/* Maximum size, in bytes, of the pages that the "filler" occupies. The filler consists of temporary
- * rows, which raftd inserts when LMDB fails to split a page, so that the page splits elsewhere. */
+/* When LMDB fails to split a page, raftd inserts temporary rows (the "filler"), so that the page
+ * splits elsewhere. This is the maximum size of the filler's pages, in bytes. */
 #define SPLIT_FILLER_BYTES_MAX (16u << 20)
 /* Maximum number of trials for one put or delete whose page split fails. Each trial tests one
  * position and one size of the temporary rows. */

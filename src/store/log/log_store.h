@@ -76,9 +76,8 @@ static inline bool log_holds(const struct log_state *log, struct raft_pos pos)
 }
 
 /* Returns whether the log must be reset to continue after a snapshot that ends at the entry
- * `snapshot`. A reset deletes all entries, and is needed if the log lacks that entry. However, the
- * result is false if the snapshot ends before the log begins, because a reset would then discard
- * acknowledged entries. */
+ * `snapshot`. That is the case if the log lacks that entry, unless the snapshot ends before the log
+ * begins. A reset deletes all entries, and would then lose acknowledged ones. */
 static inline bool log_is_superseded(const struct log_state *log, struct raft_pos snapshot)
 {
     return snapshot.index >= log->base.index && !log_holds(log, snapshot);
@@ -112,8 +111,8 @@ static inline bool log_write_has_entries(const struct log_write *w)
 int log_store_write(struct log_store *s, const struct log_write *w);
 
 /* Reports the progress of deleting the entries before `keep_from`, which may take several writes.
- * Returns `keep_from` if a further write would delete nothing. Otherwise returns the index of the
- * log's first entry. Only the writer task may call this function. */
+ * Returns the index of the log's first entry while there is more to delete, and `keep_from` once
+ * the deletion is finished. Only the writer task may call this function. */
 raft_index log_store_kept_from(const struct log_store *s, raft_index keep_from);
 
 /* Returns whether one half of the journal is waiting for a checkpoint. If log_store_checkpoint is
