@@ -27,7 +27,17 @@ struct dumping {
     struct dump_file *file;
     const atomic_bool *cancel;
     uint64_t piece_began; /* ms */
+    /* For a snapshot: the store, and its kv_store_steps when the snapshot began. */
+    const struct kv_store *store;
+    uint64_t steps;
 };
+
+/* The pauses protect the latency of writes. While none are applied, the cluster may well be waiting
+ * for the snapshot to get a majority, and the pauses would triple that wait. */
+static bool is_snapshot_of_idle_store(const struct dumping *d)
+{
+    return d->store != NULL && kv_store_steps(d->store) == d->steps;
+}
 
 static int write_full_piece(struct dumping *d)
 {
@@ -36,7 +46,7 @@ static int write_full_piece(struct dumping *d)
     if (d->encoder.out->size < DUMP_FILE_PIECE)
         return 0;
     err = dump_file_append(d->file, d->encoder.out, d->cancel);
-    if (err == 0)
+    if (err == 0 && !is_snapshot_of_idle_store(d))
         kv_dump_rest(d->piece_began, d->cancel);
     d->piece_began = clock_now_ms();
     return err;
@@ -111,7 +121,11 @@ static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file,
     struct kv_read_txn *t = NULL;
     struct kv_position p = {0};
     struct dump_header *h = NULL;
-    struct dumping d = {.file = file, .cancel = cancel, .piece_began = clock_now_ms()};
+    struct dumping d = {.file = file,
+                        .cancel = cancel,
+                        .piece_began = clock_now_ms(),
+                        .store = kind == DUMP_OF_SNAPSHOT ? s : NULL,
+                        .steps = kv_store_steps(s)};
     uint64_t sum = 0;
     int err = kv_read_txn_open(s, &t);
 
@@ -344,7 +358,7 @@ static int load_all(struct loading *l)
         err = load_piece(l);
         if (err == 0) /* so that the sync at the end is short */
             err = file_write_out(l->fresh->file->fd, 0, 0);
-        if (err == 0)
+        if (err == 0 && l->store->state.applied.index != 0) /* a new member has no log to write */
             kv_dump_rest(began, l->cancel);
     }
     return err;

@@ -161,9 +161,10 @@ bool kv_store_is_replaced(struct kv_store *s);
 /* ---- snapshots (kv_dump.c; format: wire/dump.h) ---- */
 
 /* Writes a snapshot of the current state to the temporary path `fresh`, and renames that file to
- * `path` once it is durable. Any thread may call it. It pauses often, because the log also needs
- * the disk. Returns ERR_STOPPED if *cancel becomes true, and may return ERR_IO or ERR_CORRUPT. On
- * ERR_NO_SPACE, it sets out->size if the size is known. An error leaves no file. */
+ * `path` once it is durable. Any thread may call it. Once the applier makes progress, it pauses
+ * often, because the log also needs the disk. Returns ERR_STOPPED if *cancel becomes true, and may
+ * return ERR_IO or ERR_CORRUPT. On ERR_NO_SPACE, it sets out->size if the size is known. An error
+ * leaves no file. */
 int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const char *path, const atomic_bool *cancel,
                   struct dump_id *out);
 /* Writes a backup to `file`. A backup is like a snapshot, but omits the records of any restore in
@@ -176,7 +177,7 @@ int kv_store_backup(struct kv_store *s, uint64_t cluster, enum backup_scope scop
  * loaded into a second LMDB file, which replaces the old file only when all of the snapshot has
  * been verified. So after ERR_CORRUPT, ERR_FORMAT or ERR_INVALID (another cluster's snapshot) the
  * old store is unchanged. Loading needs little memory, but needs disk space for both stores, and
- * pauses like kv_store_dump. The old store is not read, so it may be corrupt. If it was
+ * pauses often unless the store is new. The old store is not read, so it may be corrupt. If it was
  * quarantined, the new store is not.
  *
  * Only the applier may call it, with nothing uncommitted. Returns ERR_STOPPED if *cancel becomes
