@@ -190,8 +190,9 @@ _Static_assert(OPTIONS_VALUE_SIZE_DEFAULT < MMAP_OPEN_BYTES, "usual values come 
 #define PREFLIGHT_DUMP_RECORD_BYTES 72u
 /* Bytes that the history needs for a change, in addition to its key and the previous value. */
 #define PREFLIGHT_HISTORY_ROW_BYTES 128u
-/* Bytes that the import's temporary files need for a change or a lease, in addition to its key. */
-#define PREFLIGHT_TEMPORARY_ROW_BYTES 192u
+/* Bytes that the import's temporary files need for a change or a lease, in addition to its key: a
+ * row of the redo table, and an item in each of two sorters, which a large sort writes twice. */
+#define PREFLIGHT_TEMPORARY_ROW_BYTES 416u
 /* Bytes that a member needs beside its store in order to accept writes: the ballast, the reserve,
  * and a short log. */
 #define PREFLIGHT_WORKING_BYTES (32u << 20)
