@@ -175,15 +175,19 @@ def the_changes_of_the_compact_revision(place):
 
 
 @case()
-def an_undo_skips_keys_whose_old_record_is_compacted():
+def old_records_that_etcd_has_compacted():
     begin()
     with etcd() as client:
         client.set(b"a", b"1")
         compacted = client.txn(success=puts(b"a", b"b", value=b"2")).revision
         client.compact(revision=compacted)
     with raftd() as client:
+        raftctl("history", "-revision", str(compacted), "-diff")
         raftctl("undo", "-yes", str(compacted))
         same((client.get(b"a").value, client.get(b"b")), (b"2", None))
+        until(lambda: b"\nraftd_map_scrubs_total 1\n" in plain(PORT, "GET", "/metrics").body)
+        assert is_ready(PORT) and json.loads(plain(PORT, "GET", "/status").body)["map_trusted"]
+    subprocess.run([RAFTD[0], "verify", OWN], check=True, capture_output=True)
 
 
 @case(Database, Wal)
