@@ -251,9 +251,9 @@ static int read_cluster(struct etcd_dir *d, struct bbolt *db, struct why *why)
     if (members.size == 0)
         members = field_bytes(field_bytes(snapshot, SNAPSHOT_METADATA), METADATA_MEMBERS);
     if (err == 0)
-        err = check_v2_keys(d, v2_store, why);
-    if (err == 0)
         etcd_membership_read(&(struct etcd_membership_source){&d->wal, db, d->applied, members, v2_store}, &d->members);
+    if (err == 0)
+        err = check_v2_keys(d, v2_store, why);
     unmap(file);
     return err;
 }
@@ -287,14 +287,15 @@ int etcd_dir_read(struct etcd_dir *d, struct why *why)
     return err;
 }
 
-int etcd_dir_read_running(struct etcd_dir *d, const char *path, const char *wal_path, struct why *why)
+int etcd_dir_read_running(struct etcd_dir *d, const char *path, const char *wal_path, struct bbolt *snapshot,
+                          struct why *why)
 {
-    struct view file = {NULL, 0};
     int err = 0;
 
     set_paths(d, path, wal_path);
     d->db_fd = -1;
     d->is_in_use = true;
+    d->applied = bbolt_find_number(snapshot, "meta", "consistent_index");
     if (faccessat(AT_FDCWD, d->db_path.text, R_OK, AT_EACCESS) != 0)
         return why_set(why, ERR_NOT_FOUND, "cannot read etcd's database %.200s: %s; check --data-dir", d->db_path.text,
                        strerror(errno));
@@ -303,10 +304,5 @@ int etcd_dir_read_running(struct etcd_dir *d, const char *path, const char *wal_
         err = why_set(why, ERR_NOT_FOUND, "etcd's WAL is missing from %.200s; check --wal-dir", d->wal_path.text);
     if (err == 0)
         err = read_wal(d, why);
-    if (err == 0)
-        err = map_snapshot(d, &file, why);
-    if (err == 0)
-        err = check_v2_keys(d, field_bytes(field_bytes(file, SNAP_FILE_SNAPSHOT), SNAPSHOT_V2_STORE), why);
-    unmap(file);
-    return err;
+    return err != 0 ? err : read_cluster(d, snapshot, why);
 }

@@ -41,8 +41,10 @@ int etcd_dir_read(struct etcd_dir *d, struct why *why);
 int etcd_dir_sync(const struct etcd_dir *d, struct why *why);
 void etcd_dir_close(struct etcd_dir *d);
 
-/* Reads only the WAL, without locks, while etcd may be running. Returns ERR_REFUSED if this etcd
- * has v2 keys. Call it instead of etcd_dir_open, and call etcd_dir_close even after an error. */
-int etcd_dir_read_running(struct etcd_dir *d, const char *path, const char *wal_path, struct why *why);
+/* Works like etcd_dir_open and etcd_dir_read together, but while etcd may be running. It takes no
+ * locks, and reads `snapshot` in place of the database. d->members is also set after
+ * ERR_REFUSED. */
+int etcd_dir_read_running(struct etcd_dir *d, const char *path, const char *wal_path, struct bbolt *snapshot,
+                          struct why *why);
 
 #endif

@@ -1,23 +1,37 @@
-/* Checks whether raftd can keep the members of etcd's cluster. The snapshot's bucket "members" maps
- * each member's ID, in hexadecimal, to a JSON object. */
+/* Checks whether raftd can keep the members of etcd's cluster.
+ *
+ * The WAL says which members exist, because the snapshot's bucket "members" can also list those of
+ * a cluster from before a restore. That bucket maps each ID, in hexadecimal, to a JSON object. */
 #include <inttypes.h>
 #include <jansson.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "base/check.h"
-#include "base/text.h"
 #include "cmd/preflight/preflight.h"
 #include "etcd_files/etcd_dir.h"
 #include "wire/members.h"
 
-struct member_walk {
-    struct preflight *p;
-    uint64_t self; /* the ID of the member that owns --data-dir; 0: unknown */
-    bool has_self;
-    json_t *names; /* the set of the names so far */
-};
+/* Returns NULL if the snapshot has no valid description of the member. etcd's IDs exceed the
+ * range of jansson's integers. */
+static json_t *read_member(struct bbolt *snapshot, uint64_t id)
+{
+    char key[sizeof "0123456789abcdef"];
+    struct bytes value = {.limit = BYTES_NO_LIMIT};
+    struct bbolt_bucket bucket;
+    struct bbolt_extent extent;
+    json_t *member = NULL;
+
+    snprintf(key, sizeof key, "%" PRIx64, id);
+    if (!bbolt_find_bucket(snapshot, "members", &bucket) || !bbolt_find(snapshot, bucket, view_of_text(key), &extent))
+        return NULL;
+    if (bbolt_read(snapshot, extent, &value))
+        member = json_loadb((const char *)value.data, value.size, JSON_DECODE_INT_AS_REAL, NULL);
+    bytes_clear(&value);
+    return member;
+}
 
 static const char *text_of(const json_t *string)
 {
@@ -89,54 +103,44 @@ static void check_self(struct preflight *p, const json_t *member)
                          url, p->etcd->peer_url);
 }
 
-static bool count_member(void *context, const struct bbolt_pair *pair)
+static void check_member(struct preflight *p, const struct etcd_dir *d, uint64_t id, json_t *names)
 {
-    struct preflight *p = context;
+    json_t *member = read_member(&p->snapshot, id);
 
-    (void)pair;
-    p->members++;
-    return true;
-}
-
-/* etcd's IDs exceed the range of jansson's integers. */
-static bool check_member(void *context, const struct bbolt_pair *pair)
-{
-    struct member_walk *w = context;
-    json_t *member = json_loadb((const char *)pair->value.data, pair->value.size, JSON_DECODE_INT_AS_REAL, NULL);
-    char key[sizeof "0123456789abcdef"] = "";
-
-    (void)text_copy(key, sizeof key, pair->key);
-    const uint64_t id = strtoull(key, NULL, 16);
-    if (w->p->members > 1) {
-        check_name(w->p, id, text_of(json_object_get(member, "name")), w->names);
-        check_peer_urls(w->p, id, json_object_get(member, "peerURLs"));
+    if (member == NULL) {
+        preflight_report(p, FINDING_REFUSED,
+                         "the snapshot lacks member %" PRIx64 ", so it is outdated or from another cluster; save a "
+                         "new snapshot",
+                         id);
+        return;
     }
-    if (id == w->self) {
-        check_self(w->p, member);
-        w->has_self = true;
+    if (p->members > 1) {
+        check_name(p, id, text_of(json_object_get(member, "name")), names);
+        check_peer_urls(p, id, json_object_get(member, "peerURLs"));
     }
+    if (id == d->wal.member)
+        check_self(p, member);
     json_decref(member);
-    return true;
 }
 
-static void check_cluster(struct preflight *p, uint64_t self)
+static void check_cluster(struct preflight *p, const struct etcd_dir *d)
 {
-    struct member_walk w = {.p = p, .self = self, .names = json_object()};
+    json_t *names = json_object();
 
-    CHECK_ALLOC(w.names != NULL);
-    bbolt_walk_named(&p->snapshot, "members", count_member, p);
+    CHECK_ALLOC(names != NULL);
+    p->members = d->members.count;
     if (p->members > RAFT_MEMBERS_MAX)
         preflight_report(p, FINDING_REFUSED, "the cluster has %zu members, and raftd supports up to %d", p->members,
                          RAFT_MEMBERS_MAX);
-    bbolt_walk_named(&p->snapshot, "members", check_member, &w);
-    if (self != 0 && !w.has_self)
-        preflight_report(p, FINDING_REFUSED,
-                         "the snapshot lacks member %" PRIx64 ", which owns --data-dir; unless that member was "
-                         "removed, save a new snapshot of its cluster",
-                         self);
+    if (etcd_membership_find(&d->members, d->wal.member) == NULL)
+        preflight_report(p, FINDING_REFUSED, "this member was removed, or has not finished joining its cluster");
+    if (d->members.is_in_doubt)
+        preflight_report(p, FINDING_REFUSED, "etcd's WAL does not determine the members; repeat this check later");
+    for (size_t i = 0; i < d->members.count; i++)
+        check_member(p, d, d->members.list[i].id, names);
     if (p->members > 1)
         preflight_report(p, FINDING_NOTE, "the cluster has %zu members; run this check on each of them", p->members);
-    json_decref(w.names);
+    json_decref(names);
 }
 
 void preflight_check_members(struct preflight *p)
@@ -144,12 +148,12 @@ void preflight_check_members(struct preflight *p)
     struct etcd_dir *d = xmalloc(sizeof *d);
     struct why why = {""};
 
-    if (etcd_dir_read_running(d, p->etcd->etcd_dir, flags_get(&p->etcd->flags, "wal-dir"), &why) != 0)
+    if (etcd_dir_read_running(d, p->etcd->etcd_dir, flags_get(&p->etcd->flags, "wal-dir"), &p->snapshot, &why) != 0)
         preflight_report(p, FINDING_REFUSED, "%s", why.text);
     if (p->options.has_force_flag)
         p->members = 1;
-    else
-        check_cluster(p, d->wal.member);
+    else if (d->members.count > 0)
+        check_cluster(p, d);
     etcd_dir_close(d);
     free(d);
 }

@@ -41,7 +41,7 @@ struct preflight {
 void preflight_report(struct preflight *p, enum finding kind, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* Checks etcd's WAL, and the members that the snapshot lists. */
+/* Checks etcd's WAL, and the members that it lists. */
 void preflight_check_members(struct preflight *p);
 /* Runs the import on the snapshot and discards the result. Returns false if the snapshot cannot be
  * read to its end; p->sizes is then unknown. */

@@ -163,6 +163,21 @@ finds "^refused: .* keys of etcd's v2 API"
 refuses 3
 wipe 1 2
 
+# After a restore by etcd 3.4, a snapshot still lists the members of the old cluster.
+check "etcdctl restores that snapshot" etcdctl snapshot restore etcd.db --data-dir=m1 --name=m1 "$(listing_of 1)" \
+    --initial-advertise-peer-urls="$(peer 1)"
+real_etcd 1 "${quick[@]}"
+eventually "the restored member accepts a write" 20 at 1 put a b
+save 1
+preflight 0 1
+eventually "a learner is added" 20 at 1 member add m2 --learner --peer-urls="$(peer 2)"
+preflight 1 1
+finds '^refused: the snapshot lacks member'
+save 1
+preflight 0 1
+finds '^note: member .* has never started'
+wipe 1
+
 # ---- a data directory that is named like the command ----
 
 "$raftd" restore etcd.db preflight >/dev/null
