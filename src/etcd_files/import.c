@@ -441,6 +441,18 @@ static bool wants_history(const struct import_options *o)
     return o->history_size > 0 && !is_just_restored;
 }
 
+/* Call it before any key is read, while old_revisions counts all changes. It assumes that they are
+ * spread evenly over the revisions. */
+static void limit_sorted_history(struct import *i)
+{
+    const uint64_t space = dir_free(path_parent(i->options.scratch).text) / IMPORT_HISTORY_SPACE_PART;
+    const uint64_t changes = i->info.old_revisions, fitting = space / IMPORT_HISTORY_SORTED_BYTES;
+    const uint64_t revisions = i->info.revision - i->compact_revision;
+
+    if (changes > fitting)
+        import_history_exclude(i->history, i->info.revision - revisions / (changes / MAX(fitting, 1) + 1));
+}
+
 static bool apply_wal(struct import *i)
 {
     const struct import_options *o = &i->options;
@@ -448,6 +460,8 @@ static bool apply_wal(struct import *i)
 
     if (wants_history(o) && !sorter_works(i, import_history_new(o->scratch, o->sort_memory, &i->history)))
         return false;
+    if (i->history != NULL)
+        limit_sorted_history(i);
     i->redo = redo_new(o->redo, o->scratch);
     i->redo->revision = i->info.revision;
     i->redo->compact_revision = i->compact_revision;

@@ -78,7 +78,7 @@ void import_history_free(struct import_history *h)
 
 /* ---- collecting the changes ---- */
 
-static void exclude_through(struct import_history *h, uint64_t revision)
+void import_history_exclude(struct import_history *h, uint64_t revision)
 {
     h->first = MAX(h->first, revision + 1);
 }
@@ -106,7 +106,7 @@ void import_history_add(struct import_history *h, const struct import_change *ch
     const struct sorter_pair pair = {view_of(position, sizeof position), view_of(&sorted, sizeof sorted)};
 
     if (!is_representable(change))
-        exclude_through(h, change->position.revision);
+        import_history_exclude(h, change->position.revision);
     if (history_record_is_unknown(old))
         h->last_unknown = MAX(h->last_unknown, change->position.revision);
     if (h->err == 0 && change->position.revision >= h->first)
@@ -171,7 +171,7 @@ static void drop_oldest_revision(struct import_history *h, struct history_totals
         kept->bytes -= history_row_bytes(&h->row, &h->old);
         kept->sum -= content_row_hash(&h->row, &h->old);
     }
-    exclude_through(h, revision);
+    import_history_exclude(h, revision);
 }
 
 int import_history_finish(struct import_history *h, struct import_history_bounds bounds, struct metadata *m)
@@ -180,7 +180,7 @@ int import_history_finish(struct import_history *h, struct import_history_bounds
     h->first = MAX(h->first, bounds.compact_revision);
     /* A read at the compact revision needs the old records of all later revisions. */
     if (h->last_unknown > bounds.compact_revision)
-        exclude_through(h, h->last_unknown);
+        import_history_exclude(h, h->last_unknown);
 
     for (begin_pass(h); h->has_row; advance(h))
         history_count_row(m, &h->row, &h->old);

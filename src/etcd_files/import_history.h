@@ -31,6 +31,8 @@ void import_history_free(struct import_history *h); /* `h` may be NULL */
 
 /* Adds a change, in any order. */
 void import_history_add(struct import_history *h, const struct import_change *change);
+/* Excludes `revision` and all earlier revisions. Their changes then need no temporary space. */
+void import_history_exclude(struct import_history *h, uint64_t revision);
 
 struct import_history_bounds {
     uint64_t compact_revision; /* etcd's; 0: it has never compacted */

@@ -42,6 +42,9 @@
 /* The imported history takes at most 1/IMPORT_HISTORY_SPACE_PART of the disk space that the current
  * keys leave free. It is part of a snapshot too. Older revisions are not imported. */
 #define IMPORT_HISTORY_SPACE_PART 4u
+/* Bytes that a change takes in the history's temporary file. That file is limited to about the same
+ * part of the free disk space. */
+#define IMPORT_HISTORY_SORTED_BYTES 100u
 
 /* ---- sorting ---- */
 
