@@ -388,6 +388,28 @@ START_TEST(a_leader_refuses_an_old_copy)
 }
 END_TEST
 
+START_TEST(an_unstarted_member_is_not_replaced_for_a_server_of_another_cluster)
+{
+    struct conditions *all = xmalloc(sizeof *all);
+    const char *message = all->messages[CONDITION_OTHER_CLUSTER].text;
+
+    lead_with_entries(&m, 0);
+    space_record_measurement(&m.s, &(struct kv_space){.for_set = 1, .on_disk = 1});
+    for (struct peer *p = m.s.peers; p < m.s.peers + RAFT_MEMBERS_MAX; p++)
+        if (p->id == 2)
+            p->refused = REFUSAL_CLUSTER;
+    conditions_now(&m.s, all);
+    ck_assert_ptr_nonnull(strstr(message, "members replace n2 "));
+
+    members_by_id(&m.s.membership.latest, 2)->client[0] = '\0';
+    conditions_now(&m.s, all);
+    ck_assert_ptr_null(strstr(message, "members replace"));
+    ck_assert_ptr_nonnull(strstr(message, membership_find(&m.s.membership, 2)->peer));
+    free(all);
+    member_destroy(&m);
+}
+END_TEST
+
 /* A new leader sets the index that a member has to reach before it counts as caught up: after a
  * start, after a long silence, and when it is far behind. */
 START_TEST(a_member_has_caught_up_at_the_index_set_when_it_fell_behind)
@@ -600,4 +622,6 @@ TEST_MAIN("deliver", a_duplicate_member_stops, a_member_is_welcomed, refusals_ha
           messages_with_a_false_sender_are_malformed, entries_go_into_the_tail,
           a_member_has_caught_up_at_the_index_set_when_it_fell_behind, a_new_leader_replaces_what_is_not_committed,
           configurations_come_and_go_with_their_entries, a_truncation_that_appends_nothing_truncates_the_membership,
-          absurd_terms_are_refused, a_leader_refuses_an_old_copy, a_member_has_caught_up_only_when_its_store_shows_that)
+          absurd_terms_are_refused, a_leader_refuses_an_old_copy,
+          an_unstarted_member_is_not_replaced_for_a_server_of_another_cluster,
+          a_member_has_caught_up_only_when_its_store_shows_that)

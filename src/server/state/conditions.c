@@ -229,7 +229,15 @@ static void add_displaced(const struct shared *s, struct conditions *out)
     for (const struct peer *p = s->peers; p < s->peers + RAFT_MEMBERS_MAX; p++) {
         const struct member *m = membership_find(&s->membership, p->id);
 
-        if (m != NULL && p->refused == REFUSAL_CLUSTER && raft_is_leader(s->raft))
+        if (m == NULL || p->refused != REFUSAL_CLUSTER || !raft_is_leader(s->raft))
+            continue;
+        if (member_is_expected(m)) /* it has no client address, and nothing to replace */
+            conditions_raise(out, CONDITION_OTHER_CLUSTER,
+                             "a server of another cluster responded at %s, where member %s is expected to join; "
+                             "correct the address, or start that server with an empty data directory and %s",
+                             m->peer, m->name,
+                             s->self.etcd.names_etcd_flags ? "--initial-cluster-state=existing" : "-join or -cluster");
+        else
             conditions_raise(out, CONDITION_OTHER_CLUSTER,
                              "a server of another cluster responded instead of member %s; empty its DATADIR, run "
                              "\"raftctl members replace %s %s\", and start it with -join or -cluster",

@@ -119,6 +119,10 @@ static enum service_code check_addresses(const struct shared *s, const struct me
 
 static enum service_code refuse_name(const struct member *m, struct service_result *r)
 {
+    if (member_is_expected(m))
+        return reconfig_refuse(r, SERVICE_CONFLICT,
+                               "the name %s belongs to member %llu, which has not joined yet; choose another -name",
+                               m->name, (unsigned long long)m->id);
     return reconfig_refuse(r, SERVICE_CONFLICT,
                            "the name %s belongs to member %llu; if that member or its DATADIR is permanently lost: "
                            "raftctl members replace %s %s, and start this server again; otherwise choose another -name",
