@@ -105,8 +105,8 @@ static int import_into(struct datadir *datadir, const struct etcd_takeover *t, c
     struct members *members = xcalloc(1, sizeof *members);
     int err = 0;
 
-    list_members(t, etcd, members);
     (void)dump_read_header(dump);
+    list_members(t, etcd, members); /* after the history has its time: see history_conditions.c */
     if (dump->err == 0)
         err = restore_dump(dump, datadir, members, why);
     if (dump->err != 0)

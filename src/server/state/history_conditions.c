@@ -41,6 +41,18 @@ static void append_top_writer(struct bytes *out, const struct history_top_writer
     log_field_append(out, "prefix", history_name_view(&f->prefix));
 }
 
+/* Changes that were imported from etcd have the time of the import, which precedes the creation of
+ * all members. A history that reaches back to them is of unknown age, and lacks no later change. */
+static bool predates_members(const struct shared *s)
+{
+    const struct members *all = &s->membership.latest;
+
+    for (const struct member *m = all->list; m < all->list + all->count; m++)
+        if (m->created_ns / 1000000 < s->store.metadata.compact_time_ms)
+            return false;
+    return true;
+}
+
 static void add_shortening(const struct shared *s, uint64_t time_ms, struct conditions *out)
 {
     const struct retention *r = &s->retention;
@@ -48,7 +60,7 @@ static void add_shortening(const struct shared *s, uint64_t time_ms, struct cond
     const struct member *poorest = membership_find(&s->membership, r->shortened_for);
     struct bytes text = {.limit = BYTES_NO_LIMIT};
 
-    if (why == SHORTENED_NOT)
+    if (why == SHORTENED_NOT || predates_members(s))
         return;
     bytes_printf(&text, "history retention is %s instead of the %s set by -history-time, ",
                  span_of(time_ms - MIN(s->store.metadata.compact_time_ms, time_ms)).text, span_of(r->time_ms).text);
