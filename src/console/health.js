@@ -64,6 +64,8 @@ function healthByOthers(m) {
 /** @type {(m: Member) => Health} */
 export function healthOf(m) {
   const listed = seenByLeader(m);
+  if (m.listed.from_etcd)
+    return {tone: 'warn', word: 'expected', reason: 'It joins when it is restarted as raftd with its usual flags.'};
   if (!m.listed.client) return {tone: 'warn', word: 'expected', reason: 'It was added but has not joined yet.'};
   const fault = listed && healthByLeader(m, listed);
   if (fault) return fault;
@@ -114,7 +116,9 @@ export function splitMessage(message) {
 
 /** @returns {Finding[]} One for all members that report the same message. */
 function findingsOfConditions() {
-  const all = members().flatMap(m => conditionsOf(m).map(c => ({...c, name: m.name})));
+  const {joining} = cluster;
+  const all = members().flatMap(m => conditionsOf(m).map(c => ({...c, name: m.name})))
+    .concat(joining?.conditions?.map(c => ({...c, name: joining.name})) ?? []);
   return [...new Set(all.map(c => c.message))].map(message => {
     const alike = all.filter(c => c.message === message), {title, detail} = splitMessage(message);
     return {tone: toneOf(alike[0]), title: `${list(alike.map(c => c.name))}: ${title}`, detail, code: alike[0].code};
@@ -154,6 +158,8 @@ function withoutFault(head) {
 
 /** @returns {Finding} */
 function withoutAnswer() {
+  if (cluster.joining?.conditions?.some(c => c.code === 'takeover_waiting'))
+    return {tone: 'warn', title: 'This server is waiting to take over from etcd', detail: 'It serves no keys yet.'};
   if (!cluster.homeFailure)
     return {tone: 'warn', title: 'This server is not a member of a cluster', detail: 'It is waiting to join.'};
   return {tone: 'bad', title: 'This browser cannot reach any member',

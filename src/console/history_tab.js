@@ -21,7 +21,7 @@ import {readPair} from './writes.js';
  * @typedef {{revision: number, time: string, user?: string, client?: string, key: string,
  *   created: number, changed: number, deleted: number, expired: number}} Summary
  * @typedef {{value?: string, value_base64?: string}} Valued
- * @typedef {Valued & {key: string, deleted?: boolean, previous?: Valued}} Change
+ * @typedef {Valued & {key: string, deleted?: boolean, previous?: Valued, previous_compacted?: boolean}} Change
  */
 
 const PAGE_REVISIONS = 50, PAGE_CHANGES = 10, OPEN_AT_FIRST = 3;
@@ -58,7 +58,9 @@ function changeView(change) {
   return el('div', 'change',
     el('div', 'row', el('a', {class: 'mono', href: link('keys', {key})}, shown(key)), el('span', 'spacer'),
       before !== null && mayWrite(key) && button('Restore old value…', () => restore(key, before), 'quiet')),
-    diffView(key, before, after));
+    change.previous_compacted && el('p', 'soft', `The key was ${change.deleted ? 'deleted' : 'changed'}. ` +
+      'etcd had compacted its old value, so an undo skips it.'),
+    (before !== null || after !== null) && diffView(key, before, after));
 }
 
 /**

@@ -18,7 +18,7 @@ import {user} from './session.js';
  * @typedef {{id: number, name: string, role: string, voter: boolean, client: string, version?: string,
  *   tls?: boolean, active?: boolean, match?: number, lag?: number, last_contact_ms?: number | null,
  *   unheard_ms?: number, map_agrees?: boolean, users_agree?: boolean, full?: boolean,
- *   needs_snapshot?: boolean}} Listed
+ *   needs_snapshot?: boolean, from_etcd?: boolean}} Listed
  */
 /**
  * @typedef {object} Member
@@ -43,13 +43,14 @@ const BALANCED_MS = 5000; // so long a member counts as reached while others res
 /**
  * @typedef {object} Cluster
  * @property {import('./api.js').Failure | null} homeFailure Of the last request there.
+ * @property {Status | null} joining The status at HOME, while that server has not joined a cluster.
  * @property {boolean} isDirect HOME is a member's own address. Seen from any other, such as a
  *   tunnel's, those of the members may belong to other servers, which must not get the token.
  * @property {Overview | null} newest
  * @property {Witness | null} witness Only while this browser does not reach the leader.
  */
 /** @type {Cluster} */
-export const cluster = {homeFailure: null, isDirect: false, newest: null, witness: null};
+export const cluster = {homeFailure: null, joining: null, isDirect: false, newest: null, witness: null};
 
 /** @type {Map<number, Member>} */
 const byId = new Map();
@@ -153,17 +154,18 @@ function takeAnswers(url, status, overview, sender) {
 
 /** @param {string} url */
 async function poll(url) {
-  let failure = null;
+  let failure = null, joining = null;
   busy.add(url);
   try {
     const status = await askJson(url + 'status', {timeoutMs: TIMEOUT_MS});
     const overview = await ask(url + 'cluster', {timeoutMs: TIMEOUT_MS});
     takeAnswers(url, status, parse(overview.text), overview.member);
+    if (status.role === 'joining') joining = status;
   } catch (error) {
     failure = asFailure(error);
     forgetReach(url);
   }
-  if (url === HOME) cluster.homeFailure = failure;
+  if (url === HOME) Object.assign(cluster, {homeFailure: failure, joining});
   events.dispatchEvent(new Event('change'));
   if (failure) await sleep(RETRY_MS);
   busy.delete(url);

@@ -44,6 +44,8 @@ raftctl_SOURCES = \
 	src/ctl/cluster/members.c \
 	src/ctl/cluster/ready.c \
 	src/ctl/cluster/status.c \
+	src/ctl/cluster/status_advice.c \
+	src/ctl/cluster/status_advice.h \
 	src/ctl/cluster/status_table.c \
 	src/ctl/cluster/status_table.h \
 	src/ctl/ctl.h \

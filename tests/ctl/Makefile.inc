@@ -6,6 +6,10 @@ tests_ctl_test_advice_LDADD = $(base_test_libs)
 check_PROGRAMS += tests/ctl/test_diff
 tests_ctl_test_diff_SOURCES = tests/ctl/test_diff.c src/ctl/io/diff.c src/ctl/io/visible.c
 tests_ctl_test_diff_LDADD = $(base_test_libs)
+check_PROGRAMS += tests/ctl/test_status_advice
+tests_ctl_test_status_advice_SOURCES = tests/ctl/test_status_advice.c src/ctl/client/fields.c \
+	src/ctl/cluster/status_advice.c src/ctl/io/shell.c
+tests_ctl_test_status_advice_LDADD = $(base_test_libs) $(JANSSON_LIBS)
 check_PROGRAMS += tests/ctl/test_top
 tests_ctl_test_top_SOURCES = tests/ctl/test_top.c src/ctl/client/fields.c src/ctl/top/top_cells.c src/ctl/top/top_grid.c \
 	src/ctl/top/top_tables.c src/ctl/io/output.c src/ctl/io/visible.c

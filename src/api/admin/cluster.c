@@ -32,6 +32,8 @@ static json_t *member_object(const struct service_member *m)
         json_object_set_new(object, "users_agree", json_boolean(m->users_agree));
     if (m->delays_format)
         json_object_set_new(object, "delays_format", json_true());
+    if (m->is_from_etcd)
+        json_object_set_new(object, "from_etcd", json_true());
     if (m->replaces != 0)
         json_add_number(object, "replaces", m->replaces);
     if (m->store != SERVICE_STORE_UNKNOWN) {

@@ -85,7 +85,9 @@ static void append_change(struct history_response *h)
 
     jsonl_append_head(h->out, &change->record);
     append_origin(h->out, &change->origin);
-    if (h->query.with_previous && record_exists(&change->previous) && !history_record_is_unknown(&change->previous))
+    if (h->query.with_previous && history_record_is_unknown(&change->previous))
+        bytes_append_text(h->out, ",\"previous_compacted\":true");
+    else if (h->query.with_previous && record_exists(&change->previous))
         append_previous(h);
     switch (change->kind) {
     case KEY_SET:

@@ -22,12 +22,21 @@ static bool names_members(const struct bytes *body)
 void members_request_or_exit(struct client *client, const char *path)
 {
     const struct request get = {.http.path = path};
+    unsigned fallback = client->current;
 
-    client_request_or_exit(client, &get);
-    for (unsigned asked = 1; asked < client->options.server_count && !names_members(&client->body); asked++) {
+    for (unsigned asked = 0; asked < client->options.server_count; asked++) {
+        const enum outcome outcome = client_request(client, &get);
+
+        if (outcome == OUTCOME_DONE && names_members(&client->body))
+            return;
+        if (outcome == OUTCOME_DONE)
+            fallback = client->current;
+        else if (client->response.status != HTTP_NOT_FOUND)
+            client_exit(client, outcome);
         client_next_server(client);
-        client_request_or_exit(client, &get);
     }
+    client->current = fallback;
+    client_request_or_exit(client, &get);
 }
 
 /* The caller owns the response, which ctl->client.body has as text. */

@@ -5,21 +5,24 @@
 
 #include "base/text.h"
 #include "ctl/client/fields.h"
+#include "ctl/cluster/status_advice.h"
 #include "ctl/cluster/status_table.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
-#include "ctl/io/shell.h"
 #include "ctl/io/visible.h"
 #include "ctl/limits.h"
 
 /* Any key will do for a read that is expected to fail. */
 #define ANY_KEY_PATH "/db/%00"
 
+#define NO_RESPONSE "no answer"
+
 /* The responses to GET /cluster. Each of their members has got its "status" or an "error". */
 struct survey {
     json_t *first;         /* of the first server that answered */
     json_t *of_leader;     /* only the leader knows who is active and who lags; NULL: none came */
     const json_t *witness; /* a member of `first` that answered, if possible the leader; or NULL */
+    json_t *joining;       /* the servers of -servers that respond, but have not joined a cluster */
 };
 
 struct votes {
@@ -74,7 +77,7 @@ static void add_status(struct client *client, const json_t *members, json_t *mem
     else if (response->contact == CONTACT_UNUSABLE || response->status >= HTTP_BAD_REQUEST)
         json_object_set_new(member, "error", json_string(response->why.text));
     else
-        json_object_set_new(member, "error", json_string("no answer"));
+        json_object_set_new(member, "error", json_string(NO_RESPONSE));
 }
 
 static void add_statuses(struct client *client, json_t *members)
@@ -115,11 +118,45 @@ static bool comes_from_leader(const json_t *cluster)
     return false;
 }
 
+/* Returns whether add_status has left nothing to find out about the server at that address. */
+static bool is_surveyed(const json_t *members, const char *address)
+{
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+
+        if (strcmp(field_text(member, "client"), address) == 0)
+            return field_exists(member, "status") || strcmp(field_text(member, "error"), NO_RESPONSE) == 0;
+    }
+    return false;
+}
+
+/* No member lists a server that has not joined, so only the server itself can report its
+ * conditions. The caller owns the result. */
+static json_t *find_joining(struct client *client, const json_t *members)
+{
+    json_t *joining = json_array();
+
+    for (unsigned i = 0; i < client->options.server_count; i++) {
+        const char *address = client->options.servers[i];
+        json_auto_t *server = json_pack("{s:s}", "client", address);
+
+        if (is_surveyed(members, address))
+            continue;
+        json_auto_t *status = ask_member(client, server, "/status", client_probe_ms(client));
+        if (strcmp(field_text(status, "role"), "joining") != 0)
+            continue;
+        json_object_set(server, "status", status);
+        json_array_append(joining, server);
+    }
+    return joining;
+}
+
 static void survey_init(struct survey *survey, struct client *client)
 {
     members_request_or_exit(client, "/cluster");
     *survey = (struct survey){.first = fields_parse(&client->body)};
     add_statuses(client, members_of(survey->first));
+    survey->joining = find_joining(client, members_of(survey->first));
     survey->witness = choose_witness(members_of(survey->first));
     if (says_it_leads(survey->witness)) {
         survey->of_leader = ask_member(client, survey->witness, "/cluster", client_probe_ms(client));
@@ -134,6 +171,7 @@ static void survey_clear(struct survey *survey)
 {
     json_decref(survey->first);
     json_decref(survey->of_leader);
+    json_decref(survey->joining);
 }
 
 /* The best list that there is. */
@@ -152,16 +190,6 @@ static bool responds(const struct survey *survey, const json_t *member)
     return !field_exists(member, "error");
 }
 
-static bool has_condition(const json_t *member, const char *code)
-{
-    const json_t *conditions = json_object_get(json_object_get(member, "status"), "conditions");
-
-    for (size_t i = 0; i < json_array_size(conditions); i++)
-        if (strcmp(field_text(json_array_get(conditions, i), "code"), code) == 0)
-            return true;
-    return false;
-}
-
 /* Why a member that responds cannot keep up with the leader; NULL: it can. */
 static const char *find_impediment(const json_t *member)
 {
@@ -169,7 +197,7 @@ static const char *find_impediment(const json_t *member)
         return "waits for space";
     if (field_is_true(member, "needs_snapshot"))
         return "needs a snapshot";
-    return has_condition(member, "stalled") ? "is stalled" : NULL;
+    return status_has_condition(member, "stalled") ? "is stalled" : NULL;
 }
 
 static struct votes count_votes(const struct survey *survey)
@@ -215,23 +243,6 @@ static void append_silences(struct bytes *verdict, struct client *client, const 
         bytes_printf(verdict, "; %s", response->reason.text);
 }
 
-static void append_advice(struct bytes *verdict, const char *invocation, const json_t *missing)
-{
-    const char *name = field_text(missing, "name");
-    uint64_t id = 0;
-
-    if (field_has_text(missing, "client")) {
-        bytes_printf(verdict, "; start %s, or if its data are lost: %s members replace %s ", name, invocation, name);
-        shell_quote(verdict, field_text(missing, "client"));
-    } else if (text_u64(name, UINT64_MAX, &id) == 0 && id == (uint64_t)field_number(missing, "id")) {
-        /* etcd's MemberAdd has added it without a name. */
-        bytes_printf(verdict, "; start the server that was added at %s, or run: %s members remove %s",
-                     field_text(missing, "peer"), invocation, name);
-    } else {
-        bytes_printf(verdict, "; start %s with an empty DATADIR, and -cluster or -join", name);
-    }
-}
-
 /* The reason for which that member leads but sets no key; NULL: there is none. */
 static const char *find_obstacle(const json_t *member)
 {
@@ -258,8 +269,7 @@ static bool judge(struct bytes *verdict, struct client *client, const struct sur
     const char *obstacle = find_obstacle(survey->witness);
 
     if (json_array_size(members_of(survey->first)) == 0) {
-        bytes_append_text(verdict, "nothing can be written from here: the servers that respond have not joined a "
-                                   "cluster yet; start the others, or list a member in -servers");
+        status_advise_on_joining(verdict, survey->joining);
         return false;
     }
     if (!leader_responds && leader_is_known) {
@@ -297,19 +307,23 @@ int run_status(struct ctl *ctl)
     struct bytes verdict;
 
     survey_init(&survey, &ctl->client);
-    if (!ctl->args.json) /* before the verdict, which may take seconds */
+    if (!ctl->args.json) { /* before the verdict, which may take seconds */
         status_table_print(survey_members(&survey), survey.of_leader != NULL ? STATUS_FROM_LEADER : STATUS_FROM_OTHER,
                            ctl->args.invocation);
+        status_print_joining(survey.joining, ctl->args.invocation);
+    }
 
     const struct votes votes = count_votes(&survey);
     bytes_init(&verdict, BYTES_NO_LIMIT);
     bool is_writable = judge(&verdict, &ctl->client, &survey, votes);
     /* JSON must be UTF-8, which the paths in the invocation need not be. */
     if (is_writable && votes.missing != NULL)
-        append_advice(&verdict, ctl->args.json ? "raftctl" : ctl->args.invocation, votes.missing);
+        status_advise_on_missing(&verdict, ctl->args.json ? "raftctl" : ctl->args.invocation, survey_members(&survey),
+                                 votes.missing);
     if (ctl->args.json) {
-        json_auto_t *all = json_pack("{s:b, s:i, s:s%, s:O}", "writable", is_writable, "can_lose", votes.can_lose,
-                                     "message", verdict.data, verdict.size, "members", survey_members(&survey));
+        json_auto_t *all =
+            json_pack("{s:b, s:i, s:s%, s:O, s:O}", "writable", is_writable, "can_lose", votes.can_lose, "message",
+                      verdict.data, verdict.size, "members", survey_members(&survey), "joining", survey.joining);
 
         json_dumpf(all, stdout, JSON_COMPACT);
     } else {

@@ -175,6 +175,17 @@ void status_print_conditions(const json_t *status, const char *invocation)
     }
 }
 
+void status_print_joining(const json_t *servers, const char *invocation)
+{
+    for (size_t i = 0; i < json_array_size(servers); i++) {
+        const json_t *server = json_array_get(servers, i), *status = json_object_get(server, "status");
+
+        visible_print_text(field_text(status, "name"));
+        printf(" at %s has not joined a cluster yet\n", field_text(server, "client"));
+        status_print_conditions(status, invocation);
+    }
+}
+
 void status_table_print(const json_t *members, enum status_source source, const char *invocation)
 {
     const struct table table = {
@@ -185,6 +196,8 @@ void status_table_print(const json_t *members, enum status_source source, const 
         .invocation = invocation,
     };
 
+    if (json_array_size(members) == 0)
+        return;
     printf("%-*s  ROLE          %-*s  VERSION  TERM %*s  BEHIND     KEYS     STORE  NOTE\n", table.name_width, "MEMBER",
            table.address_width, "ADDRESS", table.applied_width, "APPLIED");
     for (size_t i = 0; i < json_array_size(members); i++)

@@ -11,6 +11,8 @@
 enum status_source { STATUS_FROM_LEADER, STATUS_FROM_OTHER };
 
 void status_table_print(const json_t *members, enum status_source source, const char *invocation);
+/* Prints the servers that have not joined a cluster. Each has only "client" and "status". */
+void status_print_joining(const json_t *servers, const char *invocation);
 /* Prints the conditions in one member's /status response. `status` may be NULL. */
 void status_print_conditions(const json_t *status, const char *invocation);
 

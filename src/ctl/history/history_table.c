@@ -61,7 +61,7 @@ static const char *verb_of(const json_t *change)
         return "expired";
     if (field_is_true(change, "deleted"))
         return "deleted";
-    if (field_exists(change, "previous"))
+    if (field_exists(change, "previous") || field_is_true(change, "previous_compacted"))
         return "changed";
     return "created";
 }
@@ -84,6 +84,8 @@ static size_t binary_size(const json_t *record)
 
 static bool gets_diff(const struct history_table *table, const json_t *change)
 {
+    if (field_is_true(change, "previous_compacted"))
+        return false;
     return table->with_diffs && !is_binary(change) && !is_binary(json_object_get(change, "previous"));
 }
 

@@ -424,6 +424,7 @@ struct service_member {
     /* True if the member was added by its peer address alone and has not started yet. Its ID then
      * serves as its name. */
     bool is_unnamed;
+    bool is_from_etcd; /* true if it was a member of etcd, and has not joined since the takeover */
     uint64_t replaces; /* the member that this member replaces once it has caught up, or 0 */
     /* `client` is "" if the member was added but has not joined yet. */
     char client[ADDRESS_MAX], peer[ADDRESS_MAX];

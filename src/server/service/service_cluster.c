@@ -14,6 +14,17 @@ static const char *role_of(const struct member *m, raft_id leader)
     return m->role == RAFT_VOTER ? "follower" : "learner";
 }
 
+/* Only a takeover and a replacement list a member by name before it has started. A replacement
+ * leaves a removed member of that name, but only the last few of those are kept. */
+static bool is_from_etcd(const struct shared *s, const struct member *m)
+{
+    if (!s->self.is_imported && !s->self.etcd.names_etcd_flags)
+        return false;
+    if (!member_is_expected(m) || member_is_unnamed(m))
+        return false;
+    return members_find_removed(&s->membership.latest, m->name, 0) == NULL;
+}
+
 /* The facts from the configuration, and those that the member has told of itself. */
 static void fill_identity(const struct shared *s, const struct member *m, struct service_member *out)
 {
@@ -24,6 +35,7 @@ static void fill_identity(const struct shared *s, const struct member *m, struct
     out->voter = m->role == RAFT_VOTER;
     out->stays_learner = m->stays_learner;
     out->is_unnamed = member_is_unnamed(m);
+    out->is_from_etcd = is_from_etcd(s, m);
     out->replaces = membership_find(&s->membership, m->replaces) != NULL ? m->replaces : 0;
     out->role = role_of(m, raft_leader(s->raft));
     memcpy(out->name, m->name, sizeof out->name);

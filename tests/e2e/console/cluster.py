@@ -64,6 +64,8 @@ def rare_faults():
     shows("#headline h1", "^The cluster has no quorum$")
     assert "none" not in text(".member.bad"), "no lag of 0 for a member that is not heard"
     shows_problem_if("/cluster", '"active":true', '"active":true,"map_agrees":false', "are corrupt$")
+    shows_problem_if("/cluster", '"name":"c"', '"name":"c","from_etcd":true', "^c is expected$")
+    shows("#problems", "restarted as raftd")
     shows_problem_if("/cluster", r'"commit":\d+', '"commit":5000', "are behind$")
     shows_problem_if("/status", '"ready":true', '"ready":false,"reason":"x"', "are not ready$")
     shows_problem_if("/status", r'"conditions":\[\]',
@@ -181,6 +183,16 @@ def minority(type_line, old, new):
     fits("events")
 
 
+def waiting_for_takeover():
+    """No member is running any more. The console gets the responses of a server that has not joined."""
+    condition = {"code": "takeover_waiting", "severity": "critical", "message": "waiting until X; b runs etcd"}
+    script("""const [status, overview] = arguments;
+        window.fetch = async url => Response.json(url.endsWith('status') ? status : overview);""",
+           {"name": "a", "role": "joining", "conditions": [condition]}, {"cluster": 0, "members": []})
+    go("#/cluster")
+    shows("#headline", r"waiting to take over from etcd.*a: waiting until X.*runs etcd.*takeover_waiting")
+
+
 with browser():
     with dev() as prompt:
         first = healthy()
@@ -189,3 +201,4 @@ with browser():
         skew_and_old_member()
         minority(prompt, first, election(prompt, first))
     shows("#state", "This browser cannot reach any member")
+    waiting_for_takeover()

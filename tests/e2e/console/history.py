@@ -130,6 +130,18 @@ def undo_of_two_prefixes():
     assert root.get("c/3") == b"late"
 
 
+def changes_of_etcds_compact_revision():
+    """etcd/takeover_history.py checks that a member responds like this."""
+    sign_in("root")
+    script("""const lines = arguments[0], realFetch = window.fetch.bind(window);
+        window.fetch = (url, options) =>
+            url.includes('previous') ? Promise.resolve(new Response(lines)) : realFetch(url, options);""",
+           '{"key":"x","previous_compacted":true,"deleted":true}\n{"key":"y","previous_compacted":true,"value":"1"}\n')
+    go("#/history?prefix=a/")
+    shows("#revisions details:first-child", "was deleted. etcd had compacted.*was changed. etcd had compacted")
+    assert "unchanged" not in text("#revisions details:first-child")
+
+
 def permissions():
     sign_in("web")
     shows("main", "web may not read all of these keys")
@@ -142,4 +154,5 @@ with browser():
     rows_stand_still()
     undo_of_a_user()
     undo_of_two_prefixes()
+    changes_of_etcds_compact_revision()
     permissions()

@@ -182,7 +182,8 @@ def old_records_that_etcd_has_compacted():
         compacted = client.txn(success=puts(b"a", b"b", value=b"2")).revision
         client.compact(revision=compacted)
     with raftd() as client:
-        raftctl("history", "-revision", str(compacted), "-diff")
+        changes = raftctl("history", "-revision", str(compacted), "-diff")
+        assert 'changed a: "2"' in changes and "created b" in changes, changes
         raftctl("undo", "-yes", str(compacted))
         same((client.get(b"a").value, client.get(b"b")), (b"2", None))
         until(lambda: b"\nraftd_map_scrubs_total 1\n" in plain(PORT, "GET", "/metrics").body)
@@ -254,6 +255,8 @@ def only_the_newest_revisions_fit():
         assert HISTORY_SIZE - 2500 < history["bytes"] <= HISTORY_SIZE, history
         client.set(END)
         past.check(client, events_from(client, 1))
+        assert "history_cut_for_size" not in raftctl("status"), "the age of imported changes is unknown"
+        until(lambda: client.set(b"a", bytes(HISTORY_SIZE // 8)) and "history_cut_for_size" in raftctl("status"))
     assert "were not imported" in RAFTD_LOG.read_text()
 
 

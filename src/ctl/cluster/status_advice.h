@@ -1,0 +1,19 @@
+/* status_advice.h -- the advice of raftctl status about servers that are not running as members.
+ * Members and servers are JSON objects, as described in status_table.h. */
+#ifndef CTL_CLUSTER_STATUS_ADVICE_H
+#define CTL_CLUSTER_STATUS_ADVICE_H
+
+#include <jansson.h>
+#include <stdbool.h>
+
+#include "base/bytes.h"
+
+bool status_has_condition(const json_t *member, const char *code);
+/* Appends why nothing can be written if no server knows any members. `joining` is the array of the
+ * servers that responded. */
+void status_advise_on_joining(struct bytes *verdict, const json_t *joining);
+/* Appends how to bring back `missing`, which is the element of `members` that does not respond. */
+void status_advise_on_missing(struct bytes *verdict, const char *invocation, const json_t *members,
+                              const json_t *missing);
+
+#endif
