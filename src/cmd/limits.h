@@ -179,7 +179,7 @@ _Static_assert(OPTIONS_VALUE_SIZE_DEFAULT < MMAP_OPEN_BYTES, "usual values come 
 #define TAKEOVER_POLL_MS 100
 /* A poll that fails after more than this time suggests that the peer's machine is down. */
 #define TAKEOVER_SLOW_MS 500
-/* Time for which such a peer is not polled again, so that it hardly delays the takeover. */
+/* Time for which such a peer is not polled again, while a majority is present without it. */
 #define TAKEOVER_SLOW_PAUSE_MS 5000
 /* Time for which a member that could import leaves the import to a more up-to-date member. */
 #define TAKEOVER_PATIENCE_MS 1500

@@ -287,14 +287,14 @@ static void update_identity(struct node *n)
 
     if (bootstrap_is_complete(s) && raft_applied_index(s->raft) >= s->membership.latest_index) {
         s->self.bootstrap_size = 0;
-        s->self.takeover_quorum = 0;
+        s->self.is_taking_over = false;
     }
     identity.bootstrap_size = s->self.bootstrap_size;
-    identity.takeover_quorum = s->self.takeover_quorum;
+    identity.is_taking_over = s->self.is_taking_over;
     identity.is_fenced = s->split_brain.is_fenced;
     const bool is_usable = s->lifecycle.failure == 0 && !s->lifecycle.removed;
     node_unlock_unchanged(n, &s);
-    if (identity.bootstrap_size == saved->bootstrap_size && identity.takeover_quorum == saved->takeover_quorum &&
+    if (identity.bootstrap_size == saved->bootstrap_size && identity.is_taking_over == saved->is_taking_over &&
         identity.is_fenced == saved->is_fenced)
         return;
     if (is_usable && datadir_save(n->datadir, &identity, &why) != 0)

@@ -122,7 +122,7 @@ struct node {
      * invitation.cluster is not 0, the main thread must erase the member's data directory and join
      * that cluster. */
     struct service_invitation invitation;
-    struct takeover_report takeover; /* the response to GET /cluster/takeover */
+    struct takeover_report takeover; /* the response to POST /cluster/takeover */
     /* The nonces that this member has issued to servers, which sign them to prove that they know
      * the cluster secret. An element that holds no valid nonce is all zeros. */
     uint8_t nonces[NODE_NONCES][NONCE_SIZE];

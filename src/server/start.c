@@ -198,9 +198,10 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
     s->self.is_restored = self->is_restored;
     s->self.backup_auth = self->backup_auth;
     s->self.bootstrap_size = self->bootstrap_size;
-    s->self.takeover_quorum = self->takeover_quorum;
+    s->self.is_taking_over = self->is_taking_over;
     s->self.etcd = o->etcd;
     s->self.is_imported = o->is_imported;
+    s->self.etcd_renews_until = o->is_imported ? now + 2 * o->election_ms : 0;
     s->join_policy.initial_peers = o->initial_peers;
     s->join_policy.options_need_credentials = auth_mode_of_options(o) != AUTH_MODE_NONE;
     s->split_brain.is_fenced = self->is_fenced;

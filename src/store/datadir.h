@@ -64,9 +64,9 @@ struct identity {
     /* The number of members in the -cluster list from which this member is forming a new cluster.
      * It is 0 once the cluster is formed. */
     unsigned bootstrap_size;
-    /* If this member has imported the data of an etcd cluster, the number of members that must have
-     * that data before clients are served. It is 0 once they have it. */
-    unsigned takeover_quorum;
+    /* True if this member has imported the data of an etcd cluster, and a majority of that
+     * cluster's voters have yet to receive the data. */
+    bool is_taking_over;
 };
 
 struct datadir;

@@ -24,12 +24,10 @@
  * the next open finishes that. Lines that a release does not know follow those that it does. */
 static size_t print_fields(char text[DATADIR_IDENTITY_MAX], const struct identity *i, bool wipe)
 {
-    char auth[32] = "", bootstrap[32] = "", takeover[32] = "";
+    char auth[32] = "", bootstrap[32] = "";
 
     if (i->bootstrap_size != 0)
         snprintf(bootstrap, sizeof bootstrap, "bootstrap-size=%u\n", i->bootstrap_size);
-    if (i->takeover_quorum != 0)
-        snprintf(takeover, sizeof takeover, "takeover-quorum=%u\n", i->takeover_quorum);
     if (i->backup_auth != AUTH_MODE_NONE)
         snprintf(auth, sizeof auth, "backup-auth=%s\n", auth_mode_name(i->backup_auth));
     return (size_t)snprintf(text, DATADIR_IDENTITY_MAX,
@@ -37,7 +35,7 @@ static size_t print_fields(char text[DATADIR_IDENTITY_MAX], const struct identit
                             "\nremoved=%d\nwipe=%d\n%s%s%s%s%s%s",
                             DATADIR_FORMAT, i->cluster, i->id, i->name, i->joined, i->removed, wipe,
                             i->is_old_copy ? "old-copy=1\n" : "", i->is_restored ? "restored=1\n" : "", auth,
-                            i->is_fenced ? "fenced=1\n" : "", bootstrap, takeover);
+                            i->is_fenced ? "fenced=1\n" : "", bootstrap, i->is_taking_over ? "taking-over=1\n" : "");
 }
 
 static char *print_checksum(char line[CHECKSUM_LINE + 1], const char *text, size_t size)
@@ -72,7 +70,7 @@ static bool parse_fields(struct datadir *d, const char *text, size_t size)
     i->backup_auth = *auth != '\0' ? auth_mode_of_name(view_of(auth, strcspn(auth, "\n"))) : AUTH_MODE_NONE;
     i->is_fenced = *after(text, "\nfenced=") == '1';
     i->bootstrap_size = (unsigned)strtoul(after(text, "\nbootstrap-size="), NULL, 10);
-    i->takeover_quorum = (unsigned)strtoul(after(text, "\ntakeover-quorum="), NULL, 10);
+    i->is_taking_over = *after(text, "\ntaking-over=") == '1';
     d->wipe = *after(text, "\nwipe=") == '1';
     printed = print_fields(expected, i, d->wipe);
     if (strncmp(text, expected, printed) != 0)

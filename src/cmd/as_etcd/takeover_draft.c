@@ -41,6 +41,11 @@ raft_id takeover_draft_member_id(const struct etcd_dir *etcd, uint64_t id)
     return checksum(bytes, sizeof bytes, etcd->wal.cluster) % (MEMBER_ID_LIMIT - 1) + 1;
 }
 
+uint64_t takeover_draft_cluster_id(const struct etcd_dir *etcd)
+{
+    return takeover_draft_member_id(etcd, 0); /* no member of etcd has this ID */
+}
+
 /* Each member sets its own name when it joins. etcd allows duplicate names, and any characters. */
 static void add_unstarted(struct members *all, const struct etcd_dir *etcd, const struct etcd_listed_member *listed)
 {

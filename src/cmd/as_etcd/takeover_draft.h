@@ -12,6 +12,8 @@
 
 /* Returns raftd's ID for etcd's member `id`. All members of etcd's cluster compute the same ID. */
 raft_id takeover_draft_member_id(const struct etcd_dir *etcd, uint64_t id);
+/* Returns a value that identifies etcd's cluster, is not 0, and fits into a JSON number. */
+uint64_t takeover_draft_cluster_id(const struct etcd_dir *etcd);
 
 /* Makes a draft with etcd's data, as a new cluster in which this member is the only voter. Unless
  * t->ignores_members is set, etcd's other members are listed as unstarted. */

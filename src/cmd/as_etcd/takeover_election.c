@@ -27,19 +27,23 @@ struct peer_list {
     char addresses[RAFT_MEMBERS_MAX][ADDRESS_MAX];
 };
 
+struct peer_state {
+    struct why description; /* for the operator */
+    bool has_reported;      /* true if the peer has sent a report since this member started */
+    raft_time poll_at;      /* the earliest time of the next poll */
+};
+
 struct election {
     const struct etcd_takeover *t;
     const struct etcd_dir *etcd;
     struct node *node;
     struct takeover_view view;
     struct peer_list peers;
-    /* For each peer: its state in words for the operator, and the earliest time of its next
-     * poll. */
-    struct why states[RAFT_MEMBERS_MAX];
-    raft_time poll_at[RAFT_MEMBERS_MAX];
+    struct peer_state states[RAFT_MEMBERS_MAX];
     /* The reports of the latest poll, and the index of the peer that has sent each. */
     struct takeover_report reports[RAFT_MEMBERS_MAX];
     unsigned senders[RAFT_MEMBERS_MAX];
+    enum takeover_action action; /* the latest decision */
     raft_time patient_until;
     struct why status; /* the message that was logged last */
     bool is_done;
@@ -93,6 +97,9 @@ static int check_members(const struct election *e, struct why *why)
         if (m->peer[0] == '\0')
             return why_set(why, ERR_REFUSED,
                            "etcd's member %" PRIx64 " has no http or https peer URL: run etcdctl member update", m->id);
+        if (m != self && strcmp(m->name, e->t->options->name) == 0)
+            return why_set(why, ERR_REFUSED, "etcd's member %" PRIx64 " is also named %s: choose another --name", m->id,
+                           m->name);
         if (member_is_local(m->peer) != member_is_local(own))
             return why_set(why, ERR_REFUSED,
                            "the peer URLs %s and %s mix loopback and other addresses: run etcdctl member update, or "
@@ -117,7 +124,7 @@ static void describe_self(struct election *e)
     const raft_index last = wal_last_index(&etcd->wal), committed = MAX(etcd->wal.commit, etcd->applied);
     struct takeover_view *v = &e->view;
 
-    v->self.etcd_cluster = takeover_draft_member_id(etcd, 0);
+    v->self.etcd_cluster = takeover_draft_cluster_id(etcd);
     v->self.log.member = takeover_draft_member_id(etcd, etcd->wal.member);
     v->self.log.last = (struct raft_pos){.index = last, .term = wal_term_at(&etcd->wal, last)};
     v->committed = (struct raft_pos){.index = committed, .term = wal_term_at(&etcd->wal, committed)};
@@ -146,7 +153,12 @@ static const char *name_of(const struct election *e, raft_id id)
 
 /* ---- polling ---- */
 
-static const char *state_of(const struct election *e, const struct takeover_report *r)
+static bool is_excluded_by(const struct election *e, const struct takeover_report *r)
+{
+    return r->has_cluster && !takeover_rules_is_outdated(&e->view, r);
+}
+
+static const char *describe_report(const struct election *e, const struct takeover_report *r)
 {
     if (r->etcd_cluster == e->view.self.etcd_cluster)
         return "runs raftd";
@@ -154,37 +166,39 @@ static const char *state_of(const struct election *e, const struct takeover_repo
         return "belongs to another etcd cluster";
     if (takeover_rules_is_outdated(&e->view, r))
         return "has taken over older data, which lacks committed writes";
-    return "runs raftd, but does not expect this member";
+    return r->has_cluster ? "is in a raftd cluster" : "is waiting to join a raftd cluster";
 }
 
-/* A peer that is down must not delay every poll by a timeout. */
 static void poll_peer(struct election *e, unsigned i)
 {
     struct takeover_report *report = &e->reports[e->view.report_count];
+    struct peer_state *state = &e->states[i];
     const raft_time began = clock_now_ms();
     struct why cause = {""};
     struct address to;
     int err = address_parse(e->peers.addresses[i], &to);
 
     if (err == 0)
-        err = takeover_report_fetch(to, report, &cause);
+        err = takeover_report_fetch(e->node, to, report, &cause);
     if (err == 0) {
         e->senders[e->view.report_count++] = i;
-        why_set(&e->states[i], 0, "%s", state_of(e, report));
+        state->has_reported = true;
+        why_set(&state->description, 0, "%s", describe_report(e, report));
     } else if (err == ERR_PERMISSION) {
-        why_set(&e->states[i], 0, "fails peer authentication (%s)", cause.text);
+        why_set(&state->description, 0, "fails peer authentication (%s)", cause.text);
     } else {
-        why_set(&e->states[i], 0, err == ERR_NOT_FOUND ? "runs etcd" : "does not respond");
+        why_set(&state->description, 0, err == ERR_NOT_FOUND ? "runs etcd" : "does not respond as raftd");
     }
-    if (err != 0 && clock_now_ms() - began > TAKEOVER_SLOW_MS)
-        e->poll_at[i] = clock_now_ms() + TAKEOVER_SLOW_PAUSE_MS;
+    if (!state->has_reported && clock_now_ms() - began > TAKEOVER_SLOW_MS)
+        state->poll_at = clock_now_ms() + TAKEOVER_SLOW_PAUSE_MS;
 }
 
+/* Once a majority is present, a machine that is down must not delay every poll by a timeout. */
 static void poll_peers(struct election *e)
 {
     e->view.report_count = 0;
     for (unsigned i = 0; i < e->peers.count; i++)
-        if (clock_now_ms() >= e->poll_at[i])
+        if (e->action == TAKEOVER_AWAIT_MAJORITY || clock_now_ms() >= e->states[i].poll_at)
             poll_peer(e, i);
     e->view.self.is_supported = takeover_rules_is_supported(&e->view);
     e->view.is_impatient = clock_now_ms() >= e->patient_until;
@@ -194,15 +208,27 @@ static void poll_peers(struct election *e)
 
 static struct why describe_wait(const struct election *e, struct takeover_decision d)
 {
+    const char *fence = e->view.self.vote.member == 0 ? "this member can still be changed back to etcd"
+                                                      : "etcd is fenced on this member";
     const unsigned voters = e->view.voters.count;
     struct why wait = {""};
 
+    for (unsigned i = 0; i < e->view.report_count; i++) {
+        if (is_excluded_by(e, &e->reports[i])) {
+            why_set(&wait, 0,
+                    "a raftd cluster has taken over, and does not expect this member; to join it, add this member "
+                    "again with an empty --data-dir");
+            return wait;
+        }
+    }
     if (d.action == TAKEOVER_AWAIT_MAJORITY)
-        why_set(&wait, 0, "%u of etcd's %u voters run raftd", voters / 2 + 1, voters);
+        why_set(&wait, 0, "waiting until %u of etcd's %u voters are ready to take over; %s", voters / 2 + 1, voters,
+                fence);
     else if (d.action == TAKEOVER_AWAIT_VOTES)
-        why_set(&wait, 0, "%u of etcd's %u voters have agreed to this member's import", voters / 2 + 1, voters);
+        why_set(&wait, 0, "waiting until %u of etcd's %u voters have agreed to this member's import; %s",
+                voters / 2 + 1, voters, fence);
     else
-        why_set(&wait, 0, "%s has imported etcd's data", name_of(e, d.other.member));
+        why_set(&wait, 0, "waiting for the import at %s; %s", name_of(e, d.other.member), fence);
     return wait;
 }
 
@@ -212,11 +238,8 @@ static void report_wait(struct election *e, struct takeover_decision d)
     struct why status = {""};
 
     for (unsigned i = 0; i < e->peers.count; i++)
-        bytes_printf(&peers, "; %s %s", e->peers.addresses[i], e->states[i].text);
-    why_set(&status, 0, "waiting until %s; %s%.*s; " MANUAL, describe_wait(e, d).text,
-            e->view.self.vote.member == 0 ? "this member can still be changed back to etcd"
-                                          : "etcd is fenced on this member",
-            (int)peers.size, (const char *)peers.data);
+        bytes_printf(&peers, "; %s %s", e->peers.addresses[i], e->states[i].description.text);
+    why_set(&status, 0, "%s%.*s; " MANUAL, describe_wait(e, d).text, (int)peers.size, (const char *)peers.data);
     bytes_clear(&peers);
     if (strcmp(status.text, e->status.text) == 0)
         return;
@@ -237,6 +260,9 @@ static int import(struct election *e, struct why *why)
     e->status.text[0] = '\0';
     const int err = takeover_draft_import(e->t, e->etcd, why);
     e->view.has_draft = err == 0;
+    if (err != 0)
+        log_error("the import has failed, and etcd has no quorum: to-do=\"correct the error, or restart the members as "
+                  "etcd; see raftd-etcd(7), Abandoning a takeover\"");
     return err;
 }
 
@@ -270,6 +296,7 @@ static int act(struct election *e, struct takeover_decision d, struct why *why)
 {
     int err = 0;
 
+    e->action = d.action;
     e->view.self.is_importing = false;
     if (d.action != TAKEOVER_AWAIT_BETTER)
         e->patient_until = clock_now_ms() + TAKEOVER_PATIENCE_MS;

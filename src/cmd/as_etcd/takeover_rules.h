@@ -20,8 +20,8 @@
  * V3  A vote is durable. A candidate changes its vote only to a more up-to-date candidate, and
  *     never after it has founded a cluster. Any other member changes its vote only to follow its
  *     candidate. Member IDs break ties, so a vote never returns to an earlier candidate.
- * V4  The founder serves no client until a majority of etcd's voters have received the data
- *     (server/state/bootstrap.h).
+ * V4  The new cluster accepts no write, renewal or linearizable read until a majority of etcd's
+ *     voters have received the data (server/state/bootstrap.h).
  * V5  A member does not join if it knows of a committed entry that the founder's log lacks. That
  *     can happen only if an operator has removed the fences of some members, but not of all.
  *
@@ -33,6 +33,9 @@
  * Their clients got no response, and must expect either outcome.
  *
  * etcd never regains a quorum, because each of its majorities includes a fenced member (V1).
+ *
+ * No lease expires early. etcd's leader renews leases without a quorum until it steps down, which
+ * takes at most two election timeouts. TTLs begin no sooner (server/state/countdowns.h, T9).
  *
  * There is at most one founder. Each founder's log has the last configuration that etcd committed,
  * and each has the votes of a majority of that configuration. Two founders would share a voter,

@@ -528,7 +528,7 @@ static int force_new_cluster(struct recovery *r, raft_index above, struct why *w
     identity.is_restored = false;
     identity.is_fenced = false;
     identity.bootstrap_size = 0;
-    identity.takeover_quorum = 0;
+    identity.is_taking_over = false;
     err = datadir_save(r->datadir, &identity, why);
     if (err == 0)
         err = apply_log(r, why);

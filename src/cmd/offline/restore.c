@@ -70,16 +70,6 @@ static void make_only_member(struct members *members, const char *name)
     self->created_ns = clock_wall_ns();
 }
 
-/* Returns 0 if the first member's copy of the data is enough. */
-static unsigned takeover_quorum(const struct members *members)
-{
-    unsigned future_voters = 0;
-
-    for (unsigned i = 0; i < members->count; i++)
-        future_voters += !members->list[i].stays_learner;
-    return future_voters > 1 ? future_voters / 2 + 1 : 0;
-}
-
 static void make_identity(struct restoration *r, struct raft_pos last)
 {
     struct members *members = &r->position.members;
@@ -91,7 +81,7 @@ static void make_identity(struct restoration *r, struct raft_pos last)
     r->identity.cluster = clock_random_id();
     r->identity.id = members->list[0].id;
     memcpy(r->identity.name, members->list[0].name, sizeof r->identity.name);
-    r->identity.takeover_quorum = takeover_quorum(members);
+    r->identity.is_taking_over = members->count > 1;
     r->identity.is_restored = true;
     /* Enabled authentication is restored with the store, and needs no option. */
     if (!r->order->ignores_auth && !r->backup->header.metadata.auth.is_on)

@@ -57,7 +57,7 @@ static void append_member(struct rpc *r, const char *field, const struct service
     char peer_url[URL_SIZE];
     char client_url[URL_SIZE];
 
-    if (!m->is_unnamed) /* clients recognize an unstarted member by its empty name */
+    if (m->client[0] != '\0') /* clients recognize an unstarted member by its empty name */
         listed.name = view_of_text(m->name);
     snprintf(peer_url, sizeof peer_url, "%s://%s", peer_scheme(r), m->peer);
     listed.peerURLs = view_of_text(peer_url);

@@ -54,6 +54,11 @@ static bool is_claim(const struct http_peer_request *q)
     return is(q->method, "POST") && is(q->target, "/cluster/claim");
 }
 
+static bool is_takeover_poll(const struct http_peer_request *q)
+{
+    return is(q->method, "POST") && is(q->target, "/cluster/takeover");
+}
+
 /* ---- the routes: each returns the JSON of its response, or NULL and its outcome in *r ---- */
 
 /* A leader that has handed over sends this (join_reconfigure). `rest` is "ID" or "ID?force=1". */
@@ -108,7 +113,7 @@ static json_t *route(struct node *n, const struct http_peer_request *q, struct s
 
     if (is(q->method, "GET") && is(q->target, "/cluster/identity"))
         return service_json_identity(n, &r->stamp);
-    if (is(q->method, "GET") && is(q->target, "/cluster/takeover"))
+    if (is_takeover_poll(q))
         return takeover_report_json(n);
     if (is(q->method, "POST") && is(q->target, "/cluster/members"))
         return add_member(n, false, q->body, r);
@@ -152,7 +157,8 @@ static int check_certificate(struct node *n, const struct tls *tls, const struct
 }
 
 /* With -secret, -users or -tls-client-ca, each request but a GET must prove the secret. If
- * there is no secret, a claim needs no proof: an administrator has authorized its address. */
+ * there is no secret, a claim needs no proof: an administrator has authorized its address. The
+ * poll in a takeover has the same rule, so that a fault appears before etcd is fenced. */
 static bool is_trusted(struct node *n, const struct http_peer_request *q, char *challenge)
 {
     const bool has_users =
@@ -160,7 +166,9 @@ static bool is_trusted(struct node *n, const struct http_peer_request *q, char *
 
     if (node_secret(n).count == 0 && !has_users && n->options.tls_client_ca == NULL)
         return true;
-    if (is(q->method, "GET") || (is_claim(q) && node_secret(n).count == 0))
+    if (is(q->method, "GET"))
+        return true;
+    if ((is_claim(q) || is_takeover_poll(q)) && node_secret(n).count == 0)
         return true;
     return service_knows_secret(n, q->method, q->target, q->body, q->mac, challenge);
 }
@@ -352,7 +360,7 @@ static void serve_request(struct node *n, const struct pending_connection *c, co
         a.json = route(n, q, &result);
         respond_with_result(&a, &result, q->target);
     }
-    if (c->tls != NULL && a.status == 200 && !is(q->method, "GET"))
+    if (c->tls != NULL && a.status == 200 && !is(q->method, "GET") && !is_takeover_poll(q))
         log_limited(LOG_LEVEL_INFO, "requests of servers",
                     "request of a server: user=- address=%s status=200 method=%.*s path=%.*s", c->from.address,
                     (int)q->method.size, (const char *)q->method.data, (int)q->target.size,

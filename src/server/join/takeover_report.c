@@ -1,7 +1,7 @@
 #include "server/join/takeover_report.h"
 
 #include <jansson.h>
-#include <string.h>
+#include <stdio.h>
 
 #include "base/check.h"
 #include "base/clock.h"
@@ -27,6 +27,7 @@ static struct takeover_report current_report(struct node *n)
     const struct members *all = &s->membership.latest;
     struct takeover_report report = n->takeover;
 
+    report.has_cluster = all->count > 0;
     report.unstarted_count = 0;
     for (const struct member *m = all->list; m < all->list + all->count; m++)
         if (member_is_expected(m))
@@ -48,9 +49,10 @@ json_t *takeover_report_json(struct node *n)
 
     for (unsigned i = 0; i < r.unstarted_count; i++)
         CHECK(json_array_append_new(unstarted, json_integer((json_int_t)r.unstarted[i])) == 0);
-    return json_pack("{s:I, s:o, s:b, s:b, s:b, s:o, s:o}", "etcd_cluster", (json_int_t)r.etcd_cluster, "log",
+    return json_pack("{s:I, s:o, s:b, s:b, s:b, s:o, s:b, s:o}", "etcd_cluster", (json_int_t)r.etcd_cluster, "log",
                      encode_log(r.log), "voter", (int)r.is_voter, "supported", (int)r.is_supported, "importing",
-                     (int)r.is_importing, "vote", encode_log(r.vote), "unstarted", unstarted);
+                     (int)r.is_importing, "vote", encode_log(r.vote), "has_cluster", (int)r.has_cluster, "unstarted",
+                     unstarted);
 }
 
 /* ---- requesting ---- */
@@ -82,23 +84,32 @@ static int decode(struct view body, struct takeover_report *out)
                                     .is_supported = json_is_true(json_object_get(json, "supported")),
                                     .is_importing = json_is_true(json_object_get(json, "importing")),
                                     .vote = decode_log(json_object_get(json, "vote")),
+                                    .has_cluster = json_is_true(json_object_get(json, "has_cluster")),
                                     .unstarted_count = (unsigned)json_array_size(unstarted)};
     for (unsigned i = 0; i < out->unstarted_count; i++)
         out->unstarted[i] = number_of(json_array_get(unstarted, i));
     return 0;
 }
 
-int takeover_report_fetch(struct address to, struct takeover_report *out, struct why *why)
+int takeover_report_fetch(struct node *n, struct address to, struct takeover_report *out, struct why *why)
 {
-    struct http_call call = {"GET", "/cluster/takeover", to, NULL, clock_now_ms() + JOIN_QUERY_MS};
+    const struct secret secret = node_secret(n);
+    struct http_call call = {"POST", "/cluster/takeover", to, &secret, clock_now_ms() + JOIN_QUERY_MS};
     struct bytes body = {.limit = HTTP_RESPONSE_BODY_MAX};
-    const struct view none = view_of_text("");
-    const int status =
-        peer_tls_is_enabled() ? http_call_peer(&call, none, &body, why) : http_call(&call, none, &body, why);
-    int err = status;
+    char request[sizeof "{\"peer\":\"\"}" + ADDRESS_MAX];
+    int err = 0;
 
-    if (status >= 0)
-        err = status == 200 ? decode(bytes_view(&body), out) : ERR_NOT_FOUND;
+    snprintf(request, sizeof request, "{\"peer\":\"%s\"}", n->options.peer); /* it needs no escapes */
+    const int status = peer_tls_is_enabled() ? http_call_peer(&call, view_of_text(request), &body, why)
+                                             : http_call(&call, view_of_text(request), &body, why);
+    if (status == 200)
+        err = decode(bytes_view(&body), out);
+    else if (status == 401)
+        err = why_set(why, ERR_PERMISSION, "set the same RAFTD_SECRET on all members");
+    else if (status == 403)
+        err = why_set(why, ERR_PERMISSION, "it rejects this member's certificate");
+    else
+        err = status < 0 ? status : ERR_NOT_FOUND;
     bytes_clear(&body);
     return err;
 }

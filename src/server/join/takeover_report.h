@@ -1,5 +1,5 @@
 /* takeover_report.h -- what a server tells the other members of an etcd cluster while they replace
- * etcd with raftd. It is the response to GET /cluster/takeover on the peer port.
+ * etcd with raftd. It is the response to POST /cluster/takeover on the peer port.
  * cmd/as_etcd/takeover_rules.h describes the protocol.
  *
  * All IDs are raftd's, and are derived from etcd's. All positions are in etcd's Raft log. Call
@@ -33,8 +33,10 @@ struct takeover_report {
 
     /* The candidate that this member has voted for. The member ID is 0 if it has not voted. */
     struct takeover_log vote;
-    /* The members of this server's raftd cluster that have not joined yet. takeover_report_publish
-     * ignores these fields, because the server knows them itself. */
+    /* Whether this server is a member of a raftd cluster, and the members of that cluster that have
+     * not joined yet. takeover_report_publish ignores these fields, because the server knows them
+     * itself. */
+    bool has_cluster;
     unsigned unstarted_count;
     raft_id unstarted[RAFT_MEMBERS_MAX];
 };
@@ -43,8 +45,9 @@ struct takeover_report {
 void takeover_report_publish(struct node *n, const struct takeover_report *report);
 /* Returns this server's report as a JSON object, which the caller owns. */
 struct json_t *takeover_report_json(struct node *n);
-/* Requests the report of the server whose peer port is `to`. Returns ERR_NOT_FOUND if the server
+/* Requests the report of the server whose peer port is `to`, on behalf of the server `n`. Returns
+ * ERR_PERMISSION if that server would also reject a request to join. Returns ERR_NOT_FOUND if it
  * responds without a report, as etcd does. The other errors are those of http_call_peer. */
-int takeover_report_fetch(struct address to, struct takeover_report *out, struct why *why);
+int takeover_report_fetch(struct node *n, struct address to, struct takeover_report *out, struct why *why);
 
 #endif

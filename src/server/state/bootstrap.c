@@ -2,6 +2,16 @@
 
 #include "server/state/shared.h"
 
+/* An operator can lower the quorum by removing members that will not return. */
+static unsigned takeover_quorum(const struct members *all)
+{
+    unsigned future_voters = 0;
+
+    for (const struct member *m = all->list; m < all->list + all->count; m++)
+        future_voters += !m->stays_learner;
+    return future_voters / 2 + 1;
+}
+
 static unsigned count_copies(const struct shared *s)
 {
     const struct members *all = &s->membership.latest;
@@ -17,8 +27,8 @@ bool bootstrap_lacks_members(const struct shared *s)
 {
     const struct members *all = &s->membership.latest;
 
-    if (s->self.takeover_quorum != 0)
-        return count_copies(s) < s->self.takeover_quorum;
+    if (s->self.is_taking_over)
+        return count_copies(s) < takeover_quorum(all);
     return all->count + all->removed_count < s->self.bootstrap_size;
 }
 
@@ -27,8 +37,8 @@ bool bootstrap_is_complete(const struct shared *s)
     const struct members *all = &s->membership.latest;
     unsigned future_voters = 0;
 
-    if (s->self.takeover_quorum != 0)
-        return member_voters(all) >= s->self.takeover_quorum;
+    if (s->self.is_taking_over)
+        return member_voters(all) >= takeover_quorum(all);
     if (s->self.bootstrap_size == 0)
         return true;
     if (bootstrap_lacks_members(s))
@@ -42,11 +52,11 @@ struct why bootstrap_explain(const struct shared *s)
 {
     struct why why = {""};
 
-    if (s->self.takeover_quorum != 0) {
+    if (s->self.is_taking_over) {
         why_set(&why, 0,
                 "this member has imported etcd's data, and serves no keys until %u voters have it (now: %u); check the "
                 "logs of the others, and see raftd-etcd(7), MIGRATING FROM ETCD",
-                s->self.takeover_quorum, count_copies(s));
+                takeover_quorum(&s->membership.latest), count_copies(s));
         return why;
     }
     why_set(&why, 0,

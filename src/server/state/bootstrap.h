@@ -10,7 +10,7 @@
  *
  * The takeover of an etcd cluster is a bootstrap in which the first member begins with data, and
  * the others are listed from the start. Some of them may still run etcd, so only a majority has to
- * join (identity.takeover_quorum). The first member promotes no learner until that many members
+ * join (identity.is_taking_over). The first member promotes no learner until that many members
  * have the data. Any later leader can therefore serve clients at once. */
 #ifndef SERVER_STATE_BOOTSTRAP_H
 #define SERVER_STATE_BOOTSTRAP_H

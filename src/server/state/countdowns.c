@@ -158,13 +158,18 @@ static struct countdown *assign(struct shared *s, struct countdown *k, raft_time
     return k;
 }
 
+static raft_time ttl_begins_at(const struct shared *s, raft_time now)
+{
+    return s->membership.latest.count > 1 ? MAX(now, s->self.etcd_renews_until) : now; /* T9 */
+}
+
 /* Gives the record its full time. */
 static struct countdown *start(struct shared *s, struct countdown *k, raft_time now, const struct record *r,
                                raft_index holds_before)
 {
     k = assign(s, k, now, r);
     k->holds_before = holds_before;
-    wind_up(&s->countdowns, k, now + r->ttl_ms);
+    wind_up(&s->countdowns, k, ttl_begins_at(s, now) + r->ttl_ms);
     return k;
 }
 
@@ -333,7 +338,7 @@ void countdowns_found(struct shared *s, raft_time now, struct view records)
         if (k == NULL || supersedes(c, &r, k)) {
             k = assign(s, k, now, &r);
             k->holds_before = 0;
-            wind_up(c, k, now + stored_left_ms(s, now, &r));
+            wind_up(c, k, ttl_begins_at(s, now) + stored_left_ms(s, now, &r));
         }
         confirm(c, k, c->unlisted + 1);
     }
@@ -353,7 +358,7 @@ static void keep_key(struct countdowns *c, raft_time now, const struct renewal *
     if (!command_decide(&r->command, 0, k->revision, &ignored))
         return; /* a former holder of a lock must not keep that of the present one */
     LIST_REMOVE(k, in_slot);
-    wind_up(c, k, now + k->ttl_ms);
+    wind_up(c, k, MAX(k->end, now + k->ttl_ms));
 }
 
 void countdowns_renewal_begins(struct shared *s, struct renewal *r)

@@ -35,6 +35,8 @@
  * T8  A key does not expire while a renewal of it is waiting, provided that the key meets any
  *     revision condition in the renewal. Renewals can wait for longer than the remaining TTL,
  *     because they read the key and therefore wait for a busy applier.
+ * T9  After the takeover of an etcd cluster, no TTL begins within two election timeouts of this
+ *     member's start. etcd's last leader may have acknowledged renewals for that long.
  *
  * A countdown also ends when its key is deleted or loses its TTL. After a large change,
  * countdowns_record_changes and countdowns_expire end such countdowns in batches, so that the mutex

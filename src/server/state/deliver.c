@@ -247,6 +247,8 @@ int deliver_message(struct shared *s, raft_time now, const struct hello *h, stru
     s->counters.messages_received++;
     if (m->type == RAFT_TIMEOUT_NOW && stall_is_noticed(s))
         return 0; /* the leader's transfer fails, and it tries another member */
+    if (m->type == RAFT_READ_INDEX && s->self.is_taking_over && !bootstrap_is_complete(s))
+        return 0; /* the follower's read times out, as it would at this leader */
     raft_receive(s->raft, now, &for_core, &taken);
     if (peer_is_old_copy(s, h->from))
         return refuse_old_copy(s, h, refusal);

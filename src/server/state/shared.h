@@ -87,10 +87,13 @@ struct shared {
         /* The number of servers in the -cluster list from which this member is creating a new
          * cluster. The main thread sets it to 0 once that is complete. */
         unsigned bootstrap_size;
-        /* The number of members that must have the data that this member has imported from etcd.
-         * The main thread sets it to 0 once they have it. */
-        unsigned takeover_quorum;
+        /* True until a majority have the data that this member has imported from etcd's cluster.
+         * The main thread then clears it. */
+        bool is_taking_over;
         bool is_imported; /* true if the data came from etcd's own directory */
+        /* The time until which a member that still runs etcd may acknowledge renewals of the
+         * imported leases. It is 0 unless `is_imported` is set. */
+        raft_time etcd_renews_until;
         struct etcd_conventions etcd;
     } self;
 

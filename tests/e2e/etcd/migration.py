@@ -1,4 +1,5 @@
 """A cluster of real etcd members becomes a raftd cluster when its members are restarted."""
+import contextlib
 import json
 import os
 import random
@@ -8,11 +9,11 @@ import signal
 import subprocess
 import time
 
-from cases import TIMEOUT, case, run, same, until
-from client import MIB
+from cases import TIMEOUT, case, plain, run, same, until
+from client import MIB, Failure, Grpc
 from several import ETCD, HOME, RAFTD, Clients, Cluster, await_ready, etcdctl, listing, member_list, succeeds
 
-WAITS = "waiting until 2 of etcd's 3 voters run raftd; this member can still be changed back to etcd"
+WAITS = "waiting until 2 of etcd's 3 voters are ready to take over; this member can still be changed back to etcd"
 
 
 def await_members(members, expected):
@@ -69,7 +70,7 @@ def one_at_a_time():
         second.start(RAFTD)
         await_ready([first, second])
         assert "imported etcd's data:" in second.output() and "importing" not in first.output()
-        same(member_list(first), [*expected[:2], (third.name, [third.peer_url], [], False)])
+        same(member_list(first), [("", [third.peer_url], [], False), *expected[:2]])
         until(lambda: "takeover_incomplete" in second.conditions())
         assert etcdctl(third, "--command-timeout=500ms", "put", "to", "etcd").returncode != 0
         for member in first, second:
@@ -128,9 +129,34 @@ def the_membership_changes_meanwhile():
         fourth.start(RAFTD)
         await_ready([second, fourth])
         assert succeeds(fourth.call, "range", key=b"etcd still serves").kvs
-        same([name for name, *_ in member_list(fourth)], ["m2", "m3", "m4"])
+        same([name for name, *_ in member_list(fourth)], ["", "m2", "m4"])
         until(lambda: first.says("does not expect this member"))
         third.start(RAFTD)
+
+
+@case()
+def a_renewal_by_the_last_etcd_leader_is_honoured():
+    """Without a quorum, that leader renews leases until it steps down."""
+    ttl = 5
+    with Cluster(3, "--election-timeout=2500", "--heartbeat-interval=100") as cluster:
+        leader, first, second = sorted(cluster, key=lambda member: not is_leader(member))
+        lease = leader.call("grant", TTL=ttl).ID
+        leader.call("put", key=b"leased", lease=lease)
+        for member in first, second:
+            member.start(RAFTD)
+        client, renewed_at = Grpc(leader.port), None
+        while is_leader(leader):
+            sent_at = time.monotonic()
+            with contextlib.suppress(Failure):
+                renewed_at = sent_at if client.keepalive(ID=lease).TTL else renewed_at
+            time.sleep(0.1)
+        until(lambda: not succeeds(first.call, "range", key=b"leased").kvs)
+        assert time.monotonic() >= renewed_at + ttl
+
+
+def is_leader(member):
+    status = member.call("status")
+    return status.leader == status.header.member_id
 
 
 def without_space():
@@ -171,6 +197,24 @@ def nothing_is_served_or_expires_before_a_majority_has_the_data():
 
 
 @case()
+def members_that_will_not_return_can_be_removed():
+    with Cluster(5) as cluster:
+        first, founder, full, *others = cluster
+        fill(first)
+        full.start(RAFTD, preexec_fn=without_space)
+        first.start(RAFTD)
+        succeeds(founder.call, "put", key=b"last")
+        for member in others:
+            member.stop()
+        founder.start(RAFTD)
+        until(lambda: founder.says("until 3 voters have it (now: 2)"))
+        assert "last" not in etcdctl(first, "--command-timeout=500ms", "get", "last").stdout
+        for member in others:
+            same(plain(founder.port, "DELETE", "/cluster/members/" + member.name).status // 100, 2)
+        assert succeeds(first.call, "range", key=b"last").kvs
+
+
+@case()
 def a_founder_that_was_left_out_of_an_abandonment():
     with Cluster(3) as cluster:
         first, second, third = cluster
@@ -196,9 +240,18 @@ def refusals_change_nothing():
         fill(first)
         first.stop()
         exits(first, "knows this member at", "--initial-advertise-peer-urls=http://127.0.0.1:1")
-        first.start(RAFTD)
+        exits(first, "is also named m2", "--name=m2")
+        secret = HOME / "secret"
+        secret.touch(0o600)
+        secret.write_text("s" * 64)
+        first.start(RAFTD, env={**os.environ, "RAFTD_SECRET": secret})
         clients.await_writes()
-        exits(second, "cannot", preexec_fn=without_space)
+        second.start(RAFTD)
+        until(lambda: second.says("set the same RAFTD_SECRET"))
+        second.stop(signal.SIGTERM)
+        first.start(RAFTD)
+        until(lambda: first.says(WAITS))
+        exits(second, "restart the members as etcd", preexec_fn=without_space)
         assert not first.guard.exists() and [path.name for path in second.data.iterdir()] == ["member"]
         second.start(ETCD)
         clients.await_writes()

@@ -10,5 +10,5 @@ use_memory
 unset RAFTD_ELECTION_TIMEOUT
 
 export PROGRAM=$raftd BASE_PORT=$base SHORT=$short SANITIZED=$sanitized IOFAULT=${raftd%/*}/tests/e2e/tools/iofault.so
-run_cases migration.py "$@"
+ABANDON=$(example 'Abandoning a takeover') run_cases migration.py "$@"
 finish

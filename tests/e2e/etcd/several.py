@@ -73,10 +73,8 @@ class Member:
         return {path: path.is_file() and path.read_bytes()[:1 << 20] for path in self.data.rglob("*")}
 
     def abandon(self):
-        """As in raftd-etcd(7)."""
         self.stop()
-        shutil.rmtree(self.guard)
-        (self.data / "member/snap/raftd-marker").unlink(missing_ok=True)
+        subprocess.run(["sh", "-ec", os.environ["ABANDON"]], cwd=self.data, check=True)
 
 
 def listing(members):
