@@ -1,7 +1,7 @@
 # Tests with real members. A script needs no rule here, only its line in tests/RUNS.
 
 EXTRA_DIST += tests/e2e/lib.sh tests/e2e/etcd/README tests/e2e/etcd/alerts.yml tests/e2e/etcd/recipes.go \
-	tests/e2e/etcd/patroni/lib.sh \
+	tests/e2e/etcd/patroni/lib.sh tests/e2e/etcd/patroni/pigsty.sh \
 	tests/e2e/etcd/bumped.db.gz \
 	tests/e2e/operations/stand-ins/ssh tests/e2e/operations/stand-ins/systemctl \
 	tests/e2e/operations/README tests/e2e/operations/stand-ins/journalctl \
