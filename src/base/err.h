@@ -13,7 +13,9 @@ enum err {
     /* The disk is full, or a quota or the store's size limit has been reached. Nothing was written,
      * and the error may be temporary. */
     ERR_NO_SPACE,
-    ERR_CORRUPT,      /* a wrong checksum or order in one of raftd's files */
+    /* One of raftd's files is corrupt: for example, a checksum is wrong, or records are out of
+     * order. */
+    ERR_CORRUPT,
     ERR_MALFORMED,    /* input that does not decode */
     ERR_TOO_LONG,     /* a name, path, key or value over its limit */
     ERR_NOT_FOUND,    /* no such key, file, entry or member */

@@ -21,8 +21,8 @@
 /* Bytes by which a request may exceed ETCD_REQUEST_BYTES. They suffice for a Txn that names the
  * longest key three times: to compare, put and read it. */
 #define ETCD_REQUEST_KEYS_BYTES (16u << 10)
-/* Bytes that a request may have in addition to the largest value or Txn that the options allow.
- * This margin applies only if that value or Txn is larger than ETCD_REQUEST_BYTES. */
+/* If the options allow a value or a Txn larger than ETCD_REQUEST_BYTES, the maximum size of a
+ * request is the size of the largest such value or Txn plus this margin. */
 #define ETCD_REQUEST_MARGIN_BYTES (512u << 10)
 
 _Static_assert(ETCD_REQUEST_BYTES <= OPTIONS_VALUE_SIZE_DEFAULT,
@@ -73,10 +73,9 @@ _Static_assert(3 * ETCD_TXN_DEPTH_MAX < GATEWAY_DEPTH_MAX, "the gateway takes th
 
 /* ---- memory of RPCs ---- */
 
-/* Maximum bytes by which all RPCs together may exceed the memory budget while large messages are
- * accepted without a claim. Beyond this limit, a large request, or a large response to a write,
- * needs a claim. Small RPCs and streams never make a claim, which is why memory use can exceed the
- * budget. */
+/* Small RPCs and streams use memory without claiming it from the memory budget, so all RPCs
+ * together can exceed the budget. Once they exceed it by more than this many bytes, a large
+ * request, or a large response to a write, is rejected unless its RPC has claimed memory. */
 #define RPC_OVER_BUDGET_INPUT_BYTES (128u << 20)
 /* Maximum bytes by which all RPCs together may exceed the budget. Beyond it, all requests are
  * rejected. */

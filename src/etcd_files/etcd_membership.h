@@ -1,8 +1,9 @@
 /* etcd_membership.h -- the members of an etcd cluster, according to one member's data directory.
  *
- * The members are those of etcd's last Raft snapshot, with the changes in the WAL. etcd can reject
- * a committed change when applying it, so this module repeats etcd's checks. If it cannot tell
- * whether a voter was added, it lists the voter, which can only make a majority larger. */
+ * This module starts with the members in etcd's last Raft snapshot, and applies the membership
+ * changes in the WAL. etcd can reject a committed change when applying it, so the module repeats
+ * etcd's checks. If the module cannot tell whether etcd accepted a new voter, it lists the voter.
+ * That is safe, because an extra voter can only increase the size of a majority. */
 #ifndef ETCD_FILES_ETCD_MEMBERSHIP_H
 #define ETCD_FILES_ETCD_MEMBERSHIP_H
 
@@ -23,9 +24,10 @@ struct etcd_listed_member {
 
 struct etcd_membership {
     size_t count;
-    /* Each member has a role, a committed role, or both. */
+    /* In each element, at least one of `role` and `committed_role` is not ETCD_ROLE_NONE. */
     struct etcd_listed_member list[ETCD_DIR_MEMBERS_MAX];
-    bool is_self_removed; /* true if the removal of the directory's owner is committed */
+    /* True if the member to which the data directory belongs was removed by a committed change. */
+    bool is_self_removed;
     /* True if `list` is unreliable: there are too many members, a change has an unknown type, or
      * several changes are not known to be committed. */
     bool is_in_doubt;
@@ -39,7 +41,7 @@ struct etcd_membership_source {
     struct view v2_store;   /* the v2 store of the Raft snapshot, in JSON; may be empty */
 };
 
-/* Fills *out. An error in reading the database is left in source->db. */
+/* Fills *out. If the database cannot be read, the error is stored in source->db->err. */
 void etcd_membership_read(const struct etcd_membership_source *source, struct etcd_membership *out);
 /* Returns the member with this ID, or NULL. */
 const struct etcd_listed_member *etcd_membership_find(const struct etcd_membership *all, uint64_t id);

@@ -2,6 +2,9 @@
  * as records of wire/auth/auth.h. The import keeps all these records in memory, as every member
  * does.
  *
+ * etcd stores this data in three buckets. The table shows each bucket with its keys and values
+ * (key -> value); the numbers are protobuf field numbers.
+ *
  *     auth       authEnabled -> one byte; authRevision -> u64, big-endian
  *     authRoles  name -> protobuf with the fields 1 name and 2 permission (repeated).
  *                A permission has the fields 1 type, 2 key and 3 range end.

@@ -5,8 +5,9 @@
 
 #include "store/disk/dump_file.h"
 
-/* Creates `copy` as an unnamed file, and fills it with the rest of `stream`. `scratch` is the path
- * of `copy`, for messages. Returns the error of `stream`, an error of file.h, or ERR_CORRUPT if the
+/* Creates a temporary file without a name for `copy`, and writes the rest of `stream` to it.
+ * `scratch` is the path with which `copy` was set up; it is used only to name the directory in
+ * error messages. Returns 0, the error of `stream`, an error of file.h, or ERR_CORRUPT if the
  * stream continues far beyond the end of the snapshot. */
 int import_stream_copy(struct reader *stream, struct dump_file *copy, const char *scratch, struct why *why);
 

@@ -36,8 +36,8 @@ enum redo_verdict redo_auth_check(const struct redo_auth *a, struct redo_caller 
 /* Returns whether `request` changes users, roles or the authentication setting. `request` is a
  * field of etcd's InternalRaftRequest. */
 bool redo_auth_is_change(struct pb_item request);
-/* Applies a request for which redo_auth_is_change returns true. Neither function checks the
- * caller's permissions. */
+/* Applies a request for which redo_auth_is_change returns true. The caller's permissions are not
+ * checked, either here or in redo_auth_is_change. */
 enum redo_verdict redo_auth_apply(struct redo_auth *a, struct pb_item request);
 
 /* Visits the pairs of the named bucket like bbolt_walk, but in any order. */

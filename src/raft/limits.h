@@ -19,11 +19,11 @@
 #define RAFT_UNFINISHED_MAX 8192
 /* Minimum number of indexes that a revision bump (raft_bumped) skips. */
 #define RAFT_BUMP_MIN ((uint64_t)4 * RAFT_UNFINISHED_MAX)
-/* The core stores the terms of the log as runs, where a run is a sequence of entries with the same
- * term. This is the number of runs that the table of terms normally holds. When the table is full,
- * the oldest applied runs are treated as compacted. If too few runs have been applied, the table
- * grows instead. raft_save cannot save the core's state for a recording while there are more runs
- * than this. */
+/* The normal capacity of the core's table of terms, in runs. A run is a sequence of log entries
+ * with the same term. When the table is full, the core drops the oldest runs that have been
+ * applied, and treats their entries as compacted. If that does not free enough space, the table
+ * grows. While it holds more runs than this, raft_save cannot save the core's state for a
+ * recording. */
 #define RAFT_TERM_RUNS_MAX 1024
 /* Maximum log index. No real log reaches it, and adding a count to a lower index cannot
  * overflow. */

@@ -45,8 +45,8 @@ enum command_op {
     /* The leader raises the compact revision to `compact_revision`. The maximum is the store's
      * revision plus 1, which drops the whole history, including the changes of the current
      * revision. In that case this entry's index becomes the store's revision, although no key
-     * changes. Otherwise the store's current revision would be compacted, and no watch could begin
-     * at the revision that a read reports. */
+     * changes. If the store kept its old revision, reads would report a compacted revision, at
+     * which no watch can begin. */
     COMMAND_AUTO_COMPACT = 12,
     /* A client raises the compact revision. The outcome is ABSENT if `compact_revision` is above
      * the store's revision, or is not above the revision of an earlier COMPACT. */
@@ -61,7 +61,9 @@ enum command_op {
      * of its own. */
     COMMAND_RENEW = 15,
     COMMAND_RENEW_LEASE = 16, /* restarts the TTL of the lease that `key` identifies */
-    COMMAND_ELAPSED = 17,     /* only records the leader's current times in the store */
+    /* Changes no key. It only records in the store the two times in its envelope: the leader's
+     * wall-clock time and the cluster's elapsed-time counter. */
+    COMMAND_ELAPSED = 17,
 
     /* A revision bump: the store and the log continue after the index `bump`
      * (server/state/revision_bump.h). Needs FORMAT_USERS. */
@@ -124,8 +126,8 @@ struct command {
     struct view key;          /* SET, SET_TTL, DELETE, RENEW: 1 .. COMMAND_KEY_MAX bytes */
     struct view value;        /* SET, SET_TTL, and as described in enum command_op */
     uint64_t ttl_ms;          /* SET_TTL */
-    uint64_t format;          /* FORMAT */
-    struct hash_key hash_key; /* FORMAT, from FORMAT_USERS on */
+    uint64_t format;          /* COMMAND_FORMAT: the new format of the store */
+    struct hash_key hash_key; /* COMMAND_FORMAT, if `format` is FORMAT_USERS or later */
     raft_index restore_begin; /* RESTORE_PART, _END, _ABANDON: the index of the _BEGIN */
     /* For RESTORE_PART, the number of records in all earlier RESTORE_PART commands of this restore.
      * For RESTORE_END, the total number of records. */
@@ -153,9 +155,11 @@ enum command_outcome {
     COMMAND_DONE
 };
 
-/* The reason for the outcome COMMAND_ABSENT of a transaction, an UNDO or a COMPACT. */
+/* The reason for the outcome COMMAND_ABSENT of a transaction, a renewal, an UNDO or a COMPACT. */
 enum command_absence {
-    COMMAND_NO_KEY,        /* a PUT keeps the value or lease of a missing key */
+    /* A PUT asks to keep the key's current value or lease (etcd's ignore_value and ignore_lease),
+     * but the key does not exist. Also used if a renewal finds no TTL to restart. */
+    COMMAND_NO_KEY,
     COMMAND_NO_LEASE,      /* a PUT names a lease that does not exist */
     COMMAND_PAST_REVISION, /* the given revision is below the compact revision */
     COMMAND_FUTURE_REVISION,

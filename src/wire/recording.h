@@ -50,8 +50,8 @@ struct recording_head {
     char version[32]; /* the version of raftd */
     /* The configuration (members_encode); empty if it is as in the previous block. */
     struct view members;
-    /* The number of elements in the array that follows, which holds the core's state. It is 0 if
-     * the block has no state and continues the previous block. */
+    /* The number of elements in the core's saved state, an array that follows this head in the
+     * file. It is 0 if the block has no state and continues the previous block. */
     uint32_t numbers;
 };
 

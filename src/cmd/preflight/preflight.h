@@ -1,7 +1,7 @@
 /* preflight.h -- the parts of raftd preflight, which reports what a takeover of a running etcd
  * would refuse, leave out or change.
  *
- * Each check continues after a finding, so that one run lists them all. No check binds a port,
+ * Each check continues after a finding, so that one run lists all findings. No check binds a port,
  * takes a lock or changes a file in etcd's directory. */
 #ifndef CMD_PREFLIGHT_PREFLIGHT_H
 #define CMD_PREFLIGHT_PREFLIGHT_H
@@ -17,10 +17,10 @@ enum finding {
     FINDING_NOTE
 };
 
-/* Estimates in bytes, which err on the high side. */
+/* The estimated sizes of the imported data, in bytes. They err on the high side. */
 struct preflight_sizes {
     uint64_t store;     /* the keys and leases in the store, which count towards the quota */
-    uint64_t dump;      /* the same in a snapshot file */
+    uint64_t dump;      /* the keys and leases in a raftd snapshot file */
     uint64_t history;   /* all of etcd's revisions as history, regardless of -history-size */
     uint64_t temporary; /* the temporary files of the import */
 };
@@ -33,7 +33,8 @@ struct preflight {
     struct bbolt snapshot;
     unsigned refusals;
 
-    size_t members;               /* set by preflight_check_members; 0: unknown */
+    /* The number of etcd's members, or 0 if it is unknown. Set by preflight_check_members. */
+    size_t members;
     struct preflight_sizes sizes; /* set by preflight_check_data */
 };
 

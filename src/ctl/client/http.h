@@ -104,7 +104,8 @@ struct http_response {
     bool leader_speaks_tls;
 };
 
-/* After either of these calls, the request must be freed with http_request_clear. */
+/* http_set_path and http_add_to_path allocate memory, which the caller must free with
+ * http_request_clear. */
 void http_set_path(struct http_request *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void http_add_to_path(struct http_request *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void http_request_clear(struct http_request *r);

@@ -9,10 +9,11 @@
 #include "base/bytes.h"
 
 bool status_has_condition(const json_t *member, const char *code);
-/* Appends why nothing can be written if no server knows any members. `joining` is the array of the
- * servers that responded. */
+/* Appends to `verdict` why writes are impossible, for the case that none of the servers that
+ * responded has joined a cluster. `joining` is the array of those servers. */
 void status_advise_on_joining(struct bytes *verdict, const json_t *joining);
-/* Appends how to bring back `missing`, which is the element of `members` that does not respond. */
+/* Appends to `verdict` advice on how to bring back `missing`, an element of `members` that does not
+ * respond. Suggested raftctl commands begin with `invocation`. */
 void status_advise_on_missing(struct bytes *verdict, const char *invocation, const json_t *members,
                               const json_t *missing);
 

@@ -101,8 +101,10 @@ struct service_result {
     /* The revision of the key that was read or written, or whose condition failed. It is 0 if the
      * key does not exist. */
     uint64_t revision;
-    uint64_t store_revision; /* the store's revision that the read saw, or after the write */
-    uint64_t at;             /* the revision as of which a historical read was made */
+    /* For a read, the store's revision at the time of the read. For a write, the store's revision
+     * after the write. */
+    uint64_t store_revision;
+    uint64_t at; /* the revision as of which a historical read was made */
     /* The store's format, revisions and other metadata at the time of a read of several keys. */
     struct metadata metadata;
     uint64_t compact_revision; /* the compact revision that the read saw */
@@ -199,10 +201,10 @@ struct service_call;
 struct service_call *service_call_new(void *owner);
 void *service_call_owner(const struct service_call *c);
 void service_call_free(struct service_call *c); /* the call must not be open; `c` may be NULL */
-/* Makes the call record its waiting times in `stopwatch`, by cause (disk, majority and so on). When
- * the call ends, the stopwatch keeps running, and counts the further time as work on the store and
- * the response (TIME_STORE). Only the call's thread accesses the stopwatch. The blocking functions
- * record their times in the stopwatch of their thread. */
+/* Times the call with `stopwatch`, which adds up elapsed time by cause (waiting for the disk, for a
+ * majority and so on). The stopwatch does not stop when the call ends: it charges the time after
+ * that to TIME_STORE, the work on the store and the response. Only the call's thread accesses the
+ * stopwatch. The blocking functions use the stopwatch of their thread instead. */
 void service_call_set_stopwatch(struct service_call *c, struct stopwatch *stopwatch);
 /* Each of these functions sets the call's operation. The key, value and origin are copied. */
 void service_call_write(struct node *n, struct service_call *c, const struct service_write *w);
@@ -218,8 +220,8 @@ void service_call_limit(struct service_call *c, uint64_t ms);
 /* Sets up a read that ends as soon as the key's revision differs from `revision`, or else after
  * `ms` milliseconds. Revision 0 stands for a missing key. */
 void service_call_wait(struct service_call *c, struct view key, uint64_t revision, unsigned ms);
-/* Starts the calls, which are then "open" until they end. Sets *stamp, which is valid for all of
- * the calls except for its field `index`. */
+/* Starts the calls, which are then "open" until they end. Sets *stamp to a stamp that all of the
+ * calls share. Only stamp->index does not apply to them. */
 void service_calls_begin(struct node *n, struct service_call *const *calls, unsigned count,
                          struct service_stamp *stamp);
 /* Returns the notifier (an object that wakes the event loop) that is signalled whenever
@@ -438,9 +440,11 @@ struct service_member {
      * that message may be old. */
     bool tracked;
     uint64_t match, lag;
-    int64_t last_contact_ms; /* -1 if there has been no contact */
-    /* A lower bound on how long the member has been silent. It is set only for a member that has
-     * been silent since before the last contact with the previous leader, and is otherwise 0. */
+    /* The time since this server last heard from the member, or -1 if it never has. */
+    int64_t last_contact_ms;
+    /* A lower bound on how long the member has been silent. It is set only if this server's last
+     * message from the member is older than its last message from a leader (for a server that now
+     * leads, from the previous leader). Otherwise it is 0. */
     uint64_t unheard_ms;
     bool active;
     /* True if the member lacks space. It then does not count towards the majority that must have
@@ -480,9 +484,10 @@ void service_cluster(struct node *n, struct service_cluster *out); /* does not b
 
 enum reconfig_kind {
     /* Adds a learner. Unless `role` is LEARNER, the learner becomes a voter when it has caught up,
-     * and then takes over from the member in `replaces`. The configuration records both plans, so a
-     * later leader also carries them out. If a member with the ID already exists, its attributes
-     * are updated. service_reconfigure fills in `id`, `name` and `cluster`. */
+     * and then takes over from the member in `replaces`. The configuration records the pending
+     * promotion and the pending replacement, so a later leader also carries them out. If a member
+     * with the ID already exists, its attributes are updated. service_reconfigure fills in `id`,
+     * `name` and `cluster`. */
     RECONFIG_ADD,
     /* Adds an "expected" member: a learner at `peer` whose server does not exist yet. `name` may be
      * empty. service_reconfigure fills in `id`. */
@@ -491,7 +496,8 @@ enum reconfig_kind {
     RECONFIG_REMOVE,
     /* Turns the member in `replaces` into an expected learner with the ID `id`, so that a new
      * server can later join as that member. The service changes a RECONFIG_ADD to this kind if the
-     * replacement server is to run at the old member's address, but cannot be asked to join yet. */
+     * replacement server is to run at the old member's address, but cannot be sent an invitation
+     * (see `id` below), for example because it has not been started yet. */
     RECONFIG_VACATE
 };
 struct service_reconfig {
@@ -510,9 +516,9 @@ struct service_reconfig {
     bool waits;
     /* True if the server asks to replace the member of the same name (state/rejoin.h). */
     bool rejoins;
-    /* True if the server is willing to give up `id` for another ID. That happens if a member
-     * without a name was added beforehand with the address `peer`. The server then joins as that
-     * member, and adopts that member's ID. */
+    /* True if the server is willing to use an ID other than `id`. The leader makes use of this if a
+     * member without a name was added beforehand with the address `peer`: the server then joins as
+     * that member, and adopts that member's ID. */
     bool takes_id;
     /* True if the server may only join as a member that the leader expects at `peer`, and adopts
      * the ID that the leader assigns. The result is NOT_FOUND until the leader expects the
@@ -542,17 +548,17 @@ void service_remove(struct node *n, uint64_t id, unsigned deadline_ms, struct se
 /* Transfers leadership to the given voter, or to the most suitable voter if `name_or_id` is "". The
  * result is OK when another member has become the leader. */
 void service_transfer(struct node *n, const char *name_or_id, unsigned deadline_ms, struct service_result *r);
-/* An invitation to join `cluster`, from its leader at the address `leader`. The function
- * service_invited handles the invitation, and returns this server's ID. If this server has no
- * client data and no other member, the result is OK and the server then joins. Otherwise the result
- * is CONFLICT, and no data is lost. */
+/* An invitation to join `cluster`, from its leader at the address `leader`. The invited server
+ * handles it with service_invited, which returns that server's ID. If the server holds no client
+ * data and is the only member of its current cluster, the result is OK and the server then joins
+ * `cluster`. Otherwise the result is CONFLICT, and no data is lost. */
 struct service_invitation {
     uint64_t cluster;
     char leader[ADDRESS_MAX];
     bool learner;
     uint64_t replaces; /* the member that this server replaces, or 0 */
-    /* The kind of client credentials that the original cluster required, if this cluster was
-     * restored from a backup. This cluster must not require weaker ones. The joining server
+    /* If `cluster` was restored from a backup, the kind of client credentials that the backed-up
+     * cluster required. The members of `cluster` must not require weaker ones. The invited server
      * inherits this requirement. */
     enum auth_mode backup_auth;
 };

@@ -34,8 +34,8 @@ enum request_state {
     REQUEST_UNKNOWN /* this member failed or stopped before it knew the result */
 };
 
-/* A special value of request.eventcount. When such a request ends, it wakes the event loop instead
- * of a thread that sleeps on an eventcount. */
+/* The value of request.eventcount for a request that, when it ends, wakes the event loop instead of
+ * a thread that sleeps on an eventcount. */
 #define REQUEST_NOTIFIER REQUEST_EVENTCOUNTS
 
 struct request {
@@ -76,7 +76,7 @@ struct request {
     struct bytes output;
     struct request *next, *previous;
     bool queued;
-    /* The fields of this group are for a read that waits for a change to its key. */
+    /* The fields from `key_hash` to `changed` are for a read that waits for a change to its key. */
     uint64_t key_hash; /* 0 if the request is not waiting for a change */
     LIST_ENTRY(request) waits;
     /* True while the request is idle between two reads: its last read found the key unchanged, and
@@ -162,8 +162,9 @@ void request_begin_local_read(struct shared *s, struct request *r);
 /* Records that this member is acknowledging the write in the entry `index` to a client, so that
  * later local reads wait for that entry. This member may not have applied the entry yet. */
 void requests_record_response(struct shared *s, raft_index index);
-/* Returns whether the request is a write that is certain to get its result: its entry is committed,
- * and the applier is delayed only by other work. */
+/* Returns whether the request is a write that only waits for its turn to be applied, and so is
+ * certain to get its result. Its entry must be committed, and this member must be working normally:
+ * not stalled, out of space or quarantined. */
 bool request_awaits_applier(const struct shared *s, const struct request *r);
 /* Returns whether the request is a write whose entry may still be on its way to the followers over
  * a slow link. The result is false unless this member is still the leader and is working
@@ -198,8 +199,9 @@ struct request *requests_take(struct requests *q);
 /* Makes the next node_unlock wake the event loop, even if none of the loop's requests has ended. */
 void requests_wake_loop(struct shared *s);
 
-/* Returns whether a request is waiting for the result of the entry `index`. Once false, the result
- * stays false, because no request begins to wait for an entry that is already in the log. */
+/* Returns whether a request is waiting for the entry `index` to be applied. Once the function has
+ * returned false for an entry, it always will, because no request begins to wait for an entry that
+ * is already in the log. */
 bool requests_await(const struct shared *s, raft_index index);
 /* Ends the requests for the entry `index` of `term`, which has been applied with `result`. `result`
  * is NULL if the entry is not a command. `outputs` holds the transaction outputs of all entries

@@ -63,8 +63,9 @@ void jsonl_append_trailer(struct bytes *out, uint64_t count, uint64_t checksum);
 
 /* ---- reading (reader.h). The errors are ERR_MALFORMED and ERR_TOO_LONG ---- */
 
-/* These functions read a backup, for reader_begin_backup and reader_next. A missing or impossible
- * "etag" is replaced by the backup's index, or by 1 if that index is 0. */
+/* These functions read a backup, for reader_begin_backup and reader_next. If a record's "etag" is
+ * missing, 0 or greater than the backup's index, the record gets that index as its revision (or 1
+ * if the index is 0). */
 bool jsonl_read_header(struct reader *r);
 bool jsonl_read_record(struct reader *r, struct record *out);
 /* Reads the next line of a bulk write: key, value and TTL. The keys may be in any order, and there
