@@ -91,6 +91,7 @@ static int decode(struct view body, struct takeover_report *out)
     return 0;
 }
 
+/* An address has no characters that JSON must escape. */
 int takeover_report_fetch(struct node *n, struct address to, struct takeover_report *out, struct why *why)
 {
     const struct secret secret = node_secret(n);
@@ -99,7 +100,7 @@ int takeover_report_fetch(struct node *n, struct address to, struct takeover_rep
     char request[sizeof "{\"peer\":\"\"}" + ADDRESS_MAX];
     int err = 0;
 
-    snprintf(request, sizeof request, "{\"peer\":\"%s\"}", n->options.peer); /* it needs no escapes */
+    snprintf(request, sizeof request, "{\"peer\":\"%s\"}", n->options.peer);
     const int status = peer_tls_is_enabled() ? http_call_peer(&call, view_of_text(request), &body, why)
                                              : http_call(&call, view_of_text(request), &body, why);
     if (status == 200)
