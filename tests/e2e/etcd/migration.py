@@ -72,7 +72,7 @@ def one_at_a_time():
         assert "imported etcd's data:" in second.output() and "importing" not in first.output()
         same(member_list(first), [("", [third.peer_url], [], False), *expected[:2]])
         until(lambda: "takeover_incomplete" in second.conditions())
-        assert etcdctl(third, "--command-timeout=500ms", "put", "to", "etcd").returncode != 0
+        third.rejects("put", key=b"to etcd")
         for member in first, second:
             etcd_refuses(member)
             member.start(RAFTD)
@@ -190,7 +190,8 @@ def nothing_is_served_or_expires_before_a_majority_has_the_data():
         until(lambda: second.says("serves no keys"))
         ends = time.monotonic() + 3  # beyond the lease's TTL
         while time.monotonic() < ends:
-            assert etcdctl(second, "--command-timeout=500ms", "put", "early", "").returncode != 0
+            second.rejects("put", key=b"early")
+            time.sleep(0.2)
         first.start(RAFTD)
         assert succeeds(second.call, "timetolive", ID=lease).grantedTTL
         assert not succeeds(first.call, "range", key=b"early").kvs
@@ -208,7 +209,8 @@ def members_that_will_not_return_can_be_removed():
             member.stop()
         founder.start(RAFTD)
         until(lambda: founder.says("until 3 voters have it (now: 2)"))
-        assert "last" not in etcdctl(first, "--command-timeout=500ms", "get", "last").stdout
+        until(lambda: succeeds(first.call, "range", key=b"last", serializable=True).kvs)
+        first.rejects("range", key=b"last")
         for member in others:
             same(plain(founder.port, "DELETE", "/cluster/members/" + member.name).status // 100, 2)
         assert succeeds(first.call, "range", key=b"last").kvs

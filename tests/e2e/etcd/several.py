@@ -10,7 +10,7 @@ import threading
 import time
 
 from cases import TIMEOUT, plain, same, status, until
-from client import Failure, Grpc, below
+from client import Failure, Grpc, below, failure
 
 HOME = pathlib.Path(os.environ["DIR"], "case")
 RAFTD = [os.environ["PROGRAM"], "etcd"]
@@ -68,6 +68,11 @@ class Member:
         client = Grpc(self.port)
         with client.channel:
             return client.call(method, request)
+
+    def rejects(self, method, **request):
+        client = Grpc(self.port)
+        with client.channel:
+            failure(client.hasty, method, **request)
 
     def files(self):
         return {path: path.is_file() and path.read_bytes()[:1 << 20] for path in self.data.rglob("*")}
