@@ -43,7 +43,7 @@ def all_at_once():
         for member in cluster:
             member.start(RAFTD)
         await_members(cluster, expected)
-        same(sum("imported etcd's data:" in member.output() for member in cluster), 1)
+        same(sum(" joined: " in member.output() for member in cluster), 3)
         same({path.name for member in cluster for path in member.data.iterdir()}, {"member", "raftd-data"})
 
 
@@ -173,7 +173,7 @@ def found_without_a_second_copy(cluster):
     first, second, third = cluster
     fill(first)
     first.start(RAFTD, preexec_fn=without_space)
-    lease = succeeds(second.call, "grant", TTL=2).ID
+    lease = succeeds(second.call, "grant", TTL=4).ID
     third.stop()
     second.start(RAFTD)
     until(lambda: second.says("serves no keys until 2 voters have it (now: 1)"))
@@ -188,7 +188,7 @@ def nothing_is_served_or_expires_before_a_majority_has_the_data():
         lease = found_without_a_second_copy(cluster)
         second.start(RAFTD)
         until(lambda: second.says("serves no keys"))
-        ends = time.monotonic() + 3  # beyond the lease's TTL
+        ends = time.monotonic() + 7  # beyond the lease's TTL, and the allowance for etcd's renewals
         while time.monotonic() < ends:
             second.rejects("put", key=b"early")
             time.sleep(0.2)
@@ -292,9 +292,9 @@ def random_restarts():
 
 
 @case()
-def a_kill_before_each_change_on_disk():
+def kills_between_file_operations():
     if os.environ["SANITIZED"]:
-        return
+        return  # the sanitizers allow no preloaded library
     rules = HOME.parent / "rules"
     with Cluster(3) as cluster:
         first, second, third = cluster

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A cluster of real etcd members becomes a raftd cluster by restarts. Arguments select cases of
-# migration.py. TAKEOVER_ETCD=PROGRAM tests another release of etcd. STRIDE=1 tries a kill before
-# every change on disk.
+# migration.py. TAKEOVER_ETCD=PROGRAM tests another release of etcd. STRIDE=N is the most file
+# operations between two points at which a member is killed.
 . "$(dirname "$0")/lib.sh"
 need_programs etcd etcdctl
 need_modules grpc
