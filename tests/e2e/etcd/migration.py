@@ -7,12 +7,14 @@ import resource
 import shutil
 import signal
 import subprocess
+import sys
 import time
 
-from cases import TIMEOUT, case, plain, run, same, until
+from cases import TIMEOUT, case, run, same, until
 from client import MIB, Failure, Grpc
 from several import ETCD, HOME, RAFTD, Clients, Cluster, await_ready, etcdctl, listing, member_list, succeeds
 
+RAFTCTL = os.path.join(os.path.dirname(RAFTD[0]), "raftctl")
 WAITS = "waiting until 2 of etcd's 3 voters are ready to take over; this member can still be changed back to etcd"
 
 
@@ -212,7 +214,8 @@ def members_that_will_not_return_can_be_removed():
         until(lambda: succeeds(first.call, "range", key=b"last", serializable=True).kvs)
         first.rejects("range", key=b"last")
         for member in others:
-            same(plain(founder.port, "DELETE", "/cluster/members/" + member.name).status // 100, 2)
+            subprocess.run([RAFTCTL, "-servers", founder.url, "members", "remove", member.name, "-yes"], check=True,
+                           stdout=sys.stderr)
         assert succeeds(first.call, "range", key=b"last").kvs
 
 
