@@ -9,7 +9,7 @@ runs="quick plain asan tsan memcheck helgrind soak"
 # tests_in_tree: programs without their ".c", and scripts. Two checks belong to lint instead.
 tests_in_tree() {
     find tests -name 'test_*.c' -o -name 'fuzz_*.c' | sed 's/\.c$//'
-    find tests -name '*.sh' -not -name lib.sh -not -name machines.sh -not -name servers.sh \
+    find tests -name '*.sh' -not -name lib.sh -not -name machines.sh -not -name servers.sh -not -name pigsty.sh \
         -not -name timed.sh -not -name unpack.sh
     find scripts/check -name '*.sh' -not -name comments.sh -not -name wording.sh
 }

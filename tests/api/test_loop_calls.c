@@ -71,7 +71,7 @@ static void end(void)
 }
 
 /* No event will come for calls that have not begun, so the loop must not sleep. */
-START_TEST(calls_begin_together_and_end_in_one_turn)
+START_TEST(calls_begin_together_and_end_in_one_iteration)
 {
     begin();
     ck_assert_uint_eq(part->due_us(&w->calls), LOOP_AT_ONCE);
@@ -79,11 +79,11 @@ START_TEST(calls_begin_together_and_end_in_one_turn)
 
     part->flush(&w->calls);
     ck_assert_uint_eq(fake_of(w->node)->calls, CLIENTS);
-    part->turn(&w->calls);
+    part->run(&w->calls);
 
     ck_assert_uint_ne(part->due_us(&w->calls), LOOP_AT_ONCE);
     end();
 }
 END_TEST
 
-TEST_MAIN("loop_calls", calls_begin_together_and_end_in_one_turn)
+TEST_MAIN("loop_calls", calls_begin_together_and_end_in_one_iteration)
