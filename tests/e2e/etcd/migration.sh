@@ -8,6 +8,7 @@ need_modules grpc
 begin 17
 use_memory
 unset RAFTD_ELECTION_TIMEOUT
+[ -z "$sanitized" ] || skip_part "kills between file operations need a build without sanitizers"
 
 export PROGRAM=$raftd BASE_PORT=$base SHORT=$short SANITIZED=$sanitized IOFAULT=${raftd%/*}/tests/e2e/tools/iofault.so
 ABANDON=$(example 'Abandoning a takeover') run_cases migration.py "$@"
