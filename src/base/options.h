@@ -71,6 +71,8 @@ struct options {
     const char *name; /* NULL: the name in DATADIR, or a generated one */
     uint64_t heartbeat_ms, election_ms;
     uint64_t max_value_size, max_txn_ops, max_request_memory, max_db_size;
+    /* If not 0, this replaces max_db_size in a cluster whose data came from etcd. */
+    uint64_t imported_max_db_size;
     uint64_t history_ms, history_size;
     uint64_t log_max_entries, log_max_size;
     const char *record; /* the file that records the Raft core's inputs; NULL: none */

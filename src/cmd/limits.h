@@ -160,11 +160,12 @@ _Static_assert(OPTIONS_VALUE_SIZE_DEFAULT < MMAP_OPEN_BYTES, "usual values come 
 
 /* Default of etcd's flag --election-timeout. */
 #define ETCD_ELECTION_MS 1000
-/* Ratio of -max-db-size to etcd's --quota-backend-bytes, so that data that filled etcd's quota
- * stays writable. The same data can take about 2.5 times as much space in raftd: a value of just
- * over half a page gets a whole page, and a key with a lease is stored again in the lease index.
- * The rest covers the reserve for deletes, and pages that split after an import has filled them.
- * The ratio is fixed, because members that never see etcd's files need the same limit. */
+/* Ratio of -max-db-size to etcd's --quota-backend-bytes in a cluster whose data came from etcd, so
+ * that data that filled etcd's quota stays writable. The same data can take about 2.5 times as much
+ * space in raftd: a value of just over half a page gets a whole page, and a key with a lease is
+ * stored again in the lease index. The rest covers the reserve for deletes, and pages that split
+ * after an import has filled them. The ratio is fixed, because members that never see etcd's files
+ * need the same limit. */
 #define ETCD_QUOTA_FACTOR 4u
 /* Size of the buffer for the name of an etcd flag. A longer name counts as an unknown flag. */
 #define ETCD_FLAG_NAME_SIZE 80

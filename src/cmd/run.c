@@ -328,6 +328,8 @@ static int open_member(struct run *r, struct why *why)
         err = load_identity(r, why);
     if (err != 0)
         return err;
+    if (datadir_identity(r->datadir)->has_etcd_data)
+        r->options->max_db_size = MAX(o->max_db_size, o->imported_max_db_size);
     if (o->etcd_dir != NULL)
         datadir_require_marker(r->datadir, member_dir_required_marker(o->etcd_dir, o->datadir).text);
     logger_configure(o->log_level, o->log_format, datadir_identity(r->datadir)->name);
@@ -482,15 +484,16 @@ static int reopen_member(struct run *r, struct why *why)
     return open_member(r, why);
 }
 
-/* A node cannot change its id, so it is reopened. Its log is still empty. One write saves both the
- * id and the membership, so that after a crash the claim is either complete or is repeated. */
-static int adopt_id(struct run *r, const struct joined *joined, struct why *why)
+/* A node cannot change its id or its quota, so it is reopened. Its log is still empty. One write
+ * saves the whole identity, so that after a crash the join is either complete or is repeated. */
+static int adopt_identity(struct run *r, const struct joined *joined, struct why *why)
 {
     struct identity identity = *datadir_identity(r->datadir);
 
     identity.id = joined->id;
     identity.cluster = joined->cluster;
     identity.joined = joined->index;
+    identity.has_etcd_data = joined->has_etcd_data;
     close_member(r, clock_now_ms() + STOP_DRAIN_MS);
     const int err = datadir_save(r->datadir, &identity, why);
     return err == 0 ? reopen_member(r, why) : err;
@@ -505,10 +508,10 @@ static int join_cluster(struct run *r, struct why *why)
         err = node_set_backup_auth(r->node, joined.backup_auth, why);
     if (err != 0)
         return err;
-    if (joined.id == r->join.id)
+    if (joined.id == r->join.id && !joined.has_etcd_data)
         err = node_joined(r->node, joined.cluster, joined.index, why);
     else
-        err = adopt_id(r, &joined, why);
+        err = adopt_identity(r, &joined, why);
     if (err == 0)
         log_info("joined: cluster=%llu index=%llu", (unsigned long long)joined.cluster,
                  (unsigned long long)joined.index);

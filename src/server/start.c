@@ -200,6 +200,7 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
     s->self.bootstrap_size = self->bootstrap_size;
     s->self.is_taking_over = self->is_taking_over;
     s->self.etcd = o->etcd;
+    s->self.has_etcd_data = self->has_etcd_data;
     s->self.is_imported = o->is_imported;
     s->self.etcd_renews_until = o->is_imported ? now + 2 * o->election_ms : 0;
     s->join_policy.initial_peers = o->initial_peers;

@@ -67,6 +67,9 @@ struct identity {
     /* True if this member has imported the data of an etcd cluster, and a majority of that
      * cluster's voters have yet to receive the data. */
     bool is_taking_over;
+    /* True if the cluster's data came from etcd, which raises the quota (options.h). Servers that
+     * join inherit the flag. */
+    bool has_etcd_data;
 };
 
 struct datadir;

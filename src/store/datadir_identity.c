@@ -32,10 +32,11 @@ static size_t print_fields(char text[DATADIR_IDENTITY_MAX], const struct identit
         snprintf(auth, sizeof auth, "backup-auth=%s\n", auth_mode_name(i->backup_auth));
     return (size_t)snprintf(text, DATADIR_IDENTITY_MAX,
                             "format=%d\ncluster=%" PRIu64 "\nid=%" PRIu64 "\nname=%s\njoined=%" PRIu64
-                            "\nremoved=%d\nwipe=%d\n%s%s%s%s%s%s",
+                            "\nremoved=%d\nwipe=%d\n%s%s%s%s%s%s%s",
                             DATADIR_FORMAT, i->cluster, i->id, i->name, i->joined, i->removed, wipe,
                             i->is_old_copy ? "old-copy=1\n" : "", i->is_restored ? "restored=1\n" : "", auth,
-                            i->is_fenced ? "fenced=1\n" : "", bootstrap, i->is_taking_over ? "taking-over=1\n" : "");
+                            i->is_fenced ? "fenced=1\n" : "", bootstrap, i->is_taking_over ? "taking-over=1\n" : "",
+                            i->has_etcd_data ? "etcd-data=1\n" : "");
 }
 
 static char *print_checksum(char line[CHECKSUM_LINE + 1], const char *text, size_t size)
@@ -71,6 +72,7 @@ static bool parse_fields(struct datadir *d, const char *text, size_t size)
     i->is_fenced = *after(text, "\nfenced=") == '1';
     i->bootstrap_size = (unsigned)strtoul(after(text, "\nbootstrap-size="), NULL, 10);
     i->is_taking_over = *after(text, "\ntaking-over=") == '1';
+    i->has_etcd_data = *after(text, "\netcd-data=") == '1';
     d->wipe = *after(text, "\nwipe=") == '1';
     printed = print_fields(expected, i, d->wipe);
     if (strncmp(text, expected, printed) != 0)

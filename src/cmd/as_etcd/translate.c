@@ -57,6 +57,15 @@ static int translate_size(const struct as_etcd *e, const char *flag, unsigned fa
     return 0;
 }
 
+/* The option table has the bounds for both values, so the larger one passes through it first. */
+static int translate_quota(const struct as_etcd *e, struct options *o, struct why *why)
+{
+    const int err = translate_size(e, "quota-backend-bytes", ETCD_QUOTA_FACTOR, o, "max-db-size", why);
+
+    o->imported_max_db_size = o->max_db_size;
+    return err != 0 ? err : translate_size(e, "quota-backend-bytes", 1, o, "max-db-size", why);
+}
+
 static int translate_retention(struct as_etcd *e, struct options *o, struct why *why)
 {
     const char *mode = flags_get(&e->flags, "auto-compaction-mode");
@@ -224,7 +233,7 @@ int as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why)
     for (const struct flag *flag = flags_table; flag->name != NULL && err == 0; flag++)
         err = flags_collect(f, translate_row(e, flag, o, why), why);
     if (err == 0)
-        err = flags_collect(f, translate_size(e, "quota-backend-bytes", ETCD_QUOTA_FACTOR, o, "max-db-size", why), why);
+        err = flags_collect(f, translate_quota(e, o, why), why);
     if (err == 0)
         err = flags_collect(f, translate_size(e, "max-request-bytes", 1, o, "max-value-size", why), why);
     if (err == 0)

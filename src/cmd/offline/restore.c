@@ -82,6 +82,7 @@ static void make_identity(struct restoration *r, struct raft_pos last)
     r->identity.id = members->list[0].id;
     memcpy(r->identity.name, members->list[0].name, sizeof r->identity.name);
     r->identity.is_taking_over = members->count > 1;
+    r->identity.has_etcd_data = r->order->members != NULL || r->of_etcd != NULL;
     r->identity.is_restored = true;
     /* Enabled authentication is restored with the store, and needs no option. */
     if (!r->order->ignores_auth && !r->backup->header.metadata.auth.is_on)

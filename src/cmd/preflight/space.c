@@ -20,7 +20,8 @@ static uint64_t mib(uint64_t bytes)
 static void check_quota(struct preflight *p)
 {
     const struct options *o = &p->options;
-    const uint64_t quota = o->max_db_size - kv_reserve_of(o->max_db_size);
+    const uint64_t limit = MAX(o->max_db_size, o->imported_max_db_size);
+    const uint64_t quota = limit - kv_reserve_of(limit);
     const uint64_t percent = 100 * p->sizes.store / quota;
 
     if (p->sizes.store + o->max_value_size > quota)

@@ -214,7 +214,7 @@ static int attempt(const struct join_request *j, struct address to, raft_time un
     json_auto_t *response = call_to_join(j, &c, &status, why);
 
     *out = (struct joined){json_number(response, "cluster"), json_number(response, "index"), backup_auth_of(response),
-                           json_number(response, "id")};
+                           json_number(response, "id"), json_is_true(json_object_get(response, "etcd_data"))};
     if (out->id == 0 || out->id >= MEMBER_ID_LIMIT)
         out->id = j->id;
     if (out->cluster != 0 && out->index != 0) /* check_cluster may have had no response */

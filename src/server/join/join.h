@@ -73,6 +73,7 @@ struct joined {
     enum auth_mode backup_auth;
     /* This server's ID; after a claim it differs from the ID in the request. */
     raft_id id;
+    bool has_etcd_data; /* true if the cluster's data was imported from etcd */
 };
 /* Asks each target in turn to add this server to the cluster, until a leader has committed the
  * addition. It backs off between attempts, and logs each attempt. Returns ERR_INVALID if the

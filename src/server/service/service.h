@@ -630,6 +630,7 @@ struct service_status {
     /* The kind of client credentials that the original cluster required, if this cluster was
      * restored from a backup. This cluster must not require weaker ones. */
     enum auth_mode backup_auth;
+    bool has_etcd_data; /* true if the cluster's data was imported from etcd */
     /* The extent and size of the history, which `store_used` does not include. `compact_revision`
      * is 0 while there is no history. `compact_time_ms` is 0 if the history reaches back to the
      * cluster's creation. */

@@ -167,8 +167,9 @@ json_t *service_json_reconfig(struct node *n, struct service_reconfig *c, struct
     if (r->code != SERVICE_OK || (c->kind != RECONFIG_ADD && c->kind != RECONFIG_VACATE))
         return NULL;
     service_status(n, &status);
-    return json_pack("{s:I, s:I, s:s, s:I, s:s*}", "cluster", (json_int_t)c->cluster, "id", (json_int_t)c->id, "name",
-                     c->name, "index", (json_int_t)r->stamp.index, "backup_auth", backup_auth_of(&status));
+    return json_pack("{s:I, s:I, s:s, s:I, s:s*, s:o*}", "cluster", (json_int_t)c->cluster, "id", (json_int_t)c->id,
+                     "name", c->name, "index", (json_int_t)r->stamp.index, "backup_auth", backup_auth_of(&status),
+                     "etcd_data", status.has_etcd_data ? json_true() : NULL);
 }
 
 json_t *service_json_invited(struct node *n, const struct service_invitation *i, struct service_result *r)

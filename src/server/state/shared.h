@@ -90,7 +90,8 @@ struct shared {
         /* True until a majority have the data that this member has imported from etcd's cluster.
          * The main thread then clears it. */
         bool is_taking_over;
-        bool is_imported; /* true if the data came from etcd's own directory */
+        bool has_etcd_data; /* true if any member imported the cluster's data from etcd */
+        bool is_imported;   /* true if the data came from etcd's own directory */
         /* The time until which a member that still runs etcd may acknowledge renewals of the
          * imported leases. It is 0 unless `is_imported` is set. */
         raft_time etcd_renews_until;

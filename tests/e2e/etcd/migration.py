@@ -113,6 +113,20 @@ def a_snapshot_restored_on_every_member():
 
 
 @case()
+def every_member_raises_the_quota():
+    with Cluster(3, f"--quota-backend-bytes={64 * MIB}") as cluster:
+        cluster.stop()
+        shutil.rmtree(cluster[2].data)
+        for member in cluster[:2]:
+            member.start(RAFTD)
+        await_ready(cluster[:2])
+        for _ in range(2):  # it joins with an empty directory, and is then restarted
+            cluster[2].start(RAFTD, "--initial-cluster-state=existing")
+            await_ready(cluster)
+            assert all(b"\nraftd_store_max_bytes %d\n" % (256 * MIB) in one.get("/metrics").body for one in cluster)
+
+
+@case()
 def the_membership_changes_meanwhile():
     """By its own log, the first member and any other are a majority."""
     with Cluster(3) as cluster, Clients(cluster):

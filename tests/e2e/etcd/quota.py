@@ -4,7 +4,7 @@ import re
 
 from cases import case, plain, run, same, until
 from client import MIB, Failure
-from single import PORT, begin, etcd, raftd
+from single import PORT, begin, begin_with_keys, etcd, raftd
 
 QUOTA = 16 * MIB
 FLAGS = f"--quota-backend-bytes={QUOTA}", "--max-txn-ops=2000", "--backend-batch-limit=1"
@@ -71,7 +71,7 @@ def longest_keys_with_a_lease():
 
 @case()
 def the_quota_is_still_enforced():
-    begin()
+    begin_with_keys()
     with raftd(*FLAGS) as client:
         same(metric("raftd_store_max_bytes"), 4 * QUOTA)
         fill(client, 8, 60000)
@@ -83,8 +83,8 @@ def the_quota_is_still_enforced():
 
 
 @case()
-def default_and_explicit_quotas():
-    for quota, limit in (0, 64 << 30), (-1, 64 << 30), (2 << 30, 8 << 30), (1, 16 * MIB):
+def without_data_from_etcd_the_quota_is_exact():
+    for quota, limit in (0, 64 << 30), (-1, 64 << 30), (2 << 30, 2 << 30), (1, 16 * MIB):
         begin()
         with raftd(f"--quota-backend-bytes={quota}"):
             same(metric("raftd_store_max_bytes"), limit)
