@@ -171,6 +171,7 @@ kill -KILL "$job"
 eventually "and ends if raftctl is killed" 5 is_gone "$(cat orphan)"
 
 hold stopped $slow
+eventually "its guard has started" 5 has_guard
 kill -STOP "$job"
 gives 0 '^$' lock stopped -- true
 check "that of a stopped raftctl ends before the next holder" is_gone "$child"
