@@ -103,9 +103,10 @@ static const struct subcommand subcommands[] = {
      .run = run_import,
      .min_operands = 1,
      .max_operands = 1,
-     .options = {OPTION_DRY_RUN},
-     .usage = "{FILE | -} [-dry-run]",
-     .summary = "Writes a key for each line {\"key\":\"K\",\"value\":\"V\"}.",
+     .options = {OPTION_PREFIX, OPTION_ALL, OPTION_FORMAT, OPTION_DRY_RUN, OPTION_FORCE},
+     .usage = "{FILE | -} [-dry-run]\n"
+              "                       [{-prefix PREFIX | -all} -format FORMAT [-force]]",
+     .summary = "Writes keys from JSON Lines, .env, JSON, YAML or Consul.",
      .example = "raftctl import app.jsonl"},
     {.name = "export",
      .run = run_export,

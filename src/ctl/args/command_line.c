@@ -553,6 +553,7 @@ static void parse_values(const struct subcommand *s, const struct user_input *ty
         args->before = parse_before(typed);
     args->prefix = typed->values[OPTION_PREFIX];
     args->from = parse_from(typed);
+    args->format = parse_word(typed, OPTION_FORMAT);
     args->sort = typed->values[OPTION_SORT];
     args->out = typed->values[OPTION_OUT];
     args->dir = typed->values[OPTION_DIR];

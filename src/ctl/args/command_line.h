@@ -43,6 +43,7 @@ struct arguments {
     struct when before_when;
     uint64_t limit, revision; /* 0 if not given */
     const char *from;         /* NULL if not given */
+    const char *format;       /* NULL if not given */
     const char **excludes;    /* the value of every -exclude; NULL-terminated */
     bool prune, missing, in_parts, gitignore, check, show_secrets, follow, restart;
     /* The text that stands for "raftctl" in the commands that raftctl suggests to the user. It

@@ -34,6 +34,7 @@ const struct ctl_option ctl_options[OPTION_COUNT] = {
     [OPTION_STALE] = {"stale", NULL, .text = "read from one member; needs no quorum, may be stale",
                       .keeps_abbreviations = true},
     [OPTION_FROM] = {"from", "FILE", .text = "read from this backup instead of the cluster"},
+    [OPTION_FORMAT] = {"format", "FORMAT", .text = "the file's format: env, json, yaml or consul"},
     [OPTION_GITIGNORE] = {"gitignore", NULL, .text = "skip the files that git ignores"},
     [OPTION_EXCLUDE] = {"exclude", "GLOB", .text = "skip matching files and directories; repeatable"},
     [OPTION_FOLLOW] = {"follow", NULL, .text = "keep the files current; run COMMAND after changes"},
