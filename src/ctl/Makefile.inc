@@ -106,7 +106,13 @@ raftctl_SOURCES = \
 	src/ctl/jobs/lock_guard.h \
 	src/ctl/jobs/process_tree.c \
 	src/ctl/jobs/process_tree.h \
+	src/ctl/jobs/reaper.c \
+	src/ctl/jobs/reaper.h \
+	src/ctl/jobs/reload.c \
+	src/ctl/jobs/reload.h \
 	src/ctl/jobs/run.c \
+	src/ctl/jobs/variable_name.c \
+	src/ctl/jobs/variable_name.h \
 	src/ctl/jobs/watch.c \
 	src/ctl/jobs/watch_stream.c \
 	src/ctl/jobs/watch_stream.h \

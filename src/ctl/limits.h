@@ -185,8 +185,13 @@ _Static_assert(RECORD_TTL_MIN_MS <= LOCK_DEFAULT_TTL_MS, "a member takes the def
 #define FOLLOW_RETRY_MIN_MS 1000
 /* Maximum delay before a retry, after repeated failures to read or export the keys. */
 #define FOLLOW_RETRY_MAX_MS 30000
+/* If the command of raftctl export -follow runs this long, raftctl reports it, and does so again
+ * whenever the time has doubled. */
+#define RELOAD_SLOW_MS 10000
+/* Maximum number of unusable keys that run and export name. Any further keys are only counted. */
+#define UNUSABLE_KEYS_SHOWN_MAX 1000
 /* Maximum time that a program gets to exit after SIGTERM when raftctl run restarts it, before it
- * gets SIGKILL. Docker allows the same time. */
+ * gets SIGKILL. Docker allows the same time. The program's orphans then get as long again. */
 #define RUN_GRACE_MS 10000
 /* Maximum size of one NAME=VALUE string in a program's environment. This is Linux's limit on a
  * system with 4 KiB pages. */

@@ -219,6 +219,10 @@ static void take_operands(const struct subcommand *named, struct user_input *typ
     args->prefixes = typed->prefixes;
     args->prefix_count = typed->prefix_count;
     typed->prefixes = NULL;
+    args->is_prefix_optional = typed->is_prefix_optional;
+    typed->is_prefix_optional = NULL;
+    args->allowed_names = typed->allowed_names;
+    typed->allowed_names = NULL;
     args->excludes = typed->excludes;
     typed->excludes = NULL;
     memmove(args->operands, args->operands + skipped, (size_t)args->operand_count * sizeof *args->operands);
@@ -336,7 +340,7 @@ static uint64_t parse_time_ms(const struct user_input *typed, enum option_id id)
     const char *text = typed->values[id];
     uint64_t ms = 0;
 
-    if (text_seconds_to_ms(text, INPUT_TIME_MAX_S * 1000, &ms) != 0 || ms == 0)
+    if (text_seconds_to_ms(text, INPUT_TIME_MAX_S * 1000, &ms) != 0 || (ms == 0 && id != OPTION_SPLAY))
         errx(EXIT_USAGE, "-%s takes a time such as 30s, 1.5s, 1h30m or 7d, not \"%s\"", ctl_options[id].name, text);
     return ms;
 }
@@ -491,6 +495,7 @@ static void parse_flags(const struct user_input *typed, struct arguments *args)
     args->prune = option_is_given(typed, OPTION_PRUNE);
     args->follow = option_is_given(typed, OPTION_FOLLOW);
     args->restart = option_is_given(typed, OPTION_RESTART);
+    args->include_ttl = option_is_given(typed, OPTION_INCLUDE_TTL);
     args->missing = option_is_given(typed, OPTION_MISSING);
     args->in_parts = option_is_given(typed, OPTION_IN_PARTS);
     args->once = option_is_given(typed, OPTION_ONCE);
@@ -530,6 +535,8 @@ static void parse_values(const struct subcommand *s, const struct user_input *ty
     };
     if (option_is_given(typed, OPTION_TTL))
         args->ttl_ms = parse_time_ms(typed, OPTION_TTL);
+    if (option_is_given(typed, OPTION_SPLAY))
+        args->splay_ms = parse_time_ms(typed, OPTION_SPLAY);
     parse_servers(typed->values[OPTION_SERVERS], client);
     if ((s->traits & NAMES_SERVERS) != 0 && args->operand_count > 0)
         replace_servers(args, client);
@@ -627,6 +634,10 @@ void arguments_clear(struct arguments *args)
     args->invocation = NULL;
     free(args->prefixes);
     args->prefixes = NULL;
+    free(args->is_prefix_optional);
+    args->is_prefix_optional = NULL;
+    free(args->allowed_names);
+    args->allowed_names = NULL;
     free(args->excludes);
     args->excludes = NULL;
 }

@@ -26,13 +26,14 @@ struct arguments {
     int operand_count;
     char **command; /* the NULL-terminated words after "--", or NULL if there is no command */
     bool json, stale, if_absent, yes, force, all, diff, dry_run, lines, once;
-    const char *out;         /* the file to write a new token to (-out), or NULL */
-    const char *dir, *alias; /* NULL if not given */
-    const char *sort;        /* NULL if not given */
-    uint64_t if_etag;        /* 0 if not given */
-    uint64_t ttl_ms;         /* 0 if not given */
-    const char *prefix;      /* the last -prefix; NULL if not given */
-    const char **prefixes;   /* the value of every -prefix */
+    const char *out;           /* the file to write a new token to (-out), or NULL */
+    const char *dir, *alias;   /* NULL if not given */
+    const char *sort;          /* NULL if not given */
+    uint64_t if_etag;          /* 0 if not given */
+    uint64_t ttl_ms, splay_ms; /* 0 if not given */
+    const char *prefix;        /* the last -prefix; NULL if not given */
+    const char **prefixes;     /* the value of every -prefix and -optional-prefix */
+    bool *is_prefix_optional;  /* for each of `prefixes` */
     int prefix_count;
     const char *user, *by;    /* NULL if not given */
     const char *kind;         /* NULL if not given */
@@ -41,11 +42,12 @@ struct arguments {
     /* The value of -before as a revision or a time; "" if not given. Subcommands with the trait
      * BEFORE_IS_WHEN (subcommand.h) use this field instead of `before`. */
     struct when before_when;
-    uint64_t limit, revision; /* 0 if not given */
-    const char *from;         /* NULL if not given */
-    const char *format;       /* NULL if not given */
-    const char **excludes;    /* the value of every -exclude; NULL-terminated */
-    bool prune, missing, in_parts, gitignore, check, show_secrets, follow, restart;
+    uint64_t limit, revision;   /* 0 if not given */
+    const char *from;           /* NULL if not given */
+    const char *format;         /* NULL if not given */
+    const char **excludes;      /* the value of every -exclude; NULL-terminated */
+    const char **allowed_names; /* the value of every -allow; NULL-terminated */
+    bool prune, missing, in_parts, gitignore, check, show_secrets, follow, restart, include_ttl;
     /* The text that stands for "raftctl" in the commands that raftctl suggests to the user. It
      * consists of the environment variables that select this cluster, quoted for a shell, followed
      * by "raftctl". This struct owns the string. */

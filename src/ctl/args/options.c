@@ -28,6 +28,7 @@ const struct ctl_option ctl_options[OPTION_COUNT] = {
     [OPTION_HELP] = {"help", NULL, .text = "print the usage, or the subcommand's help", .keeps_abbreviations = true},
     [OPTION_VERSION] = {"version", NULL, .text = "print the version of raftctl"},
     [OPTION_PREFIX] = {"prefix", "PREFIX", .text = "select the keys with this prefix", .keeps_abbreviations = true},
+    [OPTION_OPTIONAL_PREFIX] = {"optional-prefix", "PREFIX", .text = "like -prefix, but it may have no keys"},
     [OPTION_ALL] = {"all", NULL, .text = "select all keys"},
     [OPTION_AT] = {"at", "WHEN", .text = "read at this revision or time"},
     [OPTION_TO] = {"to", "WHEN", .text = "the revision or time to revert to"},
@@ -37,11 +38,15 @@ const struct ctl_option ctl_options[OPTION_COUNT] = {
     [OPTION_FORMAT] = {"format", "FORMAT", .text = "the file's format: env, json, yaml or consul"},
     [OPTION_GITIGNORE] = {"gitignore", NULL, .text = "skip the files that git ignores"},
     [OPTION_EXCLUDE] = {"exclude", "GLOB", .text = "skip matching files and directories; repeatable"},
+    [OPTION_INCLUDE_TTL] = {"include-ttl", NULL, .text = "also export keys that have a TTL or a lease"},
+    [OPTION_ALLOW] = {"allow", "NAME", .text = "let a key set this reserved variable; repeatable"},
     [OPTION_FOLLOW] = {"follow", NULL, .text = "keep the files current; run COMMAND after changes"},
     [OPTION_RESTART] = {"restart", NULL, .text = "restart the command when its variables change"},
+    [OPTION_SPLAY] = {"splay", "TIME", .text = "delay each change by a random time, up to TIME"},
     [OPTION_PRUNE] = {"prune", NULL, .text = "delete keys without a file (export: the reverse)"},
     [OPTION_MISSING] = {"missing", NULL, .text = "restore only the keys that do not exist"},
-    [OPTION_IN_PARTS] = {"in-parts", NULL, .text = "split a change that is too large for one transaction"},
+    [OPTION_IN_PARTS] = {"in-parts", NULL, .text = "split a change that is too large for one transaction",
+                         .keeps_abbreviations = true},
     [OPTION_TTL] = {"ttl", "TIME", .text = "the TTL of the key, or the certificate lifetime",
                     .keeps_abbreviations = true},
     [OPTION_IF_ETAG] = {"if-etag", "N", .text = "only if the key has this ETag", .keeps_abbreviations = true},
@@ -160,8 +165,12 @@ static enum option_error read_option(char ***rest, struct user_input *typed)
         typed->values[id] = *(*rest)++;
     else
         return OPTION_ERROR_LACKS_VALUE;
-    if (id == OPTION_PREFIX)
+    if (id == OPTION_PREFIX || id == OPTION_OPTIONAL_PREFIX) {
+        typed->is_prefix_optional[typed->prefix_count] = id == OPTION_OPTIONAL_PREFIX;
         typed->prefixes[typed->prefix_count++] = typed->values[id];
+    }
+    if (id == OPTION_ALLOW)
+        typed->allowed_names[typed->allowed_count++] = typed->values[id];
     if (id == OPTION_EXCLUDE)
         typed->excludes[typed->exclude_count++] = typed->values[id];
     return OPTION_ERROR_NONE;
@@ -180,6 +189,8 @@ void options_read(int argc, char **argv, struct user_input *input)
     *input = (struct user_input){.words = xcalloc((size_t)argc + 1, sizeof *input->words), .after_dashes = argv + argc};
     input->prefixes = xcalloc((size_t)argc + 1, sizeof *input->prefixes);
     input->excludes = xcalloc((size_t)argc + 1, sizeof *input->excludes);
+    input->is_prefix_optional = xcalloc((size_t)argc + 1, sizeof *input->is_prefix_optional);
+    input->allowed_names = xcalloc((size_t)argc + 1, sizeof *input->allowed_names);
     read_environment(input);
     while (*rest != NULL) {
         char *word = *rest;

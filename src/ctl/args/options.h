@@ -22,6 +22,7 @@ enum option_id {
     OPTION_HELP,
     OPTION_VERSION,
     OPTION_PREFIX,
+    OPTION_OPTIONAL_PREFIX,
     OPTION_ALL,
     OPTION_AT,
     OPTION_TO,
@@ -30,8 +31,11 @@ enum option_id {
     OPTION_FORMAT,
     OPTION_GITIGNORE,
     OPTION_EXCLUDE,
+    OPTION_INCLUDE_TTL,
+    OPTION_ALLOW,
     OPTION_FOLLOW,
     OPTION_RESTART,
+    OPTION_SPLAY,
     OPTION_PRUNE,
     OPTION_MISSING,
     OPTION_IN_PARTS,
@@ -91,10 +95,13 @@ enum option_error { OPTION_ERROR_NONE, OPTION_ERROR_UNKNOWN, OPTION_ERROR_LACKS_
 struct user_input {
     /* The value of each option: NULL if the option is not given, and "" if it takes no value. */
     const char *values[OPTION_COUNT];
-    const char **prefixes; /* the value of each -prefix; the caller frees the array */
+    const char **prefixes;    /* each -prefix and -optional-prefix; the caller frees the array */
+    bool *is_prefix_optional; /* for each prefix; the caller frees the array */
     int prefix_count;
     const char **excludes; /* the value of each -exclude; the caller frees the array */
     int exclude_count;
+    const char **allowed_names; /* the value of each -allow; the caller frees the array */
+    int allowed_count;
     char **words; /* the non-option words, NULL-terminated; the caller frees the array */
     int word_count;
     char **after_dashes; /* the words after "--", NULL-terminated */

@@ -72,7 +72,6 @@ static const struct {
     {"key-file", OPTION_KEY},
     {"username", OPTION_LOGIN},
     {"write-out", OPTION_JSON},
-    {"format", OPTION_JSON},
     {"command-timeout", OPTION_TIMEOUT},
     {"dial-timeout", OPTION_TIMEOUT},
     {"recurse", OPTION_PREFIX},
@@ -169,6 +168,7 @@ enum option_id suggest_replacement(enum option_id input, const struct subcommand
         {OPTION_REVISION, OPTION_AT}, /* etcdctl's --rev */
         {OPTION_BY, OPTION_USER},
         {OPTION_SINCE, OPTION_TO},
+        {OPTION_FORMAT, OPTION_JSON},
     };
 
     for (size_t i = 0; i < COUNT_OF(pairs); i++)

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 
 #include "base/check.h"
+#include "base/text.h"
 #include "ctl/ctl.h"
 #include "ctl/files/directory.h"
 #include "ctl/files/manifest.h"
@@ -16,7 +17,7 @@
 #include "ctl/io/output.h"
 #include "ctl/io/progress.h"
 #include "ctl/jobs/follow.h"
-#include "ctl/jobs/job.h"
+#include "ctl/jobs/reload.h"
 #include "ctl/keys/listing.h"
 #include "ctl/keys/preview.h"
 #include "ctl/limits.h"
@@ -34,13 +35,16 @@ struct exporting {
     const struct follow *follow; /* NULL without -follow */
     struct operand prefix;
     struct listing listing;
+    struct bytes is_exported; /* one flag for each key of the listing */
+    size_t position;          /* the number of keys read since rewind_keys */
     struct directory directory;
     enum entry_state *states; /* for each entry of the directory */
     struct manifest manifest; /* only with -prune */
     bool has_changed_files;
-    struct bytes shown; /* for `show` */
-    uint64_t keys;      /* that become files */
-    uint64_t with_time, without_name;
+    struct bytes shown;   /* for `show` */
+    uint64_t keys;        /* that become files */
+    uint64_t with_ttl;    /* keys that are skipped for their TTL */
+    uint64_t unusable;    /* keys that have no valid file name, or whose path is taken */
     uint64_t colliding;   /* keys whose path the file system takes for another */
     uint64_t replaced;    /* files that had another content */
     uint64_t other_files; /* that the directory has besides */
@@ -50,7 +54,7 @@ struct exporting {
 /* The names that have come, as far as they begin the last one. No other can begin a later one. */
 struct beginnings {
     struct bytes last;
-    bool is_name[COMMAND_KEY_MAX + 1]; /* by their sizes */
+    size_t *positions; /* indexed by the size of the name; 0 if there is no such name */
 };
 
 static struct view name_of(const struct exporting *e, const struct record *r)
@@ -67,71 +71,121 @@ static const char *show(struct exporting *e, struct view key)
     return (const char *)e->shown.data;
 }
 
-/* A key with a time would come back from its file without one. */
+static void rewind_keys(struct exporting *e)
+{
+    listing_rewind(&e->listing);
+    e->position = 0;
+}
+
 static bool next_exported(struct exporting *e, struct record *out)
 {
     while (listing_next(&e->listing, out))
-        if (!record_expires(out) && directory_name_error(name_of(e, out)) == NULL)
+        if (e->is_exported.data[e->position++])
             return true;
     return false;
 }
 
 /* ---- the checks ---- */
 
-static void count_keys(struct exporting *e)
+/* Counts an unusable key, and returns whether to name it. */
+static bool count_unusable(struct exporting *e)
+{
+    return ++e->unusable <= UNUSABLE_KEYS_SHOWN_MAX;
+}
+
+/* `position` is that of `e` after next_exported returned the key. */
+static void skip_key(struct exporting *e, size_t position)
+{
+    e->is_exported.data[position - 1] = false;
+    e->keys--;
+}
+
+/* Returns whether to export the key. apply would write a key with a TTL back without its TTL. */
+static bool check_key(struct exporting *e, const struct record *r)
+{
+    if (listing_is_directory_marker(r))
+        return false;
+    if (record_expires(r) && !e->args->include_ttl) {
+        if (++e->with_ttl <= PREVIEW_KEYS_MAX)
+            warnx("%s is skipped: " PREVIEW_HAS_TIME ", and -include-ttl is not given", show(e, r->key));
+        return false;
+    }
+    const char *error = directory_name_error(name_of(e, r));
+    if (error != NULL && count_unusable(e))
+        warnx("%s is not a valid file name: %s", show(e, r->key), error);
+    return error == NULL;
+}
+
+static void select_keys(struct exporting *e)
 {
     struct record r;
 
     while (listing_next(&e->listing, &r)) {
-        const char *fault = directory_name_error(name_of(e, &r));
+        const bool is_exported = check_key(e, &r);
 
-        if (record_expires(&r)) {
-            if (++e->with_time <= PREVIEW_KEYS_MAX)
-                warnx("%s is skipped: " PREVIEW_HAS_TIME, show(e, r.key));
-        } else if (fault != NULL) {
-            if (++e->without_name <= PREVIEW_KEYS_MAX)
-                warnx("%s is not a valid file name: %s", show(e, r.key), fault);
-        } else {
-            e->keys++;
-        }
+        bytes_append_char(&e->is_exported, (char)is_exported);
+        e->keys += is_exported;
     }
 }
 
 /* Returns the size of an earlier name that would be a directory of this one; 0: there is none. */
-static size_t add_name(struct beginnings *b, struct view name)
+static size_t add_name(struct beginnings *b, struct view name, size_t position)
 {
     size_t common = 0;
 
     while (common < name.size && common < b->last.size && name.data[common] == b->last.data[common])
         common++;
-    for (size_t size = 1; size <= common && size < name.size; size++)
-        if (b->is_name[size] && name.data[size] == '/')
-            return size;
-    memset(b->is_name + common + 1, false, b->last.size - common);
-    b->is_name[name.size] = true;
+    memset(b->positions + common + 1, 0, (b->last.size - common) * sizeof *b->positions);
+    b->positions[name.size] = position;
     bytes_reset(&b->last);
     bytes_append(&b->last, name.data, name.size);
+    for (size_t size = 1; size < name.size; size++)
+        if (b->positions[size] != 0 && name.data[size] == '/')
+            return size;
     return 0;
 }
 
+/* Of the keys a and a/b, the first is unusable, so that one key cannot displace a whole directory. */
 static void check_no_file_is_a_directory(struct exporting *e)
 {
-    struct beginnings beginnings = {.last.limit = BYTES_NO_LIMIT};
+    struct beginnings beginnings = {.last.limit = BYTES_NO_LIMIT,
+                                    .positions = xcalloc(COMMAND_KEY_MAX + 1, sizeof(size_t))};
     struct record r;
 
-    listing_rewind(&e->listing);
+    rewind_keys(e);
     while (next_exported(e, &r)) {
-        const size_t size = add_name(&beginnings, name_of(e, &r));
+        const size_t size = add_name(&beginnings, name_of(e, &r), e->position);
 
         if (size == 0)
             continue;
-        warnx("%s would be a file", show(e, view_of(r.key.data, e->prefix.decoded_size + size)));
-        errx(EXIT_REFUSED,
-             "nothing was written: %s needs a directory of that name. Rename one of the keys, or use a longer prefix; "
-             "get -prefix -json saves any keys",
-             show(e, r.key));
+        skip_key(e, beginnings.positions[size]);
+        beginnings.positions[size] = 0;
+        if (!count_unusable(e))
+            continue;
+        char *file = xstrdup(show(e, view_of(r.key.data, e->prefix.decoded_size + size)));
+        warnx("%s would be a file, but %s needs a directory of that name: rename one of the keys", file,
+              show(e, r.key));
+        free(file);
     }
+    free(beginnings.positions);
     bytes_clear(&beginnings.last);
+}
+
+/* When all instances of a service have expired, its prefix is empty. */
+static bool allows_no_keys(const struct arguments *args)
+{
+    return args->follow && (args->force || args->include_ttl);
+}
+
+static void exit_if_unusable(const struct exporting *e)
+{
+    if (e->unusable > 0 && !e->args->force)
+        errx(EXIT_REFUSED,
+             "nothing was written, because %s cannot be used as file name%s: use another prefix, or skip such keys "
+             "with -force",
+             output_keys(e->unusable).text, text_plural(e->unusable));
+    if (e->keys == 0 && !allows_no_keys(e->args))
+        errx(EXIT_UNMET, "nothing was written: all keys are skipped");
 }
 
 static void classify_entries(struct exporting *e)
@@ -139,7 +193,7 @@ static void classify_entries(struct exporting *e)
     struct record r;
 
     e->states = xcalloc(e->directory.count + 1, sizeof *e->states);
-    listing_rewind(&e->listing);
+    rewind_keys(e);
     bool has_key = next_exported(e, &r);
     for (size_t i = 0; i < e->directory.count; i++) {
         const struct view name = view_of_text(e->directory.entries[i].name);
@@ -179,15 +233,17 @@ static void check_directory(struct exporting *e)
 {
     struct record r;
 
-    listing_rewind(&e->listing);
+    rewind_keys(e);
     while (next_exported(e, &r)) {
         const struct view obstacle = directory_find_obstacle(&e->directory, name_of(e, &r));
 
-        if (obstacle.size > 0 && !mark_for_removal(e, obstacle))
-            errx(EXIT_REFUSED,
-                 "nothing was written: %s conflicts with the key %s. Remove it: export does not follow symbolic links, "
-                 "and replaces only files",
-                 directory_format_path(&e->directory, obstacle), show(e, r.key));
+        if (obstacle.size == 0 || mark_for_removal(e, obstacle))
+            continue;
+        skip_key(e, e->position);
+        if (count_unusable(e))
+            warnx("%s conflicts with the key %s. Remove it: export does not follow symbolic links, "
+                  "and replaces only files",
+                  directory_format_path(&e->directory, obstacle), show(e, r.key));
     }
 }
 
@@ -225,7 +281,7 @@ static void write_files(struct exporting *e)
     struct progress progress = {.label = "exporting", .unit = PROGRESS_KEYS};
     struct record r;
 
-    listing_rewind(&e->listing);
+    rewind_keys(e);
     for (uint64_t done = 1; next_exported(e, &r); done++) {
         const struct view alias = directory_find_alias(&e->directory, name_of(e, &r));
 
@@ -261,7 +317,7 @@ static void write_and_prune_files(struct exporting *e)
 {
     struct record r;
 
-    listing_rewind(&e->listing);
+    rewind_keys(e);
     while (next_exported(e, &r))
         manifest_add(&e->manifest, name_of(e, &r), r.value);
     manifest_prepare(&e->manifest);
@@ -282,7 +338,7 @@ static void name_other_files(struct exporting *e)
 
 static void print_result(const struct arguments *args, const struct exporting *e)
 {
-    const uint64_t skipped = e->with_time + e->without_name + e->colliding;
+    const uint64_t skipped = e->with_ttl + e->unusable + e->colliding;
 
     if (args->json) {
         printf("{\"keys\":%" PRIu64 ",\"skipped\":%" PRIu64 ",\"other_files\":%" PRIu64 "}\n", e->keys, skipped,
@@ -304,22 +360,18 @@ static void print_result(const struct arguments *args, const struct exporting *e
 static void export_once(struct ctl *ctl, const struct follow *follow)
 {
     const struct arguments *args = &ctl->args;
-    const bool allows_no_keys = args->follow && args->force;
-    struct exporting e = {
-        .args = args, .follow = follow, .prefix = directory_parse_prefix(args), .shown.limit = BYTES_NO_LIMIT};
+    struct exporting e = {.args = args,
+                          .follow = follow,
+                          .prefix = directory_parse_prefix(args),
+                          .is_exported.limit = BYTES_NO_LIMIT,
+                          .shown.limit = BYTES_NO_LIMIT};
 
     listing_open(&e.listing, ctl, &e.prefix);
-    if (e.listing.lines.content.size == 0 && !allows_no_keys)
+    if (e.listing.lines.content.size == 0 && !allows_no_keys(args))
         listing_exit_without_keys(&e.prefix);
-    count_keys(&e);
-    if (e.without_name > 0 && !args->force)
-        errx(EXIT_REFUSED,
-             "nothing was written, because %s cannot be used as file name%s: use another prefix, or skip such keys "
-             "with -force",
-             output_keys(e.without_name).text, e.without_name == 1 ? "" : "s");
-    if (e.keys == 0 && !allows_no_keys)
-        errx(EXIT_UNMET, "nothing was written: all keys are skipped");
+    select_keys(&e);
     check_no_file_is_a_directory(&e);
+    exit_if_unusable(&e);
 
     if (mkdir(args->operands[0], S_IRWXU) != 0 && errno != EEXIST)
         err(EXIT_LOCAL_ERROR, "%s", args->operands[0]);
@@ -328,6 +380,7 @@ static void export_once(struct ctl *ctl, const struct follow *follow)
         manifest_open(&e.manifest, &e.directory, &e.prefix);
     classify_entries(&e);
     check_directory(&e);
+    exit_if_unusable(&e);
     if (args->prune)
         write_and_prune_files(&e);
     else
@@ -345,6 +398,7 @@ static void export_once(struct ctl *ctl, const struct follow *follow)
     free(e.states);
     directory_close(&e.directory);
     listing_close(&e.listing);
+    bytes_clear(&e.is_exported);
     bytes_clear(&e.shown);
     operand_clear(&e.prefix);
 }
@@ -356,33 +410,12 @@ static void update_files(struct follow *f)
     export_once(f->ctl, f);
 }
 
-static void run_command(char **command)
-{
-    const int status = job_run(command);
-
-    if (status != EXIT_DONE)
-        warnx("%s exited with status %d; it will run again after the next change", command[0], status);
-}
-
 static _Noreturn void export_until_signal(struct ctl *ctl)
 {
     const char *prefix = ctl->args.all ? "" : ctl->args.prefix;
-    struct follow f = {
-        .ctl = ctl, .prefixes = &prefix, .prefix_count = 1, .update = update_files, .signals = job_signals()};
-    struct follow_event event;
-    bool is_command_due = true;
+    struct follow f = {.ctl = ctl, .prefixes = &prefix, .prefix_count = 1, .update = update_files};
 
-    follow_open(&f);
-    while ((event = follow_next(&f)).kind != FOLLOW_SIGNAL) {
-        if (event.kind != FOLLOW_CHILD_EXITED && f.output.size > 0)
-            is_command_due = true;
-        if (event.kind == FOLLOW_UPDATED && is_command_due && ctl->args.command != NULL) {
-            run_command(ctl->args.command);
-            is_command_due = false;
-        }
-    }
-    follow_close(&f);
-    job_exit_by_signal(event.signal.si_signo);
+    reload_until_signal(&f, ctl->args.command);
 }
 
 int run_export(struct ctl *ctl)
@@ -391,6 +424,8 @@ int run_export(struct ctl *ctl)
 
     if (args->prune && !args->follow)
         errx(EXIT_USAGE, "export takes -prune only with -follow");
+    if (args->splay_ms > 0 && !args->follow)
+        errx(EXIT_USAGE, "export takes -splay only with -follow");
     if (!args->follow) {
         export_once(ctl, NULL);
         return EXIT_DONE;

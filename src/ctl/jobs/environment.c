@@ -1,10 +1,9 @@
-/* Variable names, their precedence, and the kernel's limits. Messages never contain a value. */
+/* Unusable keys, precedence, and the kernel's limits. Messages never contain a value. */
 #include "ctl/jobs/environment.h"
 
-#include <ctype.h>
 #include <err.h>
-#include <fnmatch.h>
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,9 +12,9 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "base/text.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
+#include "ctl/jobs/variable_name.h"
 #include "ctl/keys/listing.h"
 #include "ctl/limits.h"
 #include "wire/key.h"
@@ -23,49 +22,16 @@
 #define INHERITED (-1)
 
 struct variable {
-    char *text; /* NAME=VALUE */
-    char *key;  /* encoded; NULL if inherited */
-    int source; /* the index of the prefix, or INHERITED; the highest takes precedence */
+    char *text;  /* NAME=VALUE; empty if the key gives no valid name */
+    char *error; /* why the key is unusable; NULL if it is usable */
+    char *key;   /* encoded; NULL if inherited */
+    int source;  /* the index of the prefix, or INHERITED; the highest takes precedence */
 };
 
 struct variables {
     struct variable *items;
     size_t count, capacity;
 };
-
-/* Permission to write a key must not imply permission to run code on the machines that read it.
- * These patterns select code to load, commands to run, or peers to trust. */
-static const char reserved_names[] =
-    /* the dynamic linker and the C library */
-    "PATH LD_* DYLD_* GLIBC_* MALLOC_* GCONV_PATH GETCONF_DIR LOCPATH NLSPATH TZDIR TMPDIR HOSTALIASES "
-    "LOCALDOMAIN RES_OPTIONS RESOLV_* "
-    /* shells, and the locations of startup files */
-    "BASH* ENV IFS SHELL SHELLOPTS CDPATH FPATH GLOBIGNORE PS[0-4] PROMPT_COMMAND ZDOTDIR HOME XDG_* "
-    "INPUTRC TERMINFO* TERMCAP "
-    /* language runtimes */
-    "PYTHON* PERL* RUBY* GEM_HOME GEM_PATH BUNDLE_GEMFILE NODE_OPTIONS NODE_PATH NODE_REPL_* NPM_CONFIG_* "
-    "BUN_OPTIONS CLASSPATH JAVA_HOME *JAVA_OPTS *JAVA_OPTIONS JAVA_TOOL_OPTIONS JVM_OPTS CATALINA_OPTS "
-    "LUA_* PHPRC PHP_INI_SCAN_DIR TCLLIBPATH R_PROFILE* R_LIBS* ERL_*FLAGS ERL_LIBS ELIXIR_ERL_OPTIONS "
-    "DOTNET_STARTUP_HOOKS DOTNET_ADDITIONAL_DEPS DOTNET_ROOT* CORECLR_* GOFLAGS "
-    /* commands and plugins that other programs run */
-    "EDITOR VISUAL PAGER MANPAGER BROWSER LESSOPEN LESSCLOSE *_ASKPASS GIT_SSH* GIT_CONFIG* GIT_DIR "
-    "GIT_EXEC_PATH GIT_EXTERNAL_DIFF GIT_EDITOR GIT_PAGER GIT_PROXY_COMMAND GIT_TEMPLATE_DIR TAR_OPTIONS "
-    "MAKEFLAGS RSYNC_RSH KUBECONFIG GTK_MODULES GTK_PATH GIO_*MODULE* QT_*PLUGIN_PATH SASL_PATH KRB5_CONFIG "
-    /* TLS and proxies */
-    "OPENSSL_* SSL_CERT_FILE SSL_CERT_DIR SSLKEYLOGFILE CURL_CA_BUNDLE CURL_HOME REQUESTS_CA_BUNDLE "
-    "NODE_EXTRA_CA_CERTS NODE_TLS_REJECT_UNAUTHORIZED GIT_SSL_* HTTP_PROXY HTTPS_PROXY ALL_PROXY RAFTCTL_*";
-
-static bool is_reserved(const char *name)
-{
-    for (struct view rest = view_of_text(reserved_names); rest.size > 0;) {
-        char pattern[sizeof reserved_names];
-
-        CHECK(text_copy(pattern, sizeof pattern, text_cut(&rest, ' ')) == 0);
-        if (fnmatch(pattern, name, 0) == 0)
-            return true;
-    }
-    return false;
-}
 
 /* ---- one key ---- */
 
@@ -75,24 +41,30 @@ static char *take_text(struct bytes *b)
     return (char *)bytes_move(b).data;
 }
 
-/* `path` is the part of the key after the prefix. */
-static void make_name(char name[COMMAND_KEY_MAX + 1], struct view path, const char *key)
+/* Only the first reason is kept. */
+__attribute__((format(printf, 2, 3))) static void reject(struct variable *v, const char *format, ...)
 {
-    if (view_starts_with(path, view_of_text("/")))
-        errx(EXIT_REFUSED, "%s is not a valid variable name: add the trailing slash to the prefix", key);
-    if (path.size == 0 || !isalpha(path.data[0]))
-        errx(EXIT_REFUSED, "%s is not a valid variable name: a letter must follow the prefix", key);
-    for (size_t i = 0; i < path.size; i++) {
-        const uint8_t c = path.data[i];
-        const bool is_separator = c == '/' || c == '-' || c == '.' || c == '_';
+    va_list arguments;
 
-        if (!is_separator && !isalnum(c))
-            errx(EXIT_REFUSED, "%s is not a valid variable name: use only ASCII letters, digits and / - . _", key);
-        name[i] = (char)(is_separator ? '_' : toupper(c));
+    if (v->error != NULL)
+        return;
+    va_start(arguments, format);
+    const int length = vasprintf(&v->error, format, arguments);
+    va_end(arguments);
+    CHECK(length >= 0);
+}
+
+static bool is_permitted(const char *name, const struct arguments *args)
+{
+    for (const char **typed = args->allowed_names; *typed != NULL; typed++) {
+        char *allowed = variable_name_new(view_of_text(*typed));
+        const bool is_equal = strcmp(allowed, name) == 0;
+
+        free(allowed);
+        if (is_equal)
+            return true;
     }
-    name[path.size] = '\0';
-    if (is_reserved(name))
-        errx(EXIT_REFUSED, "%s would set %s, which controls what programs run or trust: rename the key", key, name);
+    return !variable_name_is_reserved(name);
 }
 
 static struct variable *add_variable(struct variables *all, int source)
@@ -116,33 +88,49 @@ static struct view without_newline(struct view value)
     return value;
 }
 
-static void set_from_key(struct variable *v, const struct record *r, size_t prefix_size)
+static void set_from_key(struct variable *v, const struct record *r, size_t prefix_size, const struct arguments *args)
 {
     struct bytes text = {.limit = BYTES_NO_LIMIT};
+    const struct view path = view_of(r->key.data + prefix_size, r->key.size - prefix_size);
     const struct view value = without_newline(r->value);
-    char name[COMMAND_KEY_MAX + 1];
+    const char *name_error = variable_name_error(path);
 
     key_encode(&text, r->key);
     v->key = take_text(&text);
-    make_name(name, view_of(r->key.data + prefix_size, r->key.size - prefix_size), v->key);
+    if (name_error != NULL) {
+        reject(v, "%s is not a valid variable name: %s", v->key, name_error);
+        v->text = xstrdup("");
+        return;
+    }
+    char *name = variable_name_new(path);
+    if (!is_permitted(name, args))
+        reject(v, "%s would set %s, which controls what programs run or trust: rename the key, or add -allow %s",
+               v->key, name, name);
     if (value.size > 0 && memchr(value.data, '\0', value.size) != NULL)
-        errx(EXIT_REFUSED, "the value of %s contains a NUL byte, which a variable cannot hold: use export", v->key);
+        reject(v, "the value of %s contains a NUL byte, which a variable cannot hold: use export", v->key);
     if (strlen(name) + sizeof "=" + value.size > RUN_VARIABLE_MAX_BYTES)
-        errx(EXIT_REFUSED, "%s exceeds the kernel's limit of %d KiB for a variable: use export", v->key,
-             RUN_VARIABLE_MAX_BYTES >> 10);
+        reject(v, "%s exceeds the kernel's limit of %d KiB for a variable: use export", v->key,
+               RUN_VARIABLE_MAX_BYTES >> 10);
     bytes_printf(&text, "%s=", name);
-    bytes_append(&text, value.data, value.size);
+    if (v->error == NULL)
+        bytes_append(&text, value.data, value.size);
     v->text = take_text(&text);
+    free(name);
 }
 
 /* ---- all keys ---- */
 
+static void clear_variable(struct variable *v)
+{
+    free(v->text);
+    free(v->error);
+    free(v->key);
+}
+
 static void clear_variables(struct variables *all)
 {
-    for (size_t i = 0; i < all->count; i++) {
-        free(all->items[i].text);
-        free(all->items[i].key);
-    }
+    for (size_t i = 0; i < all->count; i++)
+        clear_variable(&all->items[i]);
     free(all->items);
     *all = (struct variables){0};
 }
@@ -154,12 +142,16 @@ static enum outcome add_prefix(struct variables *all, struct ctl *ctl, int sourc
     const enum outcome outcome = listing_open_at(&listing, ctl, &prefix, at);
 
     if (outcome == OUTCOME_DONE) {
+        const size_t count_before = all->count;
+        const bool may_be_empty = ctl->args.is_prefix_optional[source] || ctl->args.force;
         struct record r;
 
-        if (listing.lines.content.size == 0 && !ctl->args.force)
-            errx(EXIT_UNMET, "no key begins with %s: check the prefix, or allow this with -force", prefix.encoded);
         while (listing_next(&listing, &r))
-            set_from_key(add_variable(all, source), &r, prefix.decoded_size);
+            if (!listing_is_directory_marker(&r))
+                set_from_key(add_variable(all, source), &r, prefix.decoded_size, &ctl->args);
+        if (all->count == count_before && !may_be_empty)
+            errx(EXIT_UNMET, "no key begins with %s: check the prefix, or allow this with -optional-prefix",
+                 prefix.encoded);
         listing_close(&listing);
     }
     operand_clear(&prefix);
@@ -200,23 +192,52 @@ static int compare_variables(const void *first, const void *second)
     return order != 0 ? order : a->source - b->source;
 }
 
+/* This function and the next two need the variables in the order of compare_variables. */
+static void reject_duplicates(struct variables *all)
+{
+    for (size_t i = 1; i < all->count; i++) {
+        struct variable *pair = &all->items[i - 1];
+
+        if (pair[0].source == INHERITED || compare_variables(&pair[0], &pair[1]) != 0)
+            continue;
+        for (int own = 0; own < 2; own++)
+            reject(&pair[own], "%s and %s would both set %.*s: rename one of the keys", pair[own].key,
+                   pair[1 - own].key, (int)name_of(pair).size, pair->text);
+    }
+}
+
+/* Reports and removes the unusable keys, and returns their number. */
+static size_t remove_unusable(struct variables *all)
+{
+    size_t kept = 0, removed = 0;
+
+    for (size_t i = 0; i < all->count; i++) {
+        struct variable *v = &all->items[i];
+
+        if (v->error == NULL) {
+            all->items[kept++] = *v;
+            continue;
+        }
+        if (++removed <= UNUSABLE_KEYS_SHOWN_MAX)
+            warnx("%s", v->error);
+        clear_variable(v);
+    }
+    all->count = kept;
+    return removed;
+}
+
 /* Returns the number of variables that it has appended. */
-static size_t merge(struct variables *all, struct bytes *out)
+static size_t merge(const struct variables *all, struct bytes *out)
 {
     size_t count = 0;
 
-    if (all->count > 0)
-        qsort(all->items, all->count, sizeof *all->items, compare_variables);
     for (size_t i = 0; i < all->count; i++) {
-        const struct variable *v = &all->items[i], *next = v + 1;
-        const bool is_shadowed = i + 1 < all->count && view_equal(name_of(v), name_of(next));
+        const struct variable *v = &all->items[i];
+        const bool is_shadowed = i + 1 < all->count && view_equal(name_of(v), name_of(v + 1));
 
         if (!is_shadowed) {
             bytes_append(out, v->text, strlen(v->text) + 1);
             count++;
-        } else if (v->source == next->source && v->source != INHERITED) {
-            errx(EXIT_REFUSED, "%s and %s would both set %.*s: rename one of the keys", v->key, next->key,
-                 (int)name_of(v).size, v->text);
         }
     }
     return count;
@@ -243,6 +264,14 @@ struct bytes environment_read(struct ctl *ctl)
     read_prefixes(&all, ctl);
     for (char **inherited = environ; *inherited != NULL; inherited++)
         add_variable(&all, INHERITED)->text = xstrdup(*inherited);
+    if (all.count > 0)
+        qsort(all.items, all.count, sizeof *all.items, compare_variables);
+    reject_duplicates(&all);
+    const size_t unusable = remove_unusable(&all);
+    if (unusable > 0 && !ctl->args.force)
+        errx(EXIT_REFUSED, "%s cannot be used; -force skips such keys", output_keys(unusable).text);
+    if (unusable > 0)
+        warnx("skipping %s because of -force", output_keys(unusable).text);
     const size_t count = merge(&all, &environment);
     clear_variables(&all);
     check_size(environment.size + count * sizeof(char *), ctl->args.command);

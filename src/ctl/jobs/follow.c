@@ -26,7 +26,6 @@
 
 /* Pending instances merge into one. Its value is the index of the watcher's server. */
 #define WAKE_SIGNAL SIGURG
-#define NEVER       UINT64_MAX
 
 /* ---- child processes ---- */
 
@@ -56,11 +55,15 @@ static void stop_child(pid_t child)
     waitpid(child, NULL, 0);
 }
 
+void follow_update_at(struct follow *f, uint64_t due_ms)
+{
+    f->due_ms = MIN(f->due_ms, due_ms);
+}
+
+/* Retries are splayed too, because an outage ends at the same instant for all machines. */
 static void schedule(struct follow *f, uint64_t delay_ms)
 {
-    const uint64_t due_ms = clock_now_ms() + delay_ms;
-
-    f->due_ms = MIN(f->due_ms, due_ms);
+    follow_update_at(f, clock_now_ms() + delay_ms + f->splay_ms);
 }
 
 /* ---- watchers ---- */
@@ -144,7 +147,8 @@ static void start_update(struct follow *f)
 {
     /* Otherwise every update after a token rotation would begin with a rejected request. */
     (void)client_reread_credentials(&f->ctl->client.options);
-    f->due_ms = NEVER;
+    f->due_ms = JOB_NO_DEADLINE;
+    f->splay_ms = clock_random() % (f->ctl->args.splay_ms + 1);
     const pid_t child = fork_child();
     if (child == 0) {
         dup2(f->messages_fd, STDERR_FILENO);
@@ -243,42 +247,41 @@ void follow_open(struct follow *f)
     sigprocmask(SIG_BLOCK, &f->signals, NULL);
 }
 
-/* Returns -1 if an update is due first. */
-static int await_signal(const struct follow *f, siginfo_t *info)
+/* Handles the signals of this module. Returns true if the signal is for the caller instead. */
+static bool filter_signal(struct follow *f, const siginfo_t *signal)
 {
-    if (f->updater != 0 || f->due_ms == NEVER)
-        return sigwaitinfo(&f->signals, info);
-    const uint64_t now_ms = clock_now_ms();
-    const struct timespec limit = clock_timespec((MAX(f->due_ms, now_ms) - now_ms) * 1000);
-    return sigtimedwait(&f->signals, info, &limit);
+    struct client *client = &f->ctl->client;
+
+    if (signal->si_signo != WAKE_SIGNAL)
+        return signal->si_signo != SIGCHLD;
+    client->current = (unsigned)signal->si_value.sival_int % client->options.server_count;
+    schedule(f, FOLLOW_BATCH_MS);
+    return false;
 }
 
 struct follow_event follow_next(struct follow *f)
 {
-    struct client *client = &f->ctl->client;
+    uint64_t deadline_ms = 0;
 
     for (;;) {
         siginfo_t info;
         int status = 0;
-        const pid_t child = waitpid(-1, &status, WNOHANG);
 
-        if (child > 0) {
+        while (job_await_signal(&f->signals, &info, deadline_ms) > 0) {
+            if (filter_signal(f, &info))
+                return (struct follow_event){.kind = FOLLOW_SIGNAL, .signal = info};
+            deadline_ms = 0;
+        }
+        for (pid_t child = 0; (child = waitpid(-1, &status, WNOHANG)) > 0;) {
             if (child == f->updater)
                 return finish_update(f, job_exit_status(status));
-            if (forget_watcher(f, child))
-                continue;
-            return (struct follow_event){
-                .kind = FOLLOW_CHILD_EXITED, .child = child, .exit_status = job_exit_status(status)};
-        }
-        const int caught = await_signal(f, &info);
-        if (caught == WAKE_SIGNAL) {
-            client->current = (unsigned)info.si_value.sival_int % client->options.server_count;
-            schedule(f, FOLLOW_BATCH_MS);
-        } else if (caught > 0 && caught != SIGCHLD) {
-            return (struct follow_event){.kind = FOLLOW_SIGNAL, .signal = info};
+            if (!forget_watcher(f, child))
+                return (struct follow_event){
+                    .kind = FOLLOW_CHILD_EXITED, .child = child, .exit_status = job_exit_status(status)};
         }
         if (f->updater == 0 && clock_now_ms() >= f->due_ms)
             start_update(f);
+        deadline_ms = f->updater == 0 ? f->due_ms : JOB_NO_DEADLINE;
     }
 }
 

@@ -35,8 +35,11 @@ struct follow {
     int output_fd, messages_fd;
     struct bytes messages; /* standard error of the last update */
     int last_status;
-    uint64_t due_ms; /* when the next update starts; UINT64_MAX if none is needed */
+    uint64_t due_ms; /* when the next update starts; JOB_NO_DEADLINE if none is needed */
     uint64_t retry_ms;
+    /* The random delay of the next update (-splay). It is drawn once for each update: with a draw
+     * for each change, the shortest would win, and a burst of changes would defeat the splay. */
+    uint64_t splay_ms;
 };
 
 struct follow_event {
@@ -49,8 +52,11 @@ struct follow_event {
 };
 
 void follow_open(struct follow *f);
-/* Waits for an event. After FOLLOW_UPDATED or FOLLOW_FAILED, no update runs until the next call. */
+/* Waits for an event. After FOLLOW_UPDATED or FOLLOW_FAILED, no update runs until the next call.
+ * Pending signals are reported before the exit of a child, to which they may still apply. */
 struct follow_event follow_next(struct follow *f);
+/* Requests an update no later than `due_ms`. The next update cancels the request. */
+void follow_update_at(struct follow *f, uint64_t due_ms);
 /* Sends data from an update's child process to the parent, which finds it in f->output. Call it
  * from the `update` callback. */
 void follow_output(const struct follow *f, struct view data);

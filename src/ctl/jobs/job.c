@@ -8,10 +8,12 @@
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/jobs/process_tree.h"
 #include "ctl/limits.h"
@@ -79,19 +81,6 @@ pid_t job_start(char **command, char **variables, enum job_session session)
     return job;
 }
 
-bool job_stop(pid_t job, int signal, uint64_t grace_ms)
-{
-    struct process_tree family;
-
-    process_tree_init(&family, job);
-    process_tree_signal(&family, signal);
-    const bool has_ended = process_tree_await_end(&family, grace_ms);
-    if (!has_ended)
-        process_tree_kill(&family);
-    process_tree_clear(&family);
-    return has_ended;
-}
-
 int job_exit_status(int wait_status)
 {
     return WIFEXITED(wait_status) ? WEXITSTATUS(wait_status) : EXIT_SIGNAL_BASE + WTERMSIG(wait_status);
@@ -113,21 +102,54 @@ sigset_t job_signals(void)
     return signals;
 }
 
-int job_run(char **command)
+int job_await_signal(const sigset_t *signals, siginfo_t *info, uint64_t deadline_ms)
+{
+    for (;;) {
+        const uint64_t now_ms = clock_now_ms();
+        const struct timespec limit = clock_timespec((MAX(deadline_ms, now_ms) - now_ms) * 1000);
+        const int caught = sigtimedwait(signals, info, deadline_ms == JOB_NO_DEADLINE ? NULL : &limit);
+
+        if (caught > 0 || errno != EINTR) /* Linux interrupts the wait after Ctrl-Z and SIGCONT */
+            return caught;
+    }
+}
+
+bool job_signal_reached_group(const siginfo_t *signal)
+{
+    if (signal->si_signo == SIGHUP && getsid(0) == getpid()) /* only a session leader gets this */
+        return false;
+    return signal->si_code == SI_KERNEL && signal->si_signo != SIGALRM;
+}
+
+static void interrupt(pid_t job, const siginfo_t *signal)
+{
+    struct process_tree tree;
+
+    process_tree_init(&tree, job);
+    if (job_signal_reached_group(signal))
+        process_tree_signal_other_groups(&tree, signal->si_signo);
+    else
+        process_tree_signal(&tree, signal->si_signo);
+    if (!process_tree_await_end(&tree, WATCH_GRACE_MS))
+        process_tree_kill(&tree);
+    process_tree_clear(&tree);
+}
+
+int job_await(pid_t job, uint64_t deadline_ms)
 {
     const sigset_t signals = job_signals();
-    const pid_t job = job_start(command, environ, JOB_IN_OUR_SESSION);
     int status = 0;
 
-    if (job == JOB_NOT_STARTED)
-        exit(EXIT_NO_COMMAND);
     while (waitpid(job, &status, WNOHANG) == 0) {
-        const int caught = sigwaitinfo(&signals, NULL);
+        siginfo_t info;
 
+        if (clock_now_ms() >= deadline_ms)
+            return JOB_STILL_RUNNING;
+        const int caught = job_await_signal(&signals, &info, deadline_ms);
         if (caught > 0 && caught != SIGCHLD) {
-            (void)job_stop(job, caught, WATCH_GRACE_MS);
+            interrupt(job, &info);
             raise(caught);
-            return EXIT_DONE;
+            return JOB_INTERRUPTED;
         }
     }
     return job_exit_status(status);

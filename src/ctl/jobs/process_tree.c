@@ -165,18 +165,29 @@ static void look(struct process_tree *f)
     f->processes = found;
 }
 
+static void signal_outside_group(const struct process_tree *f, pid_t group, int signal)
+{
+    for (size_t i = 0; i < count_of(&f->processes); i++) {
+        const struct process *p = process_at(&f->processes, i);
+
+        if (p->group != group)
+            kill(p->id, signal);
+    }
+}
+
 /* If the job leads a group, that gets the signal as a whole, which no fork escapes and which needs
  * no /proc. The look comes first, because a parent that has ended names no children. */
 void process_tree_signal(struct process_tree *f, int signal)
 {
     look(f);
     kill(-f->job, signal);
-    for (size_t i = 0; i < count_of(&f->processes); i++) {
-        const struct process *p = process_at(&f->processes, i);
+    signal_outside_group(f, f->job, signal);
+}
 
-        if (p->group != f->job)
-            kill(p->id, signal);
-    }
+void process_tree_signal_other_groups(struct process_tree *f, int signal)
+{
+    look(f);
+    signal_outside_group(f, getpgrp(), signal);
 }
 
 static bool had_ended_at_last_poll(const struct process_tree *f)
@@ -214,4 +225,42 @@ bool process_tree_await_end(struct process_tree *f, uint64_t limit_ms)
 bool process_tree_kill(struct process_tree *f)
 {
     return signal_until_end(f, SIGKILL, PROCESS_TREE_KILL_LIMIT_MS);
+}
+
+/* ---- the children of a subreaper ---- */
+
+/* Replaces *children with the current children, and signals those that were not in the list. A
+ * child that has just exited is still listed, because the scan may have missed its orphans. */
+static void signal_new_children(struct bytes *children, int signal)
+{
+    struct bytes all = {.limit = BYTES_NO_LIMIT}, current = {.limit = BYTES_NO_LIMIT};
+
+    list_all(&all);
+    for (size_t i = 0; i < count_of(&all); i++) {
+        const struct process *p = process_at(&all, i);
+
+        if (p->parent != getpid())
+            continue;
+        if (find(children, p->id) != NULL || kill(p->id, signal) == 0)
+            bytes_append(&current, p, sizeof *p);
+        waitpid(p->id, NULL, WNOHANG);
+    }
+    bytes_clear(&all);
+    bytes_clear(children);
+    *children = current;
+}
+
+bool process_tree_reap_children(int signal, uint64_t limit_ms)
+{
+    const uint64_t until_ms = clock_now_ms() + limit_ms;
+    struct bytes children = {.limit = BYTES_NO_LIMIT};
+
+    signal_new_children(&children, signal);
+    while (children.size > 0 && clock_now_ms() < until_ms) {
+        usleep(PROCESS_TREE_POLL_US);
+        signal_new_children(&children, signal);
+    }
+    const bool have_exited = children.size == 0;
+    bytes_clear(&children);
+    return have_exited;
 }

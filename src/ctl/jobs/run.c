@@ -1,25 +1,34 @@
-/* The subcommand run. The program replaces raftctl, or with -restart runs as its child. */
+/* The subcommand run. The program replaces raftctl, or with -restart runs under a reaper. */
 #include <err.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "ctl/args/operand.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/jobs/environment.h"
 #include "ctl/jobs/follow.h"
 #include "ctl/jobs/job.h"
+#include "ctl/jobs/reaper.h"
+#include "ctl/jobs/variable_name.h"
 #include "ctl/limits.h"
 
-#define STILL_RUNNING (-1) /* in place of an exit status */
+enum program_state {
+    PROGRAM_NOT_STARTED,
+    PROGRAM_RUNNING,
+    PROGRAM_RESTARTING, /* it has been told to exit, and will then be started again */
+    PROGRAM_STOPPING    /* the user has told it to exit, and a restart must not undo that */
+};
 
 struct program {
     char **command;
-    struct bytes environment;
-    pid_t job;
-    bool is_stopping; /* a restart must not undo the user's request to stop */
+    enum program_state state;
+    pid_t reaper;
+    struct bytes environment; /* of the running program; during a restart, of its successor */
+    /* After Ctrl-C, the program may be exiting. If it still runs at this time, it has survived. */
+    uint64_t survives_at_ms;
 };
 
 static int execute(struct ctl *ctl)
@@ -42,86 +51,96 @@ static void send_environment(struct follow *f)
     bytes_clear(&environment);
 }
 
-static bool is_stop_pending(void)
+/* This function and the event handlers below return raftctl's exit status, or JOB_STILL_RUNNING. */
+static int start(struct program *p)
 {
-    sigset_t pending;
+    char **variables = environment_split(&p->environment);
 
-    sigpending(&pending);
-    return sigismember(&pending, SIGTERM) || sigismember(&pending, SIGINT);
+    p->reaper = reaper_start(p->command, variables);
+    p->state = PROGRAM_RUNNING;
+    free(variables);
+    return p->reaper == JOB_NOT_STARTED ? EXIT_NO_COMMAND : JOB_STILL_RUNNING;
 }
 
-/* Returns the program's exit status. */
-static int stop(const struct program *p)
+static int handle_update(struct program *p, struct follow *f)
 {
-    int status = 0;
-
-    if (!job_stop(p->job, SIGTERM, RUN_GRACE_MS))
-        warnx("%s was killed, because it did not exit within %d seconds", p->command[0], RUN_GRACE_MS / 1000);
-    waitpid(p->job, &status, 0);
-    return job_exit_status(status);
-}
-
-static int use_environment(struct program *p, struct bytes *environment)
-{
-    if (p->job != JOB_NOT_STARTED) {
-        if (p->is_stopping || view_equal(bytes_view(environment), bytes_view(&p->environment)))
-            return STILL_RUNNING;
-        warnx("restarting %s, because its variables have changed", p->command[0]);
-        const int status = stop(p);
-        if (is_stop_pending())
-            return status;
+    if (p->state != PROGRAM_NOT_STARTED && view_equal(bytes_view(&f->output), bytes_view(&p->environment)))
+        return JOB_STILL_RUNNING;
+    if (p->state == PROGRAM_RUNNING && clock_now_ms() < p->survives_at_ms) {
+        warnx("the variables have changed after Ctrl-C; %s will be restarted unless it exits", p->command[0]);
+        follow_update_at(f, p->survives_at_ms);
+        return JOB_STILL_RUNNING;
     }
     bytes_clear(&p->environment);
-    p->environment = bytes_move(environment);
-    char **variables = environment_split(&p->environment);
-    p->job = job_start(p->command, variables, JOB_IN_OUR_SESSION);
-    free(variables);
-    return p->job == JOB_NOT_STARTED ? EXIT_NO_COMMAND : STILL_RUNNING;
+    p->environment = bytes_move(&f->output);
+    switch (p->state) {
+    case PROGRAM_NOT_STARTED:
+        return start(p);
+    case PROGRAM_RUNNING:
+        warnx("restarting %s, because its variables have changed", p->command[0]);
+        reaper_stop(p->reaper);
+        p->state = PROGRAM_RESTARTING;
+        break;
+    case PROGRAM_RESTARTING:
+        break;
+    case PROGRAM_STOPPING:
+        warnx("the variables have changed, but %s is not restarted, because it was told to stop", p->command[0]);
+        break;
+    }
+    return JOB_STILL_RUNNING;
 }
 
-/* A terminal signals the whole process group, but reports a hangup only to the session leader. */
-static bool has_received(const struct program *p, const siginfo_t *signal)
+static bool asks_to_stop(const struct program *p, const siginfo_t *signal)
 {
-    if (signal->si_signo == SIGHUP && getsid(0) == getpid())
-        return false;
-    return signal->si_code == SI_KERNEL && getpgid(p->job) == getpgrp();
+    const int number = signal->si_signo;
+
+    if (signal->si_code != SI_KERNEL)
+        return number == SIGTERM || number == SIGINT;
+    /* A running program decides for itself what the terminal's signals mean. */
+    return p->state == PROGRAM_RESTARTING && (number == SIGINT || number == SIGQUIT || number == SIGHUP);
 }
 
-static int forward(struct program *p, const siginfo_t *signal)
+static int handle_signal(struct program *p, const siginfo_t *signal)
 {
-    if (p->job == JOB_NOT_STARTED)
-        return signal->si_signo == SIGWINCH ? STILL_RUNNING : EXIT_SIGNAL_BASE + signal->si_signo;
-    if (signal->si_signo == SIGTERM || signal->si_signo == SIGINT)
-        p->is_stopping = true;
-    if (!has_received(p, signal))
-        kill(p->job, signal->si_signo);
-    return STILL_RUNNING;
+    if (p->state == PROGRAM_NOT_STARTED)
+        return signal->si_signo == SIGWINCH ? JOB_STILL_RUNNING : EXIT_SIGNAL_BASE + signal->si_signo;
+    if (asks_to_stop(p, signal))
+        p->state = PROGRAM_STOPPING;
+    else if (signal->si_signo == SIGINT)
+        p->survives_at_ms = clock_now_ms() + RUN_GRACE_MS;
+    reaper_forward(p->reaper, signal);
+    return JOB_STILL_RUNNING;
+}
+
+static int handle_exit(struct program *p, int status)
+{
+    return p->state == PROGRAM_RESTARTING ? start(p) : status;
 }
 
 static int supervise(struct ctl *ctl)
 {
-    struct program p = {.command = ctl->args.command, .job = JOB_NOT_STARTED};
+    struct program p = {.command = ctl->args.command};
     struct follow f = {.ctl = ctl,
                        .prefixes = ctl->args.prefixes,
                        .prefix_count = ctl->args.prefix_count,
                        .update = send_environment,
                        .signals = job_signals()};
-    int status = STILL_RUNNING;
+    int status = JOB_STILL_RUNNING;
 
     sigaddset(&f.signals, SIGUSR1);
     sigaddset(&f.signals, SIGUSR2);
     sigaddset(&f.signals, SIGALRM);
     sigaddset(&f.signals, SIGWINCH);
     follow_open(&f);
-    while (status == STILL_RUNNING) {
+    while (status == JOB_STILL_RUNNING) {
         const struct follow_event event = follow_next(&f);
 
         if (event.kind == FOLLOW_UPDATED)
-            status = use_environment(&p, &f.output);
+            status = handle_update(&p, &f);
         else if (event.kind == FOLLOW_SIGNAL)
-            status = forward(&p, &event.signal);
-        else if (event.kind == FOLLOW_CHILD_EXITED && event.child == p.job)
-            status = event.exit_status;
+            status = handle_signal(&p, &event.signal);
+        else if (event.kind == FOLLOW_CHILD_EXITED && event.child == p.reaper)
+            status = handle_exit(&p, event.exit_status);
     }
     follow_close(&f);
     bytes_clear(&p.environment);
@@ -147,6 +166,11 @@ int run_program(struct ctl *ctl)
 {
     if (ctl->args.prefix_count == 0)
         errx(EXIT_USAGE, "run: missing -prefix");
+    if (ctl->args.splay_ms > 0 && !ctl->args.restart)
+        errx(EXIT_USAGE, "run takes -splay only with -restart");
+    for (const char **name = ctl->args.allowed_names; *name != NULL; name++)
+        if (variable_name_error(view_of_text(*name)) != NULL)
+            errx(EXIT_USAGE, "-allow takes the name of one variable, such as JAVA_OPTS; repeat it for each name");
     for (int i = 0; i < ctl->args.prefix_count; i++)
         check_prefix(&ctl->args, ctl->args.prefixes[i]);
     return ctl->args.restart ? supervise(ctl) : execute(ctl);

@@ -40,7 +40,10 @@ static void run_command(char **command, const json_t *change)
     setenv("RAFTD_EVENT", event_of(change), 1);
     sigprocmask(SIG_BLOCK, &signals, NULL);
     job_set_key(field_text(change, "key"), (uint64_t)field_number(change, "etag"));
-    (void)job_run(command);
+    const pid_t job = job_start(command, environ, JOB_IN_OUR_SESSION);
+    if (job == JOB_NOT_STARTED)
+        exit(EXIT_NO_COMMAND);
+    (void)job_await(job, JOB_NO_DEADLINE);
     sigprocmask(SIG_UNBLOCK, &signals, NULL);
 }
 

@@ -67,6 +67,11 @@ void listing_close(struct listing *l)
     spool_close(&l->lines);
 }
 
+bool listing_is_directory_marker(const struct record *r)
+{
+    return r->value.size == 0 && r->key.size > 0 && r->key.data[r->key.size - 1] == '/';
+}
+
 void listing_print_pair(const struct record *pair)
 {
     struct bytes key = {.limit = BYTES_NO_LIMIT};

@@ -27,6 +27,9 @@ bool listing_next(struct listing *l, struct record *out);
 void listing_rewind(struct listing *l);
 void listing_close(struct listing *l);
 
+/* Returns whether the key ends with a slash and has an empty value. Consul's UI creates such a key
+ * for each directory. */
+bool listing_is_directory_marker(const struct record *r);
 /* Prints a line with the percent-encoded key, and the whole value in quotes. */
 void listing_print_pair(const struct record *pair);
 /* Reports that no key has the prefix, and exits with EXIT_UNMET. */

@@ -149,8 +149,13 @@ gives 0 'skip odd/directory/: it ends with a slash.*Nothing to change: 1 unchang
     apply -prefix odd/ jail/odd -prune -yes
 
 for key in a a-between a/b; do ctl put "both/$key" 1; done
-gives 2 'both/a would be a file.*both/a/b needs a directory' export -prefix both/ both -force
+gives 2 'both/a would be a file.*both/a/b needs a directory' export -prefix both/ both
 check "nothing is written" test ! -e both
+for key in a a/b a/b/c a/d e e/f g//h; do ctl put "nested/$key" 1; done
+for key in '' a/ empty/; do ctl put "nested/$key" ''; done # as in Consul
+gives 2 'not a valid.*/a would.*/a/b would.*/e would.*4 keys cannot' export -prefix nested/ nested
+gives 0 'Exported 3 keys, and skipped 4' export -prefix nested/ nested -force
+equals "-force keeps the directories" "a/b/c a/d e/f" "$(find nested -type f -printf '%P\n' | sort | paste -sd " ")"
 ctl del both/a
 mkdir both outside
 ln -s ../outside both/a
@@ -159,6 +164,8 @@ rm both/a
 ln -s ../outside/file both/a-between
 gives 2 'both/a-between conflicts with' export -prefix both/ both
 equals "no link is followed" "outside both both/a-between" "$(find outside both | paste -sd " ")"
+gives 0 'conflicts with.*Exported 1 key, and skipped 1' export -prefix both/ both -force
+check "nor with -force" test -L both/a-between -a ! -e outside/file -a -f both/a/b
 gives 1 'no key begins with none/' export -prefix none/ none
 gives 0 'Exported 11 keys' export -prefix app/ past -at "$before"
 check "-at exports the past" cmp past/db/main.conf <(printf 'host = a\nport = 1\n')

@@ -8,6 +8,9 @@ use_memory
 exec </dev/null
 start_named
 
+ctl put hung/key 1
+in_background hung export -prefix hung/ hung-files -follow -- sh -c 'mkdir hangs 2>/dev/null && exec sleep 600; awk 1 hung-files/key'
+
 publish() { # VERSION
     echo "$1" >source/version
     ctl apply -prefix app/ source -prune -yes >>raftctl.log
@@ -88,6 +91,23 @@ publish 6
 eventually "a deletion then runs no command" 5 holds reloads '5 6'
 unfollow
 
+# ---- keys with a TTL ----
+
+in_background out export -prefix web/ web -follow -prune -include-ttl -- sh -c 'echo "[$(ls web)]" >>instances'
+eventually "a service may have no instances" 5 holds instances '[]'
+ctl put web/a 10.0.0.1 -ttl 1h
+eventually "an instance appears" 5 holds instances '[] [a]'
+ctl put web/a 10.0.0.1 -ttl 1s
+eventually "its renewal runs no command, and its expiry removes the file" 10 holds instances '[] [a] []'
+unfollow
+
+# ---- a command that hangs ----
+
+eventually "a hung command is reported" 15 grep -q 'still running after 10 seconds' hung.log
+ctl put hung/key 2
+kill -TERM "$(grep -m 1 -oP 'process \K[0-9]+' hung.log)"
+eventually "the export continues when that process is killed" 5 grep -qx 2 hung
+
 if may_mount; then
     small_disk "$dir/small" 1
     echo old >source/zone
@@ -106,4 +126,24 @@ if may_mount; then
 else
     skip_part "a full disk needs a mount"
 fi
+
+# ---- a command that fails ----
+
+echo 'echo >>attempts; test -e healthy' >reload
+chmod +x reload
+has_attempts() {
+    [ "$(wc -l <attempts)" -ge "$1" ]
+}
+: >attempts
+in_background out export -prefix hung/ retried -follow -timeout "$((slow / 2))" -- ./reload
+eventually "a failed command is retried without a change" 10 has_attempts 3
+equals "and reported once" 1 "$(grep -c 'status 1;' out.log)"
+mv reload away
+ctl put hung/key 3
+reports 'status 127'
+for n in 1 2 3; do kill9 $n; done
+touch healthy
+mv away reload
+eventually "it is also retried during an outage" 20 grep -q 'has succeeded' out.log
+unfollow
 finish

@@ -64,6 +64,8 @@ for kept in -c -ti -to; do # abbreviations of release 0.2.0
     gives 0 sha256: token a $kept 5
 done
 gives 64 'token does not take -revision' token a -re 5 # and one of 0.3.0
+gives 64 'token does not take -in-parts' token a -in # and of 0.5.0
+gives 64 'did you mean -json' get a -format json
 gives 64 'get does not take -to' get a -to 10m
 while IFS='|' read -r typed error; do
     # shellcheck disable=SC2086 # a list of words
@@ -86,7 +88,7 @@ END
 prepare() {
     case $1 in
     *' del -prefix '*) ctl put cache/a 1 ;;
-    *' undo 4711') ctl put app/color red ;;
+    *' undo 4711') ctl put app/colour red ;;
     *' members add '*) start 4 -name kv4 && eventually "a fourth server runs" 10 ready 4 ;;
     *' members replace '*) start 5 -name kv5 && eventually "a fifth server runs" 10 ready 5 ;;
     *' members remove '*) eventually "the replaced member ends" 20 ended 4 ;;

@@ -30,19 +30,43 @@ done
 gives 0 '^db1$' run -prefix app/ -prefix none/ -force -- printenv DB_HOST
 gives 64 'did you mean -prefix pro/' run -prefix app/ -prefix pro -- true
 gives 0 '^db2$' run -prefix prod/db_ -- printenv HOST
-gives 2 'trailing slash' run -prefix app -force -- true
+gives 0 'trailing slash' run -prefix app -force -- true
+gives 0 '^db1$' run -prefix app/ -optional-prefix none/ -- printenv DB_HOST
+gives 0 '^db2$' run -prefix app/ -optional-prefix prod/ -- printenv DB_HOST
+gives 0 '^db1$' run -optional-prefix prod/ -prefix app/ -- printenv DB_HOST
+gives 0 '^$' run -optional-prefix none/ -- true
+gives 1 'no key begins with none/' run -optional-prefix app/ -prefix none/ -- true
+gives 64 'prefix is empty' run -optional-prefix '' -- true
+gives 64 'only with -restart' run -prefix app/ -splay 1s -- true
+
+ctl put consul/ ''
+ctl put consul/db/ ''
+gives 1 'no key begins with consul/' run -prefix consul/ -- true
+ctl put consul/db/port 5432
+gives 0 '^DB_PORT=5432$' run -prefix consul/ -- sh -c 'env | grep ^DB_'
+
+for name in good 1st java-opts tmpdir db/host db-host db.host; do ctl put mixed/$name value; done
+gives 2 '/1st .*/db-host and.*/db.host and.*/db/host and.*-allow JAVA_OPTS.*-allow TMPDIR.*6 keys cannot' \
+    run -prefix mixed/ -- true
+JAVA_OPTS=inherited gives 0 $'/1st .*skipping 6 keys.*\nvalue\ndb1\ninherited$' \
+    run -prefix app/ -prefix mixed/ -force -- printenv GOOD DB_HOST JAVA_OPTS
+for name in 1st db-host db.host; do ctl del mixed/$name; done
+gives 2 'TMPDIR.*1 key cannot' run -prefix mixed/ -allow JAVA_OPTS -- true
+gives 0 $'^value\nvalue$' run -prefix mixed/ -allow java-opts -allow TMPDIR -- printenv JAVA_OPTS TMPDIR
+gives 64 'repeat it' run -prefix mixed/ -allow JAVA_OPTS,TMPDIR -- true
 gives 64 'missing -prefix' run -- true
 gives 64 'prefix is empty' run -prefix '' -- true
 
 rejects() { # NAME REGEX; the value is standard input
     ctl put "bad/$1"
-    gives 2 "$2" run -prefix bad/ -force -- true
+    gives 2 "$2" run -prefix bad/ -- true
+    gives 0 "$2.*skipping" run -prefix bad/ -force -- true
     ctl del "bad/$1"
 }
 for name in path ld/preload LD_AUDIT bash-env ifs node.options pythonpath perl5opt https_proxy raftctl/servers; do
     rejects $name "bad/$name would set [A-Z]"
 done
-for name in '' 1st a=b a%00b %C3%A4 _java_options; do rejects "$name" 'not a valid variable name'; done
+for name in '' 1st a=b a%00b %C3%A4 _java_options; do rejects "$name" 'not a valid variable name' <<<value; done
 rejects nul 'NUL byte' < <(printf 'a\0b')
 ctl put bad/a/b 1
 rejects a-b 'would both set A_B'
@@ -132,6 +156,7 @@ eventually "the program is killed and restarted" 15 holds killed 'db3 term db4'
 ends "SIGTERM cancels a restart" 137 "$stopped"
 kill -KILL "$job"
 eventually "the program gets SIGTERM if raftctl is killed" 5 holds killed 'db3 term db4 term'
+check "a program that is being restarted gets no second SIGTERM" holds stopped 'db3 term'
 
 # As process 1 of a container, with and without its own /proc.
 if may_mount; then
