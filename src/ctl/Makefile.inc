@@ -26,7 +26,6 @@ raftctl_SOURCES = \
 	src/ctl/backup/backup_file.h \
 	src/ctl/backup/from.c \
 	src/ctl/backup/from.h \
-	src/ctl/backup/import.c \
 	src/ctl/backup/restore.c \
 	src/ctl/backup/restore_hint.c \
 	src/ctl/backup/restore_hint.h \
@@ -68,6 +67,20 @@ raftctl_SOURCES = \
 	src/ctl/history/undo.c \
 	src/ctl/history/undo_offer.c \
 	src/ctl/history/undo_offer.h \
+	src/ctl/import/consul.c \
+	src/ctl/import/definitions.c \
+	src/ctl/import/definitions.h \
+	src/ctl/import/env.c \
+	src/ctl/import/flatten.c \
+	src/ctl/import/import.c \
+	src/ctl/import/import.h \
+	src/ctl/import/json.c \
+	src/ctl/import/lines.c \
+	src/ctl/import/source.c \
+	src/ctl/import/source.h \
+	src/ctl/import/tree.c \
+	src/ctl/import/tree.h \
+	src/ctl/import/yaml.c \
 	src/ctl/init/init.c \
 	src/ctl/init/init_ca.c \
 	src/ctl/init/init_ca.h \
@@ -143,8 +156,9 @@ raftctl_SOURCES = \
 	src/ctl/users/user.c \
 	src/ctl/users/user.h \
 	src/ctl/users/user_list.c
-raftctl_CFLAGS = $(AM_CFLAGS) $(CURL_CFLAGS) $(RAFTD_SRC_CFLAGS)
-raftctl_LDADD = libetcd_files.a libstore.a libwire.a libbase.a $(CURL_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS)
+raftctl_CFLAGS = $(AM_CFLAGS) $(CURL_CFLAGS) $(YAML_CFLAGS) $(RAFTD_SRC_CFLAGS)
+raftctl_LDADD = libetcd_files.a libstore.a libwire.a libbase.a $(CURL_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS) \
+	$(YAML_LIBS)
 dist_man1_MANS = man/raftctl.1
 bashdir = $(datadir)/bash-completion/completions
 dist_bash_DATA = scripts/completion/raftctl

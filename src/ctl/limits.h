@@ -108,6 +108,24 @@ _Static_assert(MEMBERS_BODY_MAX_BYTES <= JSON_BODY_MAX_BYTES, "a member takes ea
 _Static_assert(HTTP_BODY_MS + IMPORT_PART_BYTES / HTTP_BYTES_A_MS + SERVICE_DEADLINE_MS < IMPORT_PART_RESPONSE_MS,
                "raftctl waits longer than a member allows for the body of a part and its last batch");
 
+/* Maximum size of a file for import -format, which is parsed in memory. It leaves space for the
+ * largest transaction in base64 or UTF-16. */
+#define IMPORT_TEXT_MAX_MIB   (2 * TXN_BYTES_MAX_MIB)
+#define IMPORT_TEXT_MAX_BYTES ((size_t)IMPORT_TEXT_MAX_MIB << 20)
+/* Maximum total size of a parsed file's text and of the keys and values that are derived from it.
+ * References let a short file describe much more data, and such a file is rejected. */
+#define IMPORT_TREE_MAX_BYTES (IMPORT_TEXT_MAX_BYTES + TXN_BYTES_MAX)
+/* Maximum number of elements in all lists and mappings while a file is imported, for the same
+ * reason. A Consul export needs six per key. */
+#define IMPORT_ELEMENTS_MAX (6 * TXN_LINES_MAX)
+/* Maximum nesting depth of an imported file. The parsers are recursive. */
+#define IMPORT_DEPTH_MAX 64
+/* Maximum number of mappings in one YAML merge key. Merging an empty mapping takes time, but counts
+ * towards no other limit. */
+#define IMPORT_MERGED_MAX 100
+/* Maximum number of names in a .env file that get their own warning. The others are counted. */
+#define IMPORT_WARNINGS_MAX 20
+
 /* A large transaction is collected in a temporary file. This many bytes are buffered before each
  * write to that file. */
 #define LARGE_TXN_PENDING_BYTES 65536

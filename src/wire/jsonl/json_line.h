@@ -49,7 +49,7 @@ bool json_line_u64(const struct json_line_field *field, uint64_t *out);
 
 #define JSON_LINE_FOREIGN                                                                                              \
     "it holds base64, as etcdctl and consul write it: raftd restore reads the file of etcdctl snapshot save, and "     \
-    "raftd-recipes(7) shows the jq command for consul"
+    "raftctl import -format consul reads that of consul kv export"
 
 #define JSON_LINE_ETCD "it is an etcd snapshot: raftctl restore and PUT /backup replace all keys with its contents"
 

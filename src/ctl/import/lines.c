@@ -1,14 +1,12 @@
-/* The subcommand import. It checks the whole file with the members' own reader, so a mistake in the
+/* Imports JSON Lines. It checks the whole file with the members' own reader, so a mistake in the
  * last line writes nothing. Then it sends the file in parts, and a change of leader costs one. */
 #include <err.h>
 #include <inttypes.h>
 #include <stdbool.h>
-#include <stdio.h>
 
 #include "base/options.h"
-#include "ctl/ctl.h"
+#include "ctl/import/import.h"
 #include "ctl/io/exit_status.h"
-#include "ctl/io/output.h"
 #include "ctl/io/progress.h"
 #include "ctl/io/spool.h"
 #include "ctl/limits.h"
@@ -48,6 +46,8 @@ static uint64_t check_file(struct spool *file)
         progress_update(&progress, (struct progress_count){lines->offset, file->content.size});
     progress_update(&progress, (struct progress_count){lines->offset, file->content.size});
     progress_end(&progress);
+    if (lines->err != 0 && lines->count == 0)
+        warnx("import expects JSON Lines, unless you add -prefix PREFIX and -format " IMPORT_FORMATS);
     if (lines->err != 0)
         errx(EXIT_REFUSED, "nothing was written: %s, %s", file->name, lines->why.text);
     if (lines->count == 0)
@@ -113,7 +113,7 @@ static void send_file(struct client *client, const struct spool *file, uint64_t 
     reader_free(lines);
 }
 
-int run_import(struct ctl *ctl)
+uint64_t import_lines(struct ctl *ctl)
 {
     const struct arguments *args = &ctl->args;
     struct spool file;
@@ -124,9 +124,5 @@ int run_import(struct ctl *ctl)
     if (!args->dry_run)
         send_file(&ctl->client, &file, count);
     spool_close(&file);
-    if (args->json)
-        printf("{\"keys\":%" PRIu64 "}\n", count);
-    else
-        printf("%s %s.\n", args->dry_run ? "This would import" : "Imported", output_keys(count).text);
-    return EXIT_DONE;
+    return count;
 }

@@ -1,0 +1,71 @@
+/* Parses the output of consul kv export: [{"key":"app/port","flags":0,"value":"ODA="}, ...]. */
+#include "ctl/import/import.h"
+#include "wire/base64.h"
+
+#define ADVICE "use the output of consul kv export, or -format json for other JSON files"
+
+/* Returns NULL unless `entry` is a mapping that has a scalar with this name. */
+static const struct tree_node *find_field(const struct tree_node *entry, const char *name)
+{
+    if (entry->kind != TREE_MAPPING)
+        return NULL;
+    for (size_t i = 0; i < entry->count; i++) {
+        const struct tree_child *field = &entry->children[i];
+
+        if (view_equal(field->name->text, view_of_text(name)) && field->value->kind == TREE_SCALAR)
+            return field->value;
+    }
+    return NULL;
+}
+
+/* Consul's web interface creates such a key for each folder. */
+static bool is_folder(struct view key, struct view value)
+{
+    return value.size == 0 && key.size > 0 && key.data[key.size - 1] == '/';
+}
+
+static void add_entry(struct tree *t, struct tree_node *mapping, const struct tree_node *entry)
+{
+    const struct tree_node *key = find_field(entry, "key"), *encoded = find_field(entry, "value");
+    struct bytes decoded = {.limit = BYTES_NO_LIMIT};
+
+    if (key == NULL || encoded == NULL)
+        source_refuse(&t->source, entry->line, "the entry lacks \"key\" or \"value\": " ADVICE);
+    if (is_folder(key->text, encoded->text))
+        return;
+    if (!base64_decode(&decoded, encoded->text))
+        source_refuse(&t->source, encoded->line, "the value is not base64: " ADVICE);
+    const struct tree_node *value = tree_new_scalar(t, bytes_view(&decoded), encoded->line);
+    bytes_clear(&decoded);
+    tree_add_child(t, mapping, (struct tree_child){.name = key, .value = value});
+}
+
+static void warn_of_flags(const struct tree *t, const struct tree_node *entries)
+{
+    size_t count = 0, first_line = 0;
+
+    for (size_t i = 0; i < entries->count; i++) {
+        const struct tree_node *flags = find_field(entries->children[i].value, "flags");
+
+        if (flags == NULL || view_equal(flags->text, view_of_text("0")))
+            continue;
+        if (count++ == 0)
+            first_line = flags->line;
+    }
+    if (count > 0)
+        source_warn(&t->source, first_line, "a key is imported without its Consul flags (%zu in this file)", count);
+}
+
+const struct tree_node *import_parse_consul(struct tree *t)
+{
+    const struct tree_node *entries = import_parse_json(t);
+    struct tree_node *mapping = tree_new_node(t, TREE_MAPPING, entries->line);
+
+    if (entries->kind != TREE_LIST)
+        source_refuse(&t->source, entries->line, "the top level is not a list: " ADVICE);
+    for (size_t i = 0; i < entries->count; i++)
+        add_entry(t, mapping, entries->children[i].value);
+    tree_finish_mapping(t, mapping);
+    warn_of_flags(t, entries);
+    return mapping;
+}

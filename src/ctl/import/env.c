@@ -1,0 +1,259 @@
+/* Parses .env files. The format has no specification, and sh, Docker Compose, python-dotenv and
+ * Node's dotenv disagree about it. A wrong guess would silently change a password, so a form on
+ * which they disagree is an error. The exceptions are common forms whose intention is clear:
+ *
+ *     A = two words & more    only sh fails
+ *     A=["x","y"]             only sh removes the quotes
+ *     A="one\ntwo"            only sh keeps the backslash; likewise for \r
+ *     A="say \"x\""           only Node keeps the backslashes
+ *     A=${EARLIER}/x          only Node does not expand it
+ *     A= # comment            empty, as in sh and Node
+ *     A='\\ ${B}'             literal, as in all but python-dotenv
+ */
+#include <ctype.h>
+#include <err.h>
+
+#include "base/text.h"
+#include "ctl/import/definitions.h"
+#include "ctl/import/import.h"
+#include "ctl/limits.h"
+
+#define BLANKS         " \t"
+#define NO_BREAK_SPACE "\xc2\xa0" /* common in text that is copied from a web page */
+#define UPPER_CASE     "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
+#define IN_SHELL_NAME  UPPER_CASE "abcdefghijklmnopqrstuvwxyz"
+#define IN_NAME        IN_SHELL_NAME ".-"
+
+struct parser {
+    struct tree *tree;
+    struct cursor cursor;
+    struct bytes value; /* the value that is being parsed */
+    struct definitions variables;
+};
+
+static bool is_one_of(char c, const char *characters)
+{
+    return c != '\0' && strchr(characters, c) != NULL;
+}
+
+static _Noreturn void refuse(const struct parser *p, const char *message)
+{
+    source_refuse(&p->tree->source, p->cursor.line, "%s", message);
+}
+
+static _Noreturn void refuse_ambiguous(const struct parser *p, const char *form)
+{
+    source_refuse(&p->tree->source, p->cursor.line,
+                  "programs disagree about %s: write the exact value in single quotes", form);
+}
+
+/* Returns whether only blanks and a comment remain in the line. */
+static bool is_line_end(const char *text)
+{
+    const size_t blanks = strspn(text, BLANKS);
+
+    return text[blanks] == '\0' || text[blanks] == '\n' || (blanks > 0 && text[blanks] == '#');
+}
+
+/* ---- parts of a value ---- */
+
+static void append(struct parser *p, struct view text)
+{
+    bytes_append(&p->value, text.data, text.size);
+}
+
+/* The cursor is after "${". raftctl's own environment is never used. */
+static void parse_reference(struct parser *p)
+{
+    const struct tree_node *value = definitions_find(&p->variables, cursor_take_any(&p->cursor, IN_SHELL_NAME));
+
+    if (value == NULL || !cursor_skip(&p->cursor, "}"))
+        source_refuse(
+            &p->tree->source, p->cursor.line,
+            "${...} must contain only a name that an earlier line sets: write the exact value in single quotes");
+    append(p, value->text);
+}
+
+/* Parses a reference or one character, outside single quotes. */
+static void parse_expandable(struct parser *p)
+{
+    const char *at = p->cursor.at;
+
+    if (cursor_skip(&p->cursor, "${"))
+        parse_reference(p);
+    else if (at[0] == '$' && is_one_of(at[1], IN_SHELL_NAME "([$@*#?!-"))
+        refuse(p, "programs disagree about $: put the value in single quotes, or write ${NAME} for a variable");
+    else if (at[0] == '`')
+        refuse_ambiguous(p, "backticks");
+    else
+        append(p, cursor_take(&p->cursor, 1));
+}
+
+static void parse_in_double_quotes(struct parser *p)
+{
+    if (cursor_skip(&p->cursor, "\\n"))
+        bytes_append_char(&p->value, '\n');
+    else if (cursor_skip(&p->cursor, "\\r"))
+        bytes_append_char(&p->value, '\r');
+    else if (cursor_skip(&p->cursor, "\\\""))
+        bytes_append_char(&p->value, '"');
+    else if (p->cursor.at[0] == '\\' && is_one_of(p->cursor.at[1], "abftv0\\$'\n"))
+        refuse_ambiguous(p, "this backslash escape");
+    else
+        parse_expandable(p);
+}
+
+/* ---- values ---- */
+
+static void parse_quoted(struct parser *p)
+{
+    const size_t first_line = p->cursor.line;
+    const char quote = *p->cursor.at;
+
+    cursor_take(&p->cursor, 1);
+    while (*p->cursor.at != quote) {
+        if (*p->cursor.at == '\0')
+            source_refuse(&p->tree->source, first_line, "the quoted value does not end: add the closing quote");
+        if (quote == '"')
+            parse_in_double_quotes(p);
+        else
+            append(p, cursor_take(&p->cursor, 1));
+    }
+    cursor_take(&p->cursor, 1);
+    if (!is_line_end(p->cursor.at))
+        source_refuse(&p->tree->source, first_line,
+                      "text follows the closing quote in line %zu: enclose the whole value in one pair of quotes, of a "
+                      "kind that it does not contain",
+                      p->cursor.line);
+}
+
+/* Recognizes the values in "A=1 B=2", "A=1;" and "A=1; export A", which sh ends after the 1. A
+ * connection string, as in "A=host=db port=5432", does not match. */
+static bool ends_early_in_shell(const char *value)
+{
+    const char *end = value + strcspn(value, BLANKS ";=\n");
+    const char *next = end + strspn(end, BLANKS ";");
+    const size_t name_size = strspn(next, IN_SHELL_NAME);
+
+    if (*end == ';' && (is_line_end(end + 1) || strncmp(next, "export ", strlen("export ")) == 0))
+        return true;
+    return name_size > 0 && next[name_size] == '=';
+}
+
+static void parse_unquoted(struct parser *p)
+{
+    const bool is_json = is_one_of(*p->cursor.at, "[{");
+
+    if (*p->cursor.at == '~')
+        refuse_ambiguous(p, "an unquoted ~");
+    if (ends_early_in_shell(p->cursor.at))
+        refuse(p, "programs disagree about where this value ends: write only one NAME=VALUE per line, or put the "
+                  "value in single quotes");
+    while (!is_line_end(p->cursor.at)) {
+        append(p, cursor_take_any(&p->cursor, BLANKS));
+        if (*p->cursor.at == '#')
+            refuse(p, "programs disagree about #: put the value in single quotes, or a space before a comment");
+        if (cursor_skip(&p->cursor, NO_BREAK_SPACE))
+            refuse_ambiguous(p, "an unquoted no-break space");
+        if (*p->cursor.at == '\\')
+            refuse_ambiguous(p, "an unquoted backslash");
+        if (is_one_of(*p->cursor.at, "'\"") && !is_json)
+            refuse(p, "programs disagree about a quote within a value: enclose the value in the other kind of quotes");
+        parse_expandable(p);
+    }
+}
+
+static void parse_value(struct parser *p)
+{
+    bytes_reset(&p->value);
+    if (is_line_end(p->cursor.at))
+        return;
+    cursor_take_any(&p->cursor, BLANKS);
+    if (is_one_of(*p->cursor.at, "'\""))
+        parse_quoted(p);
+    else
+        parse_unquoted(p);
+}
+
+/* ---- lines ---- */
+
+/* Parses "NAME=" or "export NAME=". */
+static const struct tree_node *parse_name(struct parser *p)
+{
+    if (cursor_skip(&p->cursor, "export ") || cursor_skip(&p->cursor, "export\t"))
+        cursor_take_any(&p->cursor, BLANKS);
+    const struct view name = cursor_take_any(&p->cursor, IN_NAME);
+    cursor_take_any(&p->cursor, BLANKS);
+    if (!cursor_skip(&p->cursor, "="))
+        refuse(p, "expected NAME=VALUE, with only ASCII letters, digits and _ . - in the name: correct the line, quote "
+                  "a value that has several lines, or check -format");
+    return tree_new_scalar(p->tree, name, p->cursor.line);
+}
+
+static const struct tree_node *copy_value(struct parser *p)
+{
+    if (p->value.overflow)
+        refuse(p, "the value is larger than any cluster accepts: remove it");
+    return tree_new_scalar(p->tree, bytes_view(&p->value), p->cursor.line);
+}
+
+static struct tree_child parse_assignment(struct parser *p)
+{
+    const struct tree_node *name = parse_name(p);
+
+    parse_value(p);
+    const struct tree_node *value = copy_value(p);
+    definitions_set(&p->variables, name->text, value);
+    /* raftctl run removes one final newline, so such a value is stored with a second one. */
+    if (value->text.size > 0 && value->text.data[value->text.size - 1] == '\n') {
+        bytes_append_char(&p->value, '\n');
+        value = copy_value(p);
+    }
+    return (struct tree_child){.name = name, .value = value};
+}
+
+/* Returns NULL if raftctl run sets a variable of the same name (jobs/environment.c). */
+static const char *why_name_differs(const char *name)
+{
+    if (!isalpha((unsigned char)name[0]))
+        return "rejects a name that does not begin with a letter";
+    if (!text_consists_of(name, UPPER_CASE))
+        return "converts this name to upper case, with _ for - and .";
+    return NULL;
+}
+
+static void warn_of_names(const struct tree *t, const struct tree_node *mapping)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < mapping->count; i++) {
+        const struct tree_node *name = mapping->children[i].name;
+        const char *reason = why_name_differs((const char *)name->text.data);
+
+        if (reason != NULL && ++count <= IMPORT_WARNINGS_MAX)
+            source_warn(&t->source, name->line, "%s: raftctl run %s", name->text.data, reason);
+    }
+    if (count > IMPORT_WARNINGS_MAX)
+        warnx("warning: raftctl run converts or rejects %zu names in total", count);
+}
+
+const struct tree_node *import_parse_env(struct tree *t)
+{
+    struct parser p = {.tree = t, .cursor = {.at = t->source.text, .line = 1}, .value.limit = OPTIONS_VALUE_SIZE_MAX};
+    struct tree_node *mapping = tree_new_node(t, TREE_MAPPING, 1);
+
+    for (;;) {
+        cursor_take_any(&p.cursor, BLANKS "\n");
+        if (*p.cursor.at == '\0')
+            break;
+        if (*p.cursor.at == '#')
+            cursor_take(&p.cursor, strcspn(p.cursor.at, "\n"));
+        else
+            tree_add_child(t, mapping, parse_assignment(&p));
+    }
+    definitions_clear(&p.variables);
+    bytes_clear(&p.value);
+    tree_finish_mapping(t, mapping);
+    warn_of_names(t, mapping);
+    return mapping;
+}

@@ -1,0 +1,25 @@
+/* import.h -- the steps of the subcommand import. Each function exits if its input is invalid. */
+#ifndef CTL_IMPORT_IMPORT_H
+#define CTL_IMPORT_IMPORT_H
+
+#include <stdint.h>
+
+#include "ctl/ctl.h"
+#include "ctl/import/tree.h"
+
+#define IMPORT_FORMATS "env, json, yaml or consul"
+
+/* Imports a JSON Lines file, honouring -dry-run. Returns the number of keys. */
+uint64_t import_lines(struct ctl *ctl);
+
+/* These functions parse the tree's source, and return the root node. */
+const struct tree_node *import_parse_env(struct tree *t);
+const struct tree_node *import_parse_json(struct tree *t);
+const struct tree_node *import_parse_yaml(struct tree *t);
+const struct tree_node *import_parse_consul(struct tree *t);
+
+/* Returns a sorted mapping from keys to scalars. A scalar's key is the prefix followed by its path
+ * from the root: with the prefix app/, {"db":{"hosts":["a"]}} becomes {"app/db/hosts/0":"a"}. */
+const struct tree_node *import_flatten(struct tree *t, const struct tree_node *root, struct view prefix);
+
+#endif

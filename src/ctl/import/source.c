@@ -1,0 +1,167 @@
+/* Encodings and line endings are converted here, so that the parsers see only one form of text. */
+#include "ctl/import/source.h"
+
+#include <err.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "base/check.h"
+#include "base/text.h"
+#include "ctl/io/exit_status.h"
+#include "ctl/io/spool.h"
+#include "ctl/io/visible.h"
+#include "ctl/limits.h"
+
+/* ---- messages ---- */
+
+__attribute__((format(printf, 4, 0))) static void report(const char *effect, const struct source *s, size_t line,
+                                                         const char *format, va_list arguments)
+{
+    struct bytes message = {.limit = BYTES_NO_LIMIT};
+    char *cause = NULL;
+
+    CHECK_ALLOC(vasprintf(&cause, format, arguments) >= 0);
+    visible_append(&message, view_of_text(s->name));
+    bytes_printf(&message, ", line %zu: ", line);
+    visible_append(&message, view_of_text(cause));
+    warnx("%s: %.*s", effect, (int)message.size, message.data);
+    bytes_clear(&message);
+    free(cause);
+}
+
+void source_warn(const struct source *s, size_t line, const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    report("warning", s, line, format, arguments);
+    va_end(arguments);
+}
+
+void source_refuse(const struct source *s, size_t line, const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    report("nothing was written", s, line, format, arguments);
+    va_end(arguments);
+    exit(EXIT_REFUSED);
+}
+
+/* ---- UTF-16 [RFC 2781]. iconv(3) needs modules that the container image lacks. ---- */
+
+#define HIGH_SURROGATE 0xd800u
+#define LOW_SURROGATE  0xdc00u
+#define SURROGATE_MASK 0xfc00u
+
+/* `text` begins with a byte-order mark. Returns 0 if it has no complete code unit at the offset. */
+static uint32_t unit_at(struct view text, size_t offset)
+{
+    if (offset + 2 > text.size)
+        return 0;
+    const uint32_t first = text.data[offset], second = text.data[offset + 1];
+    return text.data[0] == 0xfe ? first << 8 | second : second << 8 | first;
+}
+
+static void append_utf8(struct bytes *out, uint32_t character)
+{
+    static const uint8_t lead[] = {0, 0xc0, 0xe0, 0xf0};
+    int following = (character >= 0x80) + (character >= 0x800) + (character >= 0x10000);
+
+    bytes_append_char(out, (char)(lead[following] | character >> 6 * following));
+    while (following-- > 0)
+        bytes_append_char(out, (char)(0x80 | (character >> 6 * following & 0x3f)));
+}
+
+/* Invalid input results in invalid UTF-8 or a NUL, which set_text then reports with its line. */
+static void convert_utf16(struct bytes *out, struct view text)
+{
+    for (size_t offset = 0; offset < text.size; offset += 2) {
+        const uint32_t next = unit_at(text, offset + 2);
+        uint32_t character = unit_at(text, offset);
+
+        if ((character & SURROGATE_MASK) == HIGH_SURROGATE && (next & SURROGATE_MASK) == LOW_SURROGATE) {
+            character = 0x10000 + ((character - HIGH_SURROGATE) << 10) + (next - LOW_SURROGATE);
+            offset += 2;
+        }
+        append_utf8(out, character);
+    }
+}
+
+/* ---- the text ---- */
+
+static void set_text(struct source *s, struct view rest)
+{
+    size_t line = 1;
+
+    (void)text_skip(&rest, TEXT_BYTE_ORDER_MARK);
+    s->text = xcalloc(rest.size + 1, 1);
+    for (char *out = s->text; rest.size > 0;) {
+        size_t size = text_utf8_length(rest);
+
+        if (size == 0 || rest.data[0] == '\0')
+            source_refuse(s, line, "this is not UTF-8 text: save the file as UTF-8, or convert it with iconv");
+        if (rest.data[0] == '\r' || rest.data[0] == '\n') {
+            size = view_starts_with(rest, view_of_text("\r\n")) ? 2 : 1;
+            *out++ = '\n';
+            line++;
+        } else {
+            out = mempcpy(out, rest.data, size);
+        }
+        rest = view_of(rest.data + size, rest.size - size);
+    }
+}
+
+void source_open(struct source *s, const char *path)
+{
+    struct bytes converted = {.limit = BYTES_NO_LIMIT};
+    struct spool file;
+
+    spool_open_file(&file, path);
+    *s = (struct source){.name = file.name};
+    struct reader *reader = spool_reader(&file);
+    const bool is_too_large = reader_has(reader, IMPORT_TEXT_MAX_BYTES + 1);
+    reader_free(reader);
+    if (is_too_large)
+        errx(EXIT_REFUSED, "nothing was written: %s is larger than %d MiB: split it", s->name, IMPORT_TEXT_MAX_MIB);
+    spool_map(&file);
+
+    struct view text = file.content;
+    if (view_starts_with(text, view_of_text("\xff\xfe")) || view_starts_with(text, view_of_text("\xfe\xff"))) {
+        convert_utf16(&converted, text);
+        text = bytes_view(&converted);
+    }
+    set_text(s, text);
+    bytes_clear(&converted);
+    spool_close(&file);
+}
+
+void source_close(struct source *s)
+{
+    free(s->text);
+}
+
+/* ---- cursors ---- */
+
+struct view cursor_take(struct cursor *c, size_t size)
+{
+    const struct view taken = view_of(c->at, size);
+
+    for (size_t i = 0; i < size; i++)
+        c->line += c->at[i] == '\n';
+    c->at += size;
+    return taken;
+}
+
+struct view cursor_take_any(struct cursor *c, const char *characters)
+{
+    return cursor_take(c, strspn(c->at, characters));
+}
+
+bool cursor_skip(struct cursor *c, const char *word)
+{
+    if (strncmp(c->at, word, strlen(word)) != 0)
+        return false;
+    cursor_take(c, strlen(word));
+    return true;
+}

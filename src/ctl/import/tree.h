@@ -1,0 +1,51 @@
+/* tree.h -- a parsed file, in the same form for all formats: mappings, lists and scalars.
+ *
+ * A YAML alias gives a node several parents, so the tree owns all nodes and frees them together.
+ * A function that finds an error or reaches a limit exits through source_refuse. */
+#ifndef CTL_IMPORT_TREE_H
+#define CTL_IMPORT_TREE_H
+
+#include <stddef.h>
+
+#include "base/bytes.h"
+#include "ctl/import/source.h"
+
+enum tree_kind { TREE_SCALAR, TREE_LIST, TREE_MAPPING };
+
+struct tree_child {
+    const struct tree_node *name; /* a scalar; NULL in a list */
+    const struct tree_node *value;
+    /* 0 for a mapping's own children, and N for those of the Nth mapping that is merged into it. */
+    size_t rank;
+};
+
+struct tree_node {
+    enum tree_kind kind;
+    size_t line;
+    struct view text; /* a scalar's bytes; a NUL follows them */
+    struct tree_child *children;
+    size_t count, capacity;
+    struct tree_node *older; /* the next in the list of all nodes */
+};
+
+struct tree {
+    struct source source;
+    struct tree_node *newest;
+    size_t child_count, text_bytes; /* totals of all nodes, for the limits */
+};
+
+/* Reads the source (source_open). The tree has no nodes yet. */
+void tree_open(struct tree *t, const char *path);
+/* Returns an empty node. */
+struct tree_node *tree_new_node(struct tree *t, enum tree_kind kind, size_t line);
+/* Returns a scalar with a copy of `text`. */
+const struct tree_node *tree_new_scalar(struct tree *t, struct view text, size_t line);
+void tree_add_child(struct tree *t, struct tree_node *parent, struct tree_child child);
+/* Sorts a mapping by name. Among children with the same name, only the lowest rank is kept. Two
+ * children with the same name and rank are an error. */
+void tree_finish_mapping(const struct tree *t, struct tree_node *mapping);
+/* Each recursive function calls this, so that a file cannot overflow the stack. */
+void tree_check_depth(const struct tree *t, const struct tree_node *node, unsigned depth);
+void tree_close(struct tree *t);
+
+#endif

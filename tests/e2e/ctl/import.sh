@@ -1,0 +1,228 @@
+#!/usr/bin/env bash
+# raftctl import -format, and its recipes in raftd-recipes(7). many.sh tests JSON Lines.
+# shellcheck disable=SC2016 # a $ in single quotes is input for raftctl
+. "$(dirname "$0")/../lib.sh"
+begin 33
+use_memory
+. "$top/tests/e2e/ctl/lib.sh"
+
+for name in admin web; do ctl token $name >$name.token; done
+sed -n 's|^admin -|admin admin|p; s|^web -|web write:web/|p' admin.token web.token >users
+(umask 077 && openssl rand -hex 32 >secret)
+export RAFTCTL_TOKEN_FILE=admin.token
+start_named -users users -secret secret
+export RAFTCTL_TOKEN_FILE=web.token
+
+# pairs PREFIX: prints NAME="VALUE" for each key, in one line.
+pairs() {
+    ctl get -prefix "$1" -json 2>>raftctl.log |
+        sed -E 's|^\{"key":"'"$1"'([^"]*)","etag":[0-9]+,"value(_base64)?":(.*)\}$|\1=\3|' | paste -sd ' '
+}
+
+# imports FORMAT PAIRS: imports standard input under a new `prefix`.
+imported=0
+imports() {
+    prefix=web/$((++imported))/
+    gives 0 'Imported [0-9]+ key' import -prefix $prefix -format "$1" -
+    equals "and writes these keys" "$2" "$(pairs $prefix)"
+}
+
+# refuses FORMAT LINE EXTENDED-REGEX: for standard input.
+refuses() {
+    gives 2 "nothing was written: standard input, line $2: .*$3" import -prefix web/refused/ -format "$1" -
+}
+
+# refuses_each FORMAT: each input line is LINE|EXTENDED-REGEX|TEXT, with printf's escapes in TEXT.
+refuses_each() {
+    local line regex text
+    while IFS='|' read -r line regex text; do
+        refuses "$1" "$line" "$regex" < <(printf %b "$text")
+    done
+}
+
+# ---- .env ----
+
+cat >.env <<'END'
+# a comment with a ' in it
+
+V_PLAIN=007
+export V_URL=postgres://u:p%40@db/app?ssl=1
+  V_COMMENT=a # comment
+V_EMPTY=
+V_NOTHING= # comment
+V_SINGLE='$x ${y} \n "z" # `w`'
+V_DOUBLE=" it's \"é😀\" # \d 5$" # comment
+V_LINES="one
+# two"
+V_NEWLINE='one
+'
+V_REFERENCE="${V_PLAIN}-${V_NEWLINE}"
+END
+variables() {
+    "$@" env -0 | grep -z ^V_ | sort -z
+}
+variables sh -ac '. ./.env && exec "$@"' sh >expected
+sed 's/$/\r/' .env >crlf
+tr '\n' '\r' <.env >cr
+head -c -1 .env >unterminated
+for encoding in UTF-8 UTF-16LE UTF-16BE; do
+    { printf '\xef\xbb\xbf' && cat crlf; } | iconv -f UTF-8 -t $encoding >$encoding.env
+done
+for file in .env crlf cr unterminated UTF-*; do
+    gives 0 '^Done, at revision.*Imported 10 keys.$' import -prefix "web/$file/" -format env "$file"
+    check "run gives the same values as sh" cmp expected <(variables ctl run -prefix "web/$file/" --)
+done
+
+imports env 'A="two words & more" B="[\"x\"]" C="1\r\n2" D="host=db port=1" E="-Xmx1g -Da=b"' <<'END'
+A = two words & more
+B=["x"]
+C="1\r\n2"
+D=host=db port=1
+E=-Xmx1g -Da=b
+END
+imports env '_A="1" db.host="2"' <<<$'_A=1\ndb.host=2'
+matches "names that run cannot keep get a warning" 'line 1: _A: .*rejects.*line 2: db.host: .*converts' "$said"
+gives 0 '30 names in total' import -all -format env -dry-run <(seq -f 'a%g=' 30)
+
+refuses_each env <<'END'
+4|A is also set in line 1|A='hunter2\n'\r\nB=2\rA=3
+2|about #|A=1\nB=hunter2#x
+1|about \$|A=x$hunter2
+1|about \$|A="$(hunter2)"
+1|an earlier line|A=${HOME}
+2|an earlier line|A=1\nB=${A:-hunter2}
+1|backticks|A=`hunter2`
+1|unquoted backslash|A=C:\\hunter2
+1|backslash escape|A="hunter2\\t"
+1|no-break space|A=hunter2\xc2\xa0
+1|unquoted ~|A=~/hunter2
+1|a quote within|A=hunter2"x"
+1|where this value ends|export A=hunter2 B=2
+1|where this value ends|A=hunter2; export A
+1|add the closing quote|A="hunter2\nB=2\n
+1|closing quote in line 2|A="x\nB="hunter2"
+2|expected NAME=VALUE|A=1\nhunter2
+1|name is empty|=hunter2
+2|not UTF-8|A=1\nB=hunter2\xe9
+1|not UTF-8|A\x00=\x00
+1|not UTF-8|\xff\xfeA\x00=\x00\x3d\xd8
+1|not UTF-8|\xff\xfeA\x00=\x00x
+END
+
+# ---- JSON and YAML ----
+
+for format in json yaml; do
+    imports $format 'n/0="1.10" n/1="1e3" n/2="-0" n/3="98765432109876543210" n/4="1E999"' \
+        <<<'{"n": [1.10, 1e3, -0, 98765432109876543210, 1E999]}'
+    imports $format 'a/b/0/c="true" d%20%25="" e="null" f="é\"\n\\"' \
+        <<<'{"a": {"b": [{"c": true}]}, "d %": null, "e": "null", "f": "\u00e9\"\n\\", "g": [], "h": {}}'
+    matches "empty containers get a warning" 'creates no key \(2 ' "$said"
+    refuses_each $format <<'END'
+2|a is also set in line 1|{"a": {"x": "hunter2"},\n"a": {"y": 2}}
+2|web/refused/a/b is also set in line 1|{"a/b": 1,\n"a": {"b": 2}}
+1|\\x1b is also set|{"\\u001b": 1, "\\u001b": 2}
+1|name is empty|{"": 1}
+1|is a list|[1]
+1|is a single value|"hunter2"
+2|invalid|{"a": 1,\n"b": "hunter2\n\n
+END
+    refuses $format 1 'levels deep' < <(printf '[%.0s' {1..10000})
+    gives 1 'has no keys' import -prefix web/ -format $format - <<<'{}'
+done
+refuses_each json <<'END'
+1|double quotes|{"a": hunter2}
+1|double quotes|{"a": 007}
+1|double quotes|{"a": 1e999x}
+1|name in double quotes|{a: 1}
+1|add a colon|{"a" 1}
+2|missing comma|{"a": 1\n"b": 2}
+1|remove the comma|{"a": 1,}
+1|extra comma|{"a": [1,]}
+1|remove the comment|{"a": 1 // hunter2\n}
+1|ends too early|{"a": 1
+2|for JSON Lines|{"a": 1}\n{"a": 2}
+END
+
+imports yaml 'a="007" b="no" c="" d="x\ny\n" e="~" null="0x1F"' \
+    <<<$'---\na: 007\nb: no\nc: ~\nd: |\n  x\n  y\ne: !!str ~\nnull: 0x1F\n---'
+imports yaml 'a/x/p="1" a/y="1" b/y="2" b/z="2" c/x/q="3" c/y="1" c/z="2" d/%3C%3C="2"' <<'END'
+a: &a {x: {p: 1}, y: 1}
+b: &b {y: 2, z: &two 2}
+c: {x: {q: 3}, <<: [*a, *b]}
+d: {"<<": *two}
+END
+refuses_each yaml <<'END'
+3|second YAML document|a: 1\n---\nb: 2
+1|alias is undefined|a: *hunter2
+2|refers to itself|a: &a 1\nb: &a [*a]
+1|tag is not supported|a: !hunter2
+1|merge only mappings|<<: hunter2
+2|second <<|<<: {a: 1}\n<<: {b: 1}
+1|cannot be a name|a: {{ hunter2 }}
+2|expected ':'|a: 1\nhunter2\n\nc: 2
+2|indentation|a:\n\tb: hunter2
+2|remove the character|a: é\nb: \x01
+END
+
+# ---- Consul ----
+
+cat >consul.json <<'END'
+[{"key": "c/", "flags": 0, "value": ""},
+ {"key": "c/binary", "flags": 18446744073709551615, "value": "/wA="},
+ {"key": "c/d/", "flags": 0, "value": "eA=="},
+ {"key": "c/null", "flags": 0, "value": null}]
+END
+imports consul 'c/binary="/wA=" c/d/="x" c/null=""' <consul.json
+equals "base64 is decoded" ' ff 00' "$(ctl get "${prefix}c/binary" | od -An -tx1)"
+matches "flags get a warning" 'line 2: .*flags \(1 ' "$said"
+refuses_each consul <<'END'
+1|not a list|{"a": 1}
+1|lacks "key"|[[1]]
+2|not base64|[{"key": "a",\n"value": "hunter2"}]
+2|also set in line 1|[{"key": "a", "value": ""},\n{"key": "a", "value": ""}]
+END
+
+# ---- limits ----
+
+# doubling LEAF: prints YAML in which aliases repeat the leaf 2^40 times.
+doubling() {
+    echo "a0: &a0 $1"
+    for n in {1..40}; do echo "a$n: &a$n [*a$((n - 1)), *a$((n - 1))]"; done
+}
+refuses yaml '[0-9]+' 'limited to 500000 keys' < <(doubling x)
+refuses yaml '[0-9]+' 'aliases expand' < <(doubling '[]')
+refuses yaml 1 'limited to 63 MiB' < <(doubling "$(printf %01000000d 0)" | sed -n 1,8p)
+refuses env '[0-9]+' 'value is larger' < <(echo A0=x && for n in {0..40}; do echo "A$((n + 1))=\${A$n}\${A$n}"; done)
+refuses env 1 'longer than 4096' < <(printf A%04090d=1 0)
+gives 2 'larger than 126 MiB' import -prefix web/refused/ -format env /dev/zero
+gives 2 'web/refused/B' import -prefix web/refused/ -format env <(printf 'A=1\nB=%02000000d' 0)
+
+gives 0 'Imported 100000 keys' import -prefix web/many/ -format yaml <(seq -f 'k%g: v' 100000)
+matches "all keys have one revision" '^ *100000 "etag":[0-9]+$' \
+    "$(ctl get -prefix web/many/ -json | cut -d, -f2 | uniq -c)"
+
+# ---- the command line ----
+
+gives 64 'add -format' import -prefix web/ .env
+gives 64 'requires -prefix' import -format env .env
+gives 64 'must be env, json' import -prefix web/ -format toml .env
+gives 2 'add -prefix PREFIX and -format' import .env
+gives 2 'import -format consul' import consul.json
+gives 64 'did you mean -prefix web/x/' import -prefix web/x -format env .env
+gives 0 'Imported 2 keys' import -prefix web/x -force -format env - <<<$'A=1\nB=1'
+gives 0 '"revision":[0-9]+' import -prefix web/x -force -format env -json - <<<'B=2'
+equals "an import overwrites its own keys and keeps others" 'A="1" B="2"' "$(pairs web/x)"
+gives 0 $'^web/refused/A\nThis would import 1 key.$' import -prefix web/refused/ -format env -dry-run - <<<A=1
+gives 0 '^\{"keys":1\}$' import -prefix web/refused/ -format env -dry-run -json - <<<A=1
+gives 2 'web may not' import -all -format json - <<<'{"web/refused/a": 1, "x": 1}'
+
+equals "no rejected file has written a key" '' "$(pairs web/refused/)"
+equals "no message contains a value" '' "$(grep hunter2 raftctl.log)"
+
+# ---- the recipes ----
+
+export RAFTCTL_TOKEN_FILE=admin.token PATH=$build:$PATH
+bash -c "consul() { cat consul.json; }; $(named_example import-consul); $(named_example import-env)" >>raftctl.log 2>&1
+equals "the recipe for Consul" 'binary="/wA=" d/="x" null=""' "$(pairs c/)"
+check "the recipe for .env" cmp expected <(variables ctl run -prefix prod/ --)
+finish
