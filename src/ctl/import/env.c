@@ -10,18 +10,16 @@
  *     A= # comment            empty, as in sh and Node
  *     A='\\ ${B}'             literal, as in all but python-dotenv
  */
-#include <ctype.h>
 #include <err.h>
 
-#include "base/text.h"
 #include "ctl/import/definitions.h"
 #include "ctl/import/import.h"
+#include "ctl/jobs/variable_name.h"
 #include "ctl/limits.h"
 
 #define BLANKS         " \t"
 #define NO_BREAK_SPACE "\xc2\xa0" /* common in text that is copied from a web page */
-#define UPPER_CASE     "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
-#define IN_SHELL_NAME  UPPER_CASE "abcdefghijklmnopqrstuvwxyz"
+#define IN_SHELL_NAME  "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
 #define IN_NAME        IN_SHELL_NAME ".-"
 
 struct parser {
@@ -212,14 +210,20 @@ static struct tree_child parse_assignment(struct parser *p)
     return (struct tree_child){.name = name, .value = value};
 }
 
-/* Returns NULL if raftctl run sets a variable of the same name (jobs/environment.c). */
-static const char *why_name_differs(const char *name)
+/* Returns NULL if raftctl run sets a variable of the same name. */
+static const char *why_name_differs(struct view name)
 {
-    if (!isalpha((unsigned char)name[0]))
+    const char *reason = NULL;
+
+    if (variable_name_error(name) != NULL) /* parse_name has excluded the other causes */
         return "rejects a name that does not begin with a letter";
-    if (!text_consists_of(name, UPPER_CASE))
-        return "converts this name to upper case, with _ for - and .";
-    return NULL;
+    char *variable = variable_name_new(name);
+    if (!view_equal(name, view_of_text(variable)))
+        reason = "converts this name to upper case, and any hyphen or dot to _";
+    else if (variable_name_is_reserved(variable))
+        reason = "sets this variable only with -allow";
+    free(variable);
+    return reason;
 }
 
 static void warn_of_names(const struct tree *t, const struct tree_node *mapping)
@@ -228,7 +232,7 @@ static void warn_of_names(const struct tree *t, const struct tree_node *mapping)
 
     for (size_t i = 0; i < mapping->count; i++) {
         const struct tree_node *name = mapping->children[i].name;
-        const char *reason = why_name_differs((const char *)name->text.data);
+        const char *reason = why_name_differs(name->text);
 
         if (reason != NULL && ++count <= IMPORT_WARNINGS_MAX)
             source_warn(&t->source, name->line, "%s: raftctl run %s", name->text.data, reason);

@@ -82,6 +82,7 @@ E=-Xmx1g -Da=b
 END
 imports env '_A="1" db.host="2"' <<<$'_A=1\ndb.host=2'
 matches "names that run cannot keep get a warning" 'line 1: _A: .*rejects.*line 2: db.host: .*converts' "$said"
+gives 0 'line 1: JAVA_OPTS: .*-allow' import -all -format env -dry-run - <<<JAVA_OPTS=hunter2
 gives 0 '30 names in total' import -all -format env -dry-run <(seq -f 'a%g=' 30)
 
 refuses_each env <<'END'
