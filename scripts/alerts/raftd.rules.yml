@@ -39,12 +39,12 @@ groups:
         expr: raftd_map_trusted == 0
         for: 1m
         labels: {severity: critical}
-        annotations: {summary: "the store of {{ $labels.instance }} is quarantined: see raftd-operations(7), DATA CORRUPTION"}
+        annotations: {summary: "the store of {{ $labels.instance }} is quarantined: see raftd-recovery(7), DATA CORRUPTION"}
       - alert: RaftdStoresDiffer
         expr: raftd_member_map_agrees == 0
         for: 1m
         labels: {severity: critical}
-        annotations: {summary: "the store of {{ $labels.member }} is inconsistent: see raftd-operations(7), DATA CORRUPTION"}
+        annotations: {summary: "the store of {{ $labels.member }} is inconsistent: see raftd-recovery(7), DATA CORRUPTION"}
       - alert: RaftdStoreNearlyFull
         expr: raftd_store_used_bytes / raftd_store_max_bytes > 0.8
         for: 5m

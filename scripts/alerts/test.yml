@@ -99,7 +99,7 @@ tests:
         eval_time: 40m
         exp_alerts:
           - exp_labels: {severity: critical, job: raftd, instance: a}
-            exp_annotations: {summary: "the store of a is quarantined: see raftd-operations(7), DATA CORRUPTION"}
+            exp_annotations: {summary: "the store of a is quarantined: see raftd-recovery(7), DATA CORRUPTION"}
   - interval: 1m
     input_series:
       - {series: 'raftd_member_map_agrees{job="raftd",instance="a",member="b"}', values: 1x20 0x20}
@@ -109,7 +109,7 @@ tests:
         eval_time: 40m
         exp_alerts:
           - exp_labels: {severity: critical, job: raftd, instance: a, member: b}
-            exp_annotations: {summary: "the store of b is inconsistent: see raftd-operations(7), DATA CORRUPTION"}
+            exp_annotations: {summary: "the store of b is inconsistent: see raftd-recovery(7), DATA CORRUPTION"}
   - interval: 1m
     input_series:
       - {series: 'raftd_store_used_bytes{job="raftd",instance="a"}', values: 79x20 81x20}

@@ -40,7 +40,7 @@ _Noreturn void check_die(const char *format, ...) __attribute__((format(printf, 
 /* The index of the log entry that this thread is applying, or 0. If an entry makes the process
  * crash, it may crash every member at every start, so the operator needs its index. */
 extern _Thread_local uint64_t check_entry;
-#define CHECK_ENTRY_ADVICE "if all members fail there, see raftd-operations(7) on: raftd recover -before "
+#define CHECK_ENTRY_ADVICE "if all members fail there, see raftd-recovery(7) on: raftd recover -before "
 /* Writes a line to stderr that names the entry being applied (check_entry), if there is one. A
  * signal handler may call this function. */
 void check_name_entry(void);

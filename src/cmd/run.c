@@ -82,7 +82,7 @@ static int replace_old_copy(struct run *r, struct why *why)
     if (err != 0)
         return why_set(why, err,
                        "%s is an older copy, and is kept because no other member of its cluster responds: start the "
-                       "other members, or see raftd-operations(7), RECOVERING FROM QUORUM LOSS",
+                       "other members, or see raftd-recovery(7), RECOVERING FROM QUORUM LOSS",
                        r->options->datadir);
     return initialise_member(r, 0, why);
 }

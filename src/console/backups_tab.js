@@ -128,7 +128,7 @@ const restoreHelp = () => el('section', {class: 'card', 'aria-label': 'Restoring
     ['Restore the keys under one prefix, after a preview:', 'raftctl restore -prefix PREFIX FILE'],
     ['Or replace all keys in the cluster. This cannot be undone:', 'raftctl restore FILE'],
   ].flatMap(([task, command]) => [el('p', '', task), el('pre', 'value', command)]),
-  el('p', 'soft', 'To rebuild a lost cluster with its users, see raftd-operations(7).'));
+  el('p', 'soft', 'To rebuild a lost cluster with its users, see raftd-recovery(7).'));
 
 /**
  * A listing occupies a worker for as long as the backup directory hangs. So it is not polled, but

@@ -563,7 +563,7 @@ static const char *world_not_idle(struct world *w)
 }
 
 /* If no majority has the same store, the leader logs that, and an operator overwrites the keys that
- * differ (raftd-operations(7), DATA CORRUPTION). */
+ * differ (raftd-recovery(7), DATA CORRUPTION). */
 static void resolve_dispute(struct world *w)
 {
     struct machine *leader = machine_leader(w);

@@ -22,7 +22,7 @@
 
 #define NO_RECONFIG_TEXT                                                                                               \
     PREFIX "no leader, and only a majority of the voters can change the members: start the members that are down; if " \
-           "a majority is permanently lost, see RECOVERING FROM QUORUM LOSS in raftd-operations(7)"
+           "a majority is permanently lost, see RECOVERING FROM QUORUM LOSS in raftd-recovery(7)"
 
 enum retry { FINAL, MAY_RETRY };
 

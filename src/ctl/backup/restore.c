@@ -31,7 +31,7 @@ static void explain_users(const struct backup_file *file, const char *path)
     warnx("this cluster is empty, and the backup's users and permissions will not be restored. To restore them too, "
           "stop all members, empty their data directories, and run this on one machine instead:\n"
           "  raftd restore -name NAME %.*s DATADIR\n"
-          "Then start the members: see \"Restoring to a new cluster\" in raftd-operations(7).",
+          "Then start the members: see \"Restoring to a new cluster\" in raftd-recovery(7).",
           (int)word.size, word.data);
     bytes_clear(&word);
 }

@@ -73,7 +73,7 @@ static void add_comparisons(struct node *n, struct conditions *out)
             continue;
         if (m->store == SERVICE_STORE_DIFFERS)
             conditions_raise(out, CONDITION_STORES_DIFFER,
-                             "the store of %s differs from this leader's; if this persists, see raftd-operations(7), "
+                             "the store of %s differs from this leader's; if this persists, see raftd-recovery(7), "
                              "DATA CORRUPTION",
                              m->name);
         if (m->users_compared && !m->users_agree)

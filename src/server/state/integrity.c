@@ -94,7 +94,7 @@ const char *integrity_advice(const struct shared *s)
     if (shared_is_only_voter(s))
         return "no other voter can repair it: stop raftd and run raftd recover -salvage DATADIR, or restore a backup";
     if (shared_has_other_voter(s))
-        return "unless a leader replaces it soon, see raftd-operations(7), DATA CORRUPTION";
+        return "unless a leader replaces it soon, see raftd-recovery(7), DATA CORRUPTION";
     return "if no other voter can replace it, stop raftd and run raftd recover -salvage DATADIR, or restore a backup";
 }
 
@@ -279,7 +279,7 @@ static void judge(struct shared *s, struct peer *p)
     } else if (o->apart >= INTEGRITY_PATIENCE && !is_majority(s, t.with_us_since)) {
         log_difference(p, "verdict=\"none: no majority has either hash\" to-do=\"GET /backup?stale on each member to "
                           "detect corruption; then rewrite the keys that differ, or remove the member that is wrong: "
-                          "raftd-operations(7), DATA CORRUPTION\"");
+                          "raftd-recovery(7), DATA CORRUPTION\"");
     }
 }
 

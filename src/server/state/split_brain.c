@@ -141,7 +141,7 @@ bool split_brain_is_contested(const struct shared *s, raft_time now)
 /* ---- explaining ---- */
 
 #define FENCED "this server started without data in place of "
-#define MANUAL "see raftd-operations(7), SPLIT-BRAIN PROTECTION"
+#define MANUAL "see raftd-recovery(7), SPLIT-BRAIN PROTECTION"
 
 static void explain_fence(const struct shared *s, struct why *out)
 {

@@ -305,7 +305,7 @@ static const char *remedy_for(int err)
     if (err == ERR_NO_SPACE)
         return "free space there, or move -backup-dir to a larger, separate disk";
     if (err == ERR_CORRUPT)
-        return "see raftd-operations(7), DATA CORRUPTION";
+        return "see raftd-recovery(7), DATA CORRUPTION";
     return "check -backup-dir and its disk";
 }
 

@@ -166,8 +166,8 @@ static inline int log_read_bump(struct log_store *log, raft_index applied, raft_
 
         if (err != 0)
             return why_set(why, err,
-                           "the log's entry %" PRIu64 " cannot be read: %s; see raftd-operations(7), DATA CORRUPTION",
-                           i, err_text(err));
+                           "the log's entry %" PRIu64 " cannot be read: %s; see raftd-recovery(7), DATA CORRUPTION", i,
+                           err_text(err));
         is_noop = entry_type(e) == RAFT_NOOP;
         if (command_bump_of(e) != 0)
             *out = e;

@@ -12,7 +12,7 @@
 
 #define LOG_ADVICE                                                                                                     \
     "remove the member from its cluster, and join again with another DATADIR; "                                        \
-    "for the only voter, see raftd-operations(7), DATA CORRUPTION"
+    "for the only voter, see raftd-recovery(7), DATA CORRUPTION"
 
 /* The tables hold the entries (in rows: log_row.h), the first index of each term (RUNS), and the
  * indexes of the configuration entries. */

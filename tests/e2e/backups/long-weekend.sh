@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A prefix is deleted on Friday, three days pass, and all machines are lost and reinstalled. The
-# commands of raftd-operations(7) bring keys and users back from the uploaded files.
+# commands of raftd-recovery(7) bring keys and users back from the uploaded files.
 #
 # Retention has its defaults. The members' clocks jump by three hours after each backup. ssh,
 # systemctl and rclone are stand-ins; operations/s3.sh has the real rclone.

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # raftd restore and raftd recover, used more than once on the same data: no revision is given out
-# twice (raftd-operations(7), REVISION BUMPS). Used by root, they leave files that the
+# twice (raftd-recovery(7), REVISION BUMPS). Used by root, they leave files that the
 # owner of the directory can use.
 . "$(dirname "$0")/../lib.sh"
 begin 11

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Backups, restores and a lost majority in raftd-operations(7), typed on the cluster of its first
-# section.
+# Backups, restores and a lost majority in raftd-recovery(7), typed on the cluster of the first
+# section of raftd-operations(7).
 . "$(dirname "$0")/machines.sh"
 . "$(dirname "$0")/lib.sh"
 need_tools $python

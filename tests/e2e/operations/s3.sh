@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The recipe for S3 in raftd-operations(7), with the real rclone and MinIO. All run in a network of
+# The recipe for S3 in raftd-recovery(7), with the real rclone and MinIO. All run in a network of
 # their own, which has only loopback.
 . "$(dirname "$0")/machines.sh"
 . "$(dirname "$0")/lib.sh"

@@ -82,7 +82,7 @@ eventually "member 2 is ready" 10 ready 2
 eventually "both have a vote" 10 has_voters "$(port 1)" 2
 
 # If the stores of two voters differ there is no majority: both continue, and an operator repairs it
-# as raftd-operations(7) says.
+# as raftd-recovery(7) says.
 equals "writes" 20 "$(put_many 1 pair 1 20)"
 corrupt_follower value pair-3 evil
 eventually "there is no majority for either store" 30 disputed
