@@ -42,7 +42,7 @@ static void add_open_peer_port(struct node *n, struct conditions *out)
     if (has_client_ca || service_auth_status(n).is_on)
         conditions_raise(out, CONDITION_OPEN_PEER_PORT,
                          "clients are authenticated but peers are not, so anyone who reaches the peer port can act as "
-                         "a member; stop all members, and start them with %s",
+                         "a member; restart the members one at a time with %s",
                          o->etcd.names_etcd_flags
                              ? "peer certificates and --peer-trusted-ca-file, or with the same RAFTD_SECRET"
                              : "the same -secret, or with -peer-cert");

@@ -405,10 +405,9 @@ static enum service_code add_by_address(struct attempt *a, struct service_reconf
     if (self.id != 0 && complete_from(c, membership_find(&a->s->membership, self.id)))
         return reconfigure(a);
     if (a->lacks_secret)
-        return reconfig_refuse(
-            a->reconfig.r, SERVICE_CONFLICT,
-            "no server can join, because authentication is enabled and the members have no -secret: "
-            "stop all members, and start them and the new server with the same -secret, or with -peer-cert");
+        return reconfig_refuse(a->reconfig.r, SERVICE_CONFLICT,
+                               "no server can join, because authentication is enabled and the members have no -secret: "
+                               "restart each member and the new server with the same -secret, or with -peer-cert");
     replaced = members_by_name_or_id(&a->s->membership.latest, c->replaces); /* the lock was free */
     if (awaits_restart(c, replaced, &self))
         return vacate(a, c, replaced);
