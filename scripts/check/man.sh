@@ -57,7 +57,7 @@ missing_sections() {
 untyped_examples() {
     local name
     awk '/^\.Bd/ && before !~ /^\.\\" (example: |output)/ { print FILENAME ":" FNR ": this block has no name" }
-        { before = $0 }' man/raftd-{containers,history,operations,recovery,security,upgrading}.7
+        { before = $0 }' man/raftd-{containers,history,operations,recovery,security,tutorial,upgrading}.7
     sed -n 's/^\.\\" example: //p' man/*.7 | while read -r name; do
         grep -rqE "example $name( |\)|\$)" tests/e2e || echo "no test takes the example $name"
     done
