@@ -18,7 +18,7 @@
 #include "etcd_files/limits.h"
 
 #define NAME_DIGITS 16u /* hexadecimal, of each number in a file name */
-#define MIGRATE     "see raftd-etcd(7), MIGRATING FROM ETCD"
+#define MIGRATE     "see raftd-migration(7), MIGRATING FROM ETCD"
 #define SALVAGE     "restore a backup, or use raftd restore on member/snap/db, which may lack the newest writes"
 
 /* Field numbers and enumerated values of etcd's messages. */

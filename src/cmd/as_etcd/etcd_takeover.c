@@ -29,7 +29,7 @@ static int make_draft(const struct etcd_takeover *t, const struct etcd_dir *etcd
         return takeover_draft_import(t, etcd, why);
     if (etcd->members.is_self_removed)
         return why_set(why, ERR_REFUSED,
-                       "%.200s belongs to an etcd member that was removed from its cluster; see raftd-etcd(7), "
+                       "%.200s belongs to an etcd member that was removed from its cluster; see raftd-migration(7), "
                        "MIGRATING FROM ETCD",
                        etcd->member_path.text);
     if (etcd->members.is_in_doubt)

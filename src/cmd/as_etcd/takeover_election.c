@@ -20,7 +20,7 @@
 #include "cmd/run.h"
 #include "server/node.h"
 
-#define MANUAL "see raftd-etcd(7), MIGRATING FROM ETCD"
+#define MANUAL "see raftd-migration(7), MIGRATING FROM ETCD"
 
 struct peer_list {
     unsigned count;
@@ -274,7 +274,7 @@ static int import(struct election *e, struct why *why)
     e->view.has_draft = err == 0;
     if (err != 0)
         log_error("the import has failed, and etcd has no quorum: to-do=\"correct the error, or restart the members as "
-                  "etcd; see raftd-etcd(7), Abandoning a takeover\"");
+                  "etcd; see raftd-migration(7), Abandoning a takeover\"");
     return err;
 }
 

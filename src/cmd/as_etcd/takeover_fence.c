@@ -39,7 +39,7 @@ int takeover_fence_load(const char *top, struct takeover_fence *out, struct why 
     if (size < 0 && errno != ENOENT && errno != ENOTDIR)
         return file_explain(why, size, "read", path.text);
     if (size >= 0 && !parse(text, &fence))
-        return why_set(why, ERR_CORRUPT, "%.200s is corrupt; see raftd-etcd(7), Abandoning a takeover", path.text);
+        return why_set(why, ERR_CORRUPT, "%.200s is corrupt; see raftd-migration(7), Abandoning a takeover", path.text);
     *out = fence;
     return 0;
 }

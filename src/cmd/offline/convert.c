@@ -280,7 +280,7 @@ static void print_result(const struct conversion *c)
     print_authentication(c, &info->auth);
     if (c->of_etcd != NULL)
         etcd_file_print_warnings(etcd_file_finish(c->of_etcd));
-    printf("Restore it with etcdutl snapshot restore; see raftd-etcd(7), RETURNING TO ETCD.\n");
+    printf("Restore it with etcdutl snapshot restore; see raftd-migration(7), RETURNING TO ETCD.\n");
 }
 
 /* ---- the command ---- */

@@ -12,7 +12,7 @@
 #include "base/err.h"
 
 /* The end of every message about a peer that runs etcd. */
-#define NO_MIXED_CLUSTER "raftd and etcd cannot form one cluster (see raftd-etcd(7), MIGRATING FROM ETCD)"
+#define NO_MIXED_CLUSTER "raftd and etcd cannot form one cluster (see raftd-migration(7), MIGRATING FROM ETCD)"
 
 /* The conditions in display order, with the most severe first. */
 enum condition {

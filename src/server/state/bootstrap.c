@@ -55,7 +55,7 @@ struct why bootstrap_explain(const struct shared *s)
     if (s->self.is_taking_over) {
         why_set(&why, 0,
                 "this member has imported etcd's data, and serves no keys until %u voters have it (now: %u); check the "
-                "logs of the others, and see raftd-etcd(7), MIGRATING FROM ETCD",
+                "logs of the others, and see raftd-migration(7), MIGRATING FROM ETCD",
                 takeover_quorum(&s->membership.latest), count_copies(s));
         return why;
     }

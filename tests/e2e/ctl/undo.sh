@@ -106,7 +106,7 @@ web gives 2 'may not write' undo -prefix web/ -prefix secret -to "$then" -yes
 for n in 1 2 3; do gives 0 'restore 500 keys' -servers "$(at $n)" undo "${kinds[@]}" -to "$revision" -dry-run; done
 gives 0 'restore 1 key[^:]*: [^:]*raftctl: no key begins with /regsitry/, either now or at that revision[^/]*$' \
     undo -prefix /registry/example.org/kind1/shop/ -prefix web/ -prefix /regsitry/ -to "$revision" -dry-run
-recipe=$(sed -n '/^raftctl undo .*namespaces/,/^\.Ed/{ /^\./d; s/\\e/\\/g; p; }' "$top/man/raftd-etcd.7")
+recipe=$(sed -n '/^raftctl undo .*namespaces/,/^\.Ed/{ /^\./d; s/\\e/\\/g; p; }' "$top/man/raftd-kubernetes.7")
 matches "the manual's undo of a namespace finds them" 'Done: 500 restored' \
     "$(PATH=$build:$PATH timeout "$patience" bash -c "${recipe//10m/$revision} -yes" 2>&1)"
 gives 0 'created 500 keys' history -limit 1

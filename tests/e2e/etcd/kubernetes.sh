@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
-# A control plane of Kubernetes without a kubelet, set up as in raftd-etcd(7). It begins on a real
-# etcd, moves to raftd, and works through the death of the leader and a rolling restart. Then come
-# an undo, the API server's compaction, and a move back to etcd. control_plane.py has the cases.
+# A control plane of Kubernetes without a kubelet, set up as in raftd-kubernetes(7). It begins on a
+# real etcd, moves to raftd, and works through the death of the leader and a rolling restart. Then
+# come an undo, the API server's compaction, and a move back to etcd. control_plane.py has the
+# cases.
 . "$(dirname "$0")/lib.sh"
 PATH=$programs/conda/kubernetes-server/bin:$PATH
 need_programs kube-apiserver kube-controller-manager kube-scheduler kubeadm etcd etcdctl

@@ -79,7 +79,7 @@ form_cluster() {
     done
 }
 
-# ---- members with client certificates, as in the section KUBERNETES of raftd-etcd(7) ----
+# ---- members with client certificates, as in raftd-kubernetes(7) ----
 
 # use_certificates: makes raftd-cluster in the current directory. All members that start afterwards
 # have the files of its first one, which fit any member on localhost.
@@ -176,8 +176,10 @@ run_cases() {
     await_cases
 }
 
-# example HEADING: the code below that heading of raftd-etcd(7), with the ports of this test.
+# example HEADING: the code below that heading of raftd-etcd(7), raftd-kubernetes(7) or
+# raftd-migration(7), with the ports of this test.
 example() {
-    sed -n "/^\.S[hs] $1\$/,/^\.Ed/p" "$top/man/raftd-etcd.7" | sed -e '1,/^\.Bd/d' -e '$d' -e 's/\\e/\\/g; s/^\\&//' \
-        -e "s/\b4001\b/$(port 1)/g; s/\b4002\b/$(port 2)/g; s/\b4003\b/$(port 3)/g; s/\b2379\b/$(port 9)/g"
+    sed -n "/^\.S[hs] $1\$/,/^\.Ed/p" "$top"/man/raftd-{etcd,kubernetes,migration}.7 |
+        sed -e '1,/^\.Bd/d' -e '$d' -e 's/\\e/\\/g; s/^\\&//' \
+            -e "s/\b4001\b/$(port 1)/g; s/\b4002\b/$(port 2)/g; s/\b4003\b/$(port 3)/g; s/\b2379\b/$(port 9)/g"
 }

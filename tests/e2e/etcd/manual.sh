@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The examples in shell of raftd-etcd(7), from the page, with the move from a real etcd. The
+# The examples in shell of raftd-etcd(7), and the move from a real etcd in raftd-migration(7). The
 # others run in export.sh, python.sh and patroni.sh. Also the copy in raftd-recipes(7), which makes
 # no key with a lease permanent.
 . "$(dirname "$0")/lib.sh"

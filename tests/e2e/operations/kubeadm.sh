@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # kubeadm's stacked etcd with the image of raftd-containers(7): init, the migration from etcd in
-# raftd-etcd(7), reset and join. kubeadm and one API server are real. There is no kubelet: this
-# script starts each manifest's command in the root of its image, and creates the mirror pods.
+# raftd-kubernetes(7), reset and join. kubeadm and one API server are real. There is no kubelet:
+# this script starts each manifest's command in the root of its image, and creates the mirror pods.
 . "$(dirname "$0")/machines.sh"
 . "$(dirname "$0")/lib.sh"
 PATH=$programs/conda/kubernetes-server/bin:$programs/conda/kubernetes-client/bin:$PATH
