@@ -1,5 +1,5 @@
-/* clock.h -- time and random seeds. The Raft core, server/state and wire never call these
- * functions, but receive the time as an argument. */
+/* clock.h -- time and random seeds. The Raft core and server/state never call these functions, but
+ * receive the time as an argument. */
 #ifndef BASE_CLOCK_H
 #define BASE_CLOCK_H
 

@@ -53,7 +53,8 @@ static const struct option options[] = {
     {BALSA, KIND_TEXT, "raft-volume-dir", AT(datadir), "DIR", .text = "data directory"},
 
     {ALL, KIND_NUMBER, "admin", AT(admin_port), "PORT", 1, 65535,
-     .text = "port for /cluster, /backup(s), /status, /activity, /users, /metrics, /livez, /readyz and /leader only"},
+     .text = "port for /cluster, /backup(s), /status, /events, /samples, /activity, /users, /metrics, /livez, "
+             "/readyz and /leader only"},
     {ALL, KIND_TEXT, "metrics", AT(metrics), "ADDR:PORT",
      .text = "serve /metrics, /health, /livez and /readyz on this address, without TLS or authentication"},
 
@@ -87,7 +88,7 @@ static const struct option options[] = {
     {ALL, KIND_SIZE, "max-request-memory", AT(max_request_memory), "BYTES", MIB, 1024 * GIB, MEMORY_BUDGET_BYTES,
      .text = "total memory limit for large requests and responses"},
     {ALL, KIND_SIZE, "max-db-size", AT(max_db_size), "BYTES", 16 * MIB, 16384 * GIB, 64 * GIB,
-     .text = "maximum size of the store on disk"},
+     .text = "space quota of the store; disk usage can be higher"},
     {ALL, KIND_LONG_TIME, "history-time", AT(history_ms), "TIME", MINUTE_MS, 3650 * DAY_MS, DAY_MS,
      .text = "history retention: keep key changes for this long", .default_text = "24h"},
     {ALL, KIND_SIZE, "history-size", AT(history_size), "BYTES", MIB / 16, 4096 * GIB,
