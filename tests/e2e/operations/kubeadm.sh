@@ -184,7 +184,9 @@ for node in "${!addresses[@]}"; do must "$node has kubeadm" prepare_node "$node"
 equals "README has the manual's configuration" "$(example kubeadm-image)" \
     "$(sed -n '/^    etcd:$/,/^$/s/^    //p' "$top/README")"
 example kubeadm-image | sed "$registry" | configure delta
-init_phases delta 'certs all' 'etcd local'
+init_phases delta 'certs all' 'etcd local' 'control-plane apiserver'
+check "the API server does not compact the history" \
+    grep -q -e '--etcd-compaction-interval=0$' "$machines/delta/$manifests/kube-apiserver.yaml"
 start_pod delta
 await_probes delta
 await "raftctl needs no options in the pod" in_pod delta raftctl put colour blue
