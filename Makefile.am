@@ -35,7 +35,8 @@ include tests/Makefile.inc
 # ---- man pages, scripts, other files ----
 
 dist_man_MANS = man/raftd.8 man/raftd-console.7 man/raftd-containers.7 man/raftd-etcd.7 man/raftd-history.7 \
-	man/raftd-http.7 man/raftd-metrics.7 man/raftd-operations.7 man/raftd-profiles.7 man/raftd-protocol.7 \
+	man/raftd-http.7 man/raftd-kubernetes.7 man/raftd-metrics.7 man/raftd-migration.7 \
+	man/raftd-operations.7 man/raftd-profiles.7 man/raftd-protocol.7 \
 	man/raftd-recipes.7 man/raftd-recovery.7 man/raftd-security.7 man/raftd-tutorial.7 man/raftd-upgrading.7
 dist_doc_DATA = README LICENSE
 dist_pkgdata_DATA = scripts/alerts/raftd.rules.yml scripts/alerts/raftd.dashboard.json

@@ -145,7 +145,7 @@ static size_t add_name(struct beginnings *b, struct view name, size_t position)
     return 0;
 }
 
-/* Of the keys a and a/b, the first is unusable, so that one key cannot displace a whole directory. */
+/* Of the keys a and a/b, the first is unusable, so that one key cannot displace a directory. */
 static void check_no_file_is_a_directory(struct exporting *e)
 {
     struct beginnings beginnings = {.last.limit = BYTES_NO_LIMIT,
