@@ -135,7 +135,7 @@ static const struct subcommand subcommands[] = {
      .run = run_program,
      .options = {OPTION_PREFIX, OPTION_OPTIONAL_PREFIX, OPTION_ALLOW, OPTION_RESTART, OPTION_SPLAY, OPTION_FORCE},
      .traits = NEEDS_COMMAND | REPEATS_PREFIX,
-     .usage = "{-prefix | -optional-prefix} PREFIX... [-allow NAME...]\n"
+     .usage = "{-prefix | -optional-prefix} PREFIX... [-allow NAME]...\n"
               "                    [-restart [-splay TIME]] [-force] -- COMMAND...",
      .summary = "Runs a program with keys as its environment variables.",
      .example = "raftctl run -prefix app/ -- printenv COLOUR"},

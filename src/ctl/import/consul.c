@@ -1,5 +1,6 @@
 /* Parses the output of consul kv export: [{"key":"app/port","flags":0,"value":"ODA="}, ...]. */
 #include "ctl/import/import.h"
+#include "ctl/keys/listing.h"
 #include "wire/base64.h"
 
 #define ADVICE "use the output of consul kv export, or -format json for other JSON files"
@@ -18,12 +19,6 @@ static const struct tree_node *find_field(const struct tree_node *entry, const c
     return NULL;
 }
 
-/* Consul's web interface creates such a key for each folder. */
-static bool is_folder(struct view key, struct view value)
-{
-    return value.size == 0 && key.size > 0 && key.data[key.size - 1] == '/';
-}
-
 static void add_entry(struct tree *t, struct tree_node *mapping, const struct tree_node *entry)
 {
     const struct tree_node *key = find_field(entry, "key"), *encoded = find_field(entry, "value");
@@ -31,7 +26,7 @@ static void add_entry(struct tree *t, struct tree_node *mapping, const struct tr
 
     if (key == NULL || encoded == NULL)
         source_refuse(&t->source, entry->line, "the entry lacks \"key\" or \"value\": " ADVICE);
-    if (is_folder(key->text, encoded->text))
+    if (listing_is_directory_marker(&(struct record){.key = key->text, .value = encoded->text}))
         return;
     if (!base64_decode(&decoded, encoded->text))
         source_refuse(&t->source, encoded->line, "the value is not base64: " ADVICE);

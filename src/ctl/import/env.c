@@ -159,6 +159,9 @@ static void parse_unquoted(struct parser *p)
             refuse(p, "programs disagree about a quote within a value: enclose the value in the other kind of quotes");
         parse_expandable(p);
     }
+    /* In A=["x #y"], the apparent comment holds the end of the value. */
+    if (is_json && is_one_of(p->cursor.at[strcspn(p->cursor.at, "]}\n")], "]}"))
+        refuse_ambiguous(p, "a # within brackets");
 }
 
 static void parse_value(struct parser *p)

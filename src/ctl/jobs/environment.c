@@ -269,7 +269,8 @@ struct bytes environment_read(struct ctl *ctl)
     reject_duplicates(&all);
     const size_t unusable = remove_unusable(&all);
     if (unusable > 0 && !ctl->args.force)
-        errx(EXIT_REFUSED, "%s cannot be used; -force skips such keys", output_keys(unusable).text);
+        errx(EXIT_REFUSED, "%s cannot be used; -force skips such keys, but also accepts an empty prefix",
+             output_keys(unusable).text);
     if (unusable > 0)
         warnx("skipping %s because of -force", output_keys(unusable).text);
     const size_t count = merge(&all, &environment);

@@ -134,6 +134,8 @@ static int run_reaper(char **command, char **variables, pid_t raftctl)
     if (r.program == JOB_NOT_STARTED)
         return EXIT_NO_COMMAND;
     const int status = await_program(&r);
+    if (!r.is_stopping && getppid() == raftctl)
+        kill(raftctl, REAPER_PROGRAM_EXITED);
     stop_orphans(&r);
     return status;
 }

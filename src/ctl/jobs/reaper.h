@@ -11,6 +11,10 @@
 #include <signal.h>
 #include <sys/types.h>
 
+/* The reaper sends this signal to raftctl as soon as the program has exited without reaper_stop.
+ * The caller of reaper_start must have blocked it. */
+#define REAPER_PROGRAM_EXITED SIGRTMIN
+
 /* Returns the reaper's process ID, or prints an error and returns JOB_NOT_STARTED. If `command`
  * cannot be started, the reaper exits with EXIT_NO_COMMAND. */
 pid_t reaper_start(char **command, char **variables);

@@ -19,7 +19,7 @@ enum program_state {
     PROGRAM_NOT_STARTED,
     PROGRAM_RUNNING,
     PROGRAM_RESTARTING, /* it has been told to exit, and will then be started again */
-    PROGRAM_STOPPING    /* the user has told it to exit, and a restart must not undo that */
+    PROGRAM_STOPPING    /* it has exited by itself, or the user has told it to exit */
 };
 
 struct program {
@@ -84,7 +84,7 @@ static int handle_update(struct program *p, struct follow *f)
     case PROGRAM_RESTARTING:
         break;
     case PROGRAM_STOPPING:
-        warnx("the variables have changed, but %s is not restarted, because it was told to stop", p->command[0]);
+        warnx("the variables have changed, but %s is not restarted, because it is stopping", p->command[0]);
         break;
     }
     return JOB_STILL_RUNNING;
@@ -93,17 +93,24 @@ static int handle_update(struct program *p, struct follow *f)
 static bool asks_to_stop(const struct program *p, const siginfo_t *signal)
 {
     const int number = signal->si_signo;
+    const bool is_from_terminal = signal->si_code == SI_KERNEL;
 
-    if (signal->si_code != SI_KERNEL)
-        return number == SIGTERM || number == SIGINT;
-    /* A running program decides for itself what the terminal's signals mean. */
-    return p->state == PROGRAM_RESTARTING && (number == SIGINT || number == SIGQUIT || number == SIGHUP);
+    if (number == SIGTERM || (number == SIGINT && !is_from_terminal))
+        return true;
+    if (p->state != PROGRAM_RESTARTING) /* the program decides what the other signals mean */
+        return false;
+    return number == SIGINT || number == SIGQUIT || (number == SIGHUP && is_from_terminal);
 }
 
 static int handle_signal(struct program *p, const siginfo_t *signal)
 {
     if (p->state == PROGRAM_NOT_STARTED)
         return signal->si_signo == SIGWINCH ? JOB_STILL_RUNNING : EXIT_SIGNAL_BASE + signal->si_signo;
+    if (signal->si_signo == REAPER_PROGRAM_EXITED) {
+        if (signal->si_pid == p->reaper)
+            p->state = PROGRAM_STOPPING;
+        return JOB_STILL_RUNNING;
+    }
     if (asks_to_stop(p, signal))
         p->state = PROGRAM_STOPPING;
     else if (signal->si_signo == SIGINT)
@@ -131,6 +138,7 @@ static int supervise(struct ctl *ctl)
     sigaddset(&f.signals, SIGUSR2);
     sigaddset(&f.signals, SIGALRM);
     sigaddset(&f.signals, SIGWINCH);
+    sigaddset(&f.signals, REAPER_PROGRAM_EXITED);
     follow_open(&f);
     while (status == JOB_STILL_RUNNING) {
         const struct follow_event event = follow_next(&f);

@@ -88,6 +88,7 @@ gives 0 '30 names in total' import -all -format env -dry-run <(seq -f 'a%g=' 30)
 refuses_each env <<'END'
 4|A is also set in line 1|A='hunter2\n'\r\nB=2\rA=3
 2|about #|A=1\nB=hunter2#x
+1|# within brackets|A=["hunter2 #x"]
 1|about \$|A=x$hunter2
 1|about \$|A="$(hunter2)"
 1|an earlier line|A=${HOME}

@@ -6,6 +6,7 @@ begin 37
 use_memory
 . "$top/tests/e2e/ctl/lib.sh"
 exec </dev/null
+ulimit -c 0
 start_named
 
 # A server with one worker. It prints its version and each signal. After SIGTERM, it drains until
@@ -27,7 +28,7 @@ END
 # serve COMMAND...: runs the command for the current case, without a terminal.
 serve() {
     ctl put "$case/v" 1
-    setsid "$raftctl" run -prefix "$case/" -restart -- "$@" >"$case" 2>"$case.log" &
+    setsid env --default-signal "$raftctl" run -prefix "$case/" -restart -- "$@" >"$case" 2>"$case.log" &
     job=$!
     helpers+=("$job")
     shows "the program starts" v1
@@ -100,6 +101,22 @@ change_after_a_stop_is_reported() {
     ends "$case: and the stop completes" 0
 }
 
+sigquit_cancels_a_restart() {
+    serve python3 server.py "$case.done"
+    ctl put "$case/v" 2
+    shows "the program drains" 'v1 TERM'
+    kill -QUIT "$job"
+    ends "$case" 131
+}
+
+change_does_not_hide_a_crash() {
+    serve sh -c 'python3 server.py "$0.done" & until [ -e "$0.crash" ]; do sleep 0.1; done; exit $((V + 1))' "$case"
+    touch "$case.crash"
+    shows "an orphan drains" 'v1 TERM'
+    ctl put "$case/v" 2
+    ends "$case" 2
+}
+
 # after_ctrl_c ARGUMENTS COMMAND...: runs raftctl on a terminal, and the command after Ctrl-C.
 after_ctrl_c() {
     ctl put "$case/v" 1
@@ -142,6 +159,7 @@ splay_delays_changes_but_not_signals() {
 for case in ${ONLY_CASE:-restart_drains_and_spares_the_successor program_behind_a_script_drains
     daemons_end_with_the_program inherited_children_survive signal_to_the_group_arrives_once
     change_after_a_stop_is_reported program_that_survives_ctrl_c_is_restarted
+    sigquit_cancels_a_restart change_does_not_hide_a_crash
     command_of_watch_gets_one_ctrl_c splay_delays_changes_but_not_signals}; do
     "$case"
 done
