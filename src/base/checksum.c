@@ -3,6 +3,7 @@
 #include <xxhash.h>
 
 #include "base/check.h"
+#include "base/limits.h"
 
 /* The same functions with the widest registers of the processor. Only some builds of the library
  * have them; otherwise their addresses are NULL. */
@@ -11,7 +12,7 @@ __attribute__((weak)) XXH_errorcode XXH3_64bits_update_dispatch(XXH3_state_t *st
 
 uint64_t checksum(const void *data, size_t size, uint64_t seed)
 {
-    if (XXH3_64bits_withSeed_dispatch != NULL)
+    if (size >= CHECKSUM_DISPATCH_MIN && XXH3_64bits_withSeed_dispatch != NULL)
         return XXH3_64bits_withSeed_dispatch(data, size, seed);
     return XXH3_64bits_withSeed(data, size, seed);
 }

@@ -134,4 +134,10 @@ _Static_assert(SD_NOTIFY_SEND_MS < 1000, "it is given as tv_usec");
  * cancellation flag again (budget.h). */
 #define BUDGET_WORK_PER_CHECK (256u << 10)
 
+/* ---- checksum.h ---- */
+
+/* Size of the shortest input that is hashed with the widest registers, in bytes. AVX-512 lowers the
+ * clock rate of some processors; on a Xeon it slowed lists of small values by up to a tenth. */
+#define CHECKSUM_DISPATCH_MIN 1024u
+
 #endif

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "../suite.h"
+#include "base/limits.h"
 
 /* Checksums on disks and in frames must not change with a version of the library: these are the
  * values of XXH3's specification. */
@@ -66,5 +67,20 @@ START_TEST(a_stream_has_a_value_at_every_point)
 }
 END_TEST
 
+START_TEST(the_value_does_not_depend_on_the_instruction_set)
+{
+    uint8_t data[2 * CHECKSUM_DISPATCH_MIN];
+    struct checksum_stream *s = checksum_stream_new(42);
+
+    for (size_t i = 0; i < sizeof data; i++) {
+        data[i] = (uint8_t)(i * 31);
+        checksum_stream_add(s, &data[i], 1);
+        ck_assert_uint_eq(checksum(data, i + 1, 42), checksum_stream_value(s));
+    }
+    checksum_stream_free(s);
+}
+END_TEST
+
 TEST_MAIN("checksum", the_values_are_those_of_xxh3, a_flipped_bit_and_another_seed_show,
-          a_stream_in_pieces_equals_the_whole, a_stream_has_a_value_at_every_point)
+          a_stream_in_pieces_equals_the_whole, a_stream_has_a_value_at_every_point,
+          the_value_does_not_depend_on_the_instruction_set)
