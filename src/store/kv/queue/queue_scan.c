@@ -9,12 +9,14 @@
 #define CACHE_LINE  64u
 #define MEMORY_PAGE 4096u
 
+/* A key's current value is `stored`, is probably `candidate`, or is unknown after an error. */
+enum key_state { KEY_IN_TABLE, KEY_HAS_CANDIDATE, KEY_UNRESOLVED };
+
 struct batch_key {
     MDB_val stored; /* its value in the table, whose address identifies the key */
     uint32_t hash;
     struct queue_search search;
-    /* The current value is `stored`, is probably `candidate`, or is unknown after an error. */
-    enum { KEY_IN_TABLE, KEY_HAS_CANDIDATE, KEY_UNRESOLVED } state;
+    enum key_state state;
     struct queue_location candidate;
 };
 
@@ -53,20 +55,17 @@ static void collect_keys(struct queue_batch *b, const struct queue_index *index,
     }
 }
 
-static void find_candidate(struct queue *q, struct batch_key *k)
+static enum key_state find_candidate(struct queue *q, struct batch_key *k)
 {
     uint64_t base_hash = 0, position = 0;
 
-    k->state = KEY_IN_TABLE;
     if (k->search.next == 0)
-        return;
-    k->state = KEY_UNRESOLVED;
+        return KEY_IN_TABLE;
     if (!env_holds(q->reader, k->stored.mv_data, k->stored.mv_size) || !kv_record_stored_hash(&k->stored, &base_hash))
-        return;
+        return KEY_UNRESOLVED;
     if (!queue_search_next_with_base(&k->search, q->extent, base_hash, &position))
-        k->state = KEY_IN_TABLE;
-    else if (queue_locate(q, position, &k->candidate) == 0)
-        k->state = KEY_HAS_CANDIDATE;
+        return KEY_IN_TABLE;
+    return queue_locate(q, position, &k->candidate) == 0 ? KEY_HAS_CANDIDATE : KEY_UNRESOLVED;
 }
 
 static void find_candidates(struct queue_batch *b, struct queue *q)
@@ -84,7 +83,7 @@ static void find_candidates(struct queue_batch *b, struct queue *q)
     for (const struct batch_key *k = b->keys; k < end; k++)
         queue_search_prefetch(&k->search);
     for (struct batch_key *k = b->keys; k < end; k++) {
-        find_candidate(q, k);
+        k->state = find_candidate(q, k);
         if (k->state == KEY_HAS_CANDIDATE)
             records[count++] = k->candidate.rest.data;
     }
