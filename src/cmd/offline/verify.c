@@ -34,7 +34,8 @@ static void print_fault(void *context, const char *fault)
 static void print_users(const char *name, const struct auth_metadata *auth, const struct auth_census *census)
 {
     if (auth_metadata_is_used(auth))
-        printf("%s: it has %s\n", name, auth_summarise(census, auth->is_on).text);
+        printf("%s: it has %s%s\n", name, auth_summarise(census, auth->is_on).text,
+               auth->is_on ? "" : " unless raftd has -users or -tls-client-ca");
 }
 
 /* ---- backups ---- */

@@ -75,7 +75,7 @@ matches "the member has the write that it missed" 'red$' "$typed"
 # ---- a backup ----
 
 type_example tutorial-backup
-matches "the report is as the page describes it" ' 2 keys.* 1 user.*authentication is disabled' "$typed"
+matches "the report is as the page describes it" ' 2 keys.* 1 user.*disabled unless raftd has -users' "$typed"
 type_example tutorial-restore
 matches "the deleted key is restored" 'red$' "$typed"
 for n in 1 2 3; do
