@@ -51,7 +51,7 @@ __attribute__((format(printf, 2, 3))) static void reject(struct variable *v, con
     va_start(arguments, format);
     const int length = vasprintf(&v->error, format, arguments);
     va_end(arguments);
-    CHECK(length >= 0);
+    CHECK_ALLOC(length >= 0);
 }
 
 static bool is_permitted(const char *name, const struct arguments *args)
