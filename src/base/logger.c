@@ -141,7 +141,7 @@ static void *write_lines(void *unused)
 
         if (logger.dropped > 0)
             report_dropped();
-        if (logger.stopping && (logger.used == 0 || clock_now_ms() >= logger.give_up_at))
+        if (logger.stopping && logger.used == 0)
             break;
         if (logger.used == 0) {
             pthread_cond_wait(&logger.wake, &logger.lock);
@@ -155,7 +155,6 @@ static void *write_lines(void *unused)
         memmove(logger.queue, logger.queue + size, logger.used);
     }
     logger.running = false;
-    logger.used = 0;
     pthread_mutex_unlock(&logger.lock);
     return unused;
 }

@@ -45,7 +45,7 @@ const char *logger_priority(enum log_level level);
  * it while logger_stop is running. */
 int logger_start(void);
 /* Writes the remaining lines and ends the thread, within about half a second, or 2 seconds if a
- * file hangs. If the output is blocked, the unwritten lines are lost. */
+ * file hangs. An output that is blocked loses its unwritten lines. */
 void logger_stop(void);
 /* Returns the number of lines that were dropped because the buffer was full. */
 unsigned long long logger_dropped(void);

@@ -98,16 +98,17 @@ bool logger_outputs_are_journal(void)
 /* There is no place to report an error of stdout or stderr. */
 static void write_stream(int fd, struct view bytes, const _Atomic uint64_t *give_up_at)
 {
-    while (bytes.size > 0 && clock_now_ms() < *give_up_at) {
+    while (bytes.size > 0) {
+        const bool may_wait = clock_now_ms() < *give_up_at;
         struct pollfd ready = {.fd = fd, .events = POLLOUT};
+        ssize_t written = 0;
 
-        if (poll(&ready, 1, LOGGER_POLL_MS) <= 0)
-            continue;
-        const ssize_t written = write(fd, bytes.data, MIN(bytes.size, LOGGER_WRITE_BYTES));
-        if (written < 0 && errno != EINTR && errno != EAGAIN)
-            return;
+        if (poll(&ready, 1, may_wait ? LOGGER_POLL_MS : 0) > 0)
+            written = write(fd, bytes.data, MIN(bytes.size, LOGGER_WRITE_BYTES));
         if (written > 0)
             bytes = view_of(bytes.data + written, bytes.size - (size_t)written);
+        else if (!may_wait || (written < 0 && errno != EINTR && errno != EAGAIN))
+            return;
     }
 }
 

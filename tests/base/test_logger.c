@@ -3,6 +3,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
@@ -403,6 +404,37 @@ START_TEST(a_blocked_output_does_not_delay_the_end)
 }
 END_TEST
 
+START_TEST(the_last_lines_reach_stderr_while_stdout_is_blocked)
+{
+    enum { LINES = 500 };
+    static const char filler[PIPE_BUF];
+    const int real_stdout = dup(STDOUT_FILENO);
+    struct bytes out = {.limit = 1 << 20};
+    int blocked[2];
+
+    ck_assert_int_eq(pipe2(blocked, O_CLOEXEC | O_NONBLOCK), 0);
+    while (write(blocked[1], filler, sizeof filler) > 0)
+        continue;
+    ck_assert_int_ge(dup2(blocked[1], STDOUT_FILENO), 0);
+    capture();
+    logger_set_outputs("stdout,stderr");
+    logger_configure(LOG_LEVEL_INFO, LOG_FORMAT_TEXT, "n1");
+    ck_assert_int_eq(logger_start(), 0);
+    for (unsigned i = 0; i < LINES; i++)
+        log_info("event: thread=0 i=%u end", i);
+    logger_stop();
+    collect_lines(&out, LINES);
+    ck_assert_uint_eq(count_lines(&out), LINES);
+    logger_set_outputs("stderr");
+    release();
+    dup2(real_stdout, STDOUT_FILENO);
+    close(real_stdout);
+    close(blocked[0]);
+    close(blocked[1]);
+    bytes_clear(&out);
+}
+END_TEST
+
 START_TEST(a_closed_output_is_harmless)
 {
     capture();
@@ -512,5 +544,5 @@ TEST_MAIN("logger", a_text_line_has_time_level_name_and_message, the_time_comes_
           levels_above_the_threshold_are_not_logged, errno_is_unchanged, the_thread_writes_everything_before_it_stops,
           it_can_be_configured_while_it_runs, threads_do_not_mix_their_lines_and_none_is_lost_uncounted,
           a_blocked_output_loses_lines_but_no_time_and_reports_it, a_blocked_output_does_not_delay_the_end,
-          a_closed_output_is_harmless, its_thread_takes_no_signals_and_the_caller_still_does,
-          priorities_are_for_the_journal_alone)
+          the_last_lines_reach_stderr_while_stdout_is_blocked, a_closed_output_is_harmless,
+          its_thread_takes_no_signals_and_the_caller_still_does, priorities_are_for_the_journal_alone)
