@@ -33,10 +33,10 @@ def describe(error):
 
 
 def run():
-    faulthandler.dump_traceback_later(6 * TIMEOUT, exit=True)
     names = sys.argv[1:]
     assert set(names) <= {function.__name__ for function, _ in CASES}, names
     for function, arguments in [one for name in names for one in CASES if one[0].__name__ == name] or CASES:
+        faulthandler.dump_traceback_later(6 * TIMEOUT, exit=True)  # shows where a case hangs
         began, result, cause = time.monotonic(), "passed", ""
         try:
             function(*arguments)
