@@ -96,10 +96,11 @@ start_clients() { # ROUND
     watcher=$!
     write_keys "$1" &
     writer=$!
-    "${root[@]}" lock --ttl 30 "/lock/$1" >node.holder.log 2>&1 &
+    "${root[@]}" lock --ttl 90 "/lock/$1" >node.holder.log 2>&1 &
     holder=$!
     eventually "a client holds the lock" 10 grep -q "^/lock/$1/" node.holder.log
-    "${root[@]}" lock --ttl 30 "/lock/$1" >node.waiter.log 2>&1 &
+    # The waiter needs no login. etcdctl would exit if one failed, as it can at a stopping etcd.
+    "${client[@]}" --cert root.crt --key root.key lock --ttl 90 "/lock/$1" >node.waiter.log 2>&1 &
     waiter=$!
     eventually "another waits for it" 10 has_waiter "$1"
     lock=$(patroni_lock)
@@ -124,11 +125,12 @@ remaining_ttl() { # LEASE
     "${root[@]}" lease timetolive "$1" -w json | jq .ttl
 }
 
-is_renewed() { # LEASE
-    local before
-    before=$(remaining_ttl "$1")
+# is_renewed LEASE: whether its remaining TTL has risen above last_ttl, which it updates.
+is_renewed() {
+    local before=$last_ttl
     pause 1
-    [ "$(remaining_ttl "$1")" -gt "$before" ]
+    last_ttl=$(remaining_ttl "$1")
+    [ "$last_ttl" -gt "$before" ]
 }
 
 patroni_lock() {
@@ -148,7 +150,8 @@ verify_clients() { # ROUND
     local key
     await_writes
     key=$(head -n 1 node.holder.log)
-    eventually "the holder renews its lease" 10 is_renewed "${key##*/}"
+    last_ttl=$(remaining_ttl "${key##*/}")
+    eventually "the holder renews its lease" 20 is_renewed "${key##*/}"
     check "Patroni resumes" timeout "$patience" patronictl -c 0.yml resume --wait test
     eventually "Patroni renews its lock" 20 more_cycles_than $(($(cycles) + 2))
     equals "which it has never lost" "$lock" "$(patroni_lock)"
@@ -196,6 +199,8 @@ set_up() {
 for name in pg{0,1}; do issue "$name" ca /O=patroni; done
 chmod go+r pg?.{crt,key}
 for n in 1 2 3; do echo 'enable-grpc-gateway: true' >>etcd-$n.conf; done
+issue root ca /CN=root
+sed -i '/^client-transport-security:/a\  client-cert-auth: true' etcd-?.conf
 
 set_up
 start_clients one-at-a-time
