@@ -115,13 +115,15 @@ new_seed() {
     echo $((SRANDOM % (1 << 30) + 1))
 }
 
-# wait_for SECONDS COMMAND...: until the command succeeds; fails when the time is over.
+# wait_for SECONDS COMMAND...: until the command succeeds; fails when the time is over. The last
+# attempt starts after that time, because the result of a slow attempt can be out of date.
 wait_for() {
-    local end=$((SECONDS + $1 + 1))
+    local end=$((SECONDS + $1 + 1)) attempted_at=$SECONDS
     shift
     until "$@"; do
-        [ $SECONDS -lt $end ] || return 1
+        [ $attempted_at -lt $end ] || return 1
         pause 0.05
+        attempted_at=$SECONDS
     done
 }
 
