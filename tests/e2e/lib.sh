@@ -446,11 +446,16 @@ put_backup() {
 }
 
 # look N PATH: puts the answer of member N, with its head, into `body`, using `ask`; fails if it is
-# empty.
+# empty. The shell reads one byte at a time, which takes seconds for a response as long as /metrics.
 look() {
     ask "$(port "$1")" "$2" "$patience"
     body=$answer
     [ -n "$body" ]
+}
+
+# metric_of N PATTERN: prints the value of the metric whose name and labels match.
+metric_of() {
+    curl -s -m "$patience" "http://localhost:$(port "$1")/metrics" | sed -n "s/^$2 //p"
 }
 
 # reports_condition N CODE

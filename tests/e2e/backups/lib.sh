@@ -59,8 +59,3 @@ has_checked_since() { # N MILLISECONDS
     before=$(now_ms)
     look "$1" /status && [ $((before - $(number checked_ms))) -gt "$2" ]
 }
-
-metric_of() { # N NAME
-    http GET "$1" /metrics
-    sed -n "s/^$2 //p" <<<"$body"
-}

@@ -26,13 +26,6 @@ has_keys() { # PREFIX COUNT
     [ "$(etcdctl get --prefix --keys-only "$1" | grep -c .)" = "$2" ]
 }
 
-has_watch() {
-    local n
-    for n in 1 2 3; do
-        look "$n" /metrics && [[ $body == *$'\nraftd_watches 1\n'* ]] && return
-    done
-}
-
 try_commands() {
     local lease revision first command
     equals "put" OK "$(ctl put /a/1 one)"

@@ -65,7 +65,7 @@ eventually "a client watches it" 20 grep -q apart watched
 native 2
 eventually "a single old member fences it, even after a restart" 20 reports_condition 1 fenced
 refuses GET /db/old
-has_no_watch() { look 1 /metrics && grep -q '^raftd_watches 0' <<<"$body"; }
+has_no_watch() { [ "$(metric_of 1 raftd_watches)" = 0 ]; }
 eventually "and the watch ends" 20 has_no_watch
 stop_writers
 advice=$(ctl 1 status | grep -o 'raftctl -servers [^,]* replace [^,]*' | tail -n 1)

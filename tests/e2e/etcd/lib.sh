@@ -149,6 +149,14 @@ kill_leader_and_restart_all() {
     goes_on "the program goes on after the rolling restart"
 }
 
+# has_watch: whether one of the three members has exactly one watch.
+has_watch() {
+    local n
+    for n in 1 2 3; do
+        [ "$(metric_of $n raftd_watches)" = 1 ] && return
+    done
+}
+
 # ---- cases ----
 
 # start_cases FILE [CASE...]: those of a file of this directory, or all, with the running members.

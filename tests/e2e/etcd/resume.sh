@@ -12,13 +12,6 @@ has_lines() { # FILE COUNT
     [ "$(grep -c . "$dir/$1")" -ge "$2" ]
 }
 
-has_watch() {
-    local n
-    for n in 1 2 3; do
-        look "$n" /metrics && [[ $body == *$'\nraftd_watches 1\n'* ]] && return
-    done
-}
-
 # stream_from N REVISION PATTERN: the lines of curl's watch, until one matches.
 stream_from() {
     : >"$dir/stream"

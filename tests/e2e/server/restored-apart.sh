@@ -18,7 +18,7 @@ restore() {
 
 # has N CODE VALUE: the metric of that condition.
 has() {
-    look "$1" /metrics && grep -q "^raftd_condition{code=\"$2\".* $3\$" <<<"$body"
+    [ "$(metric_of "$1" "raftd_condition{code=\"$2\".*")" = "$3" ]
 }
 
 # refuses METHOD N PATH [CURL-OPTION...]

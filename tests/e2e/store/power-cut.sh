@@ -246,7 +246,7 @@ choose_victims() {
 }
 
 has_queue() {
-    look "$1" /metrics && grep -q '^raftd_store_queue_bytes [1-9]' <<<"$body"
+    [[ $(metric_of "$1" raftd_store_queue_bytes) == [1-9]* ]]
 }
 
 # finds_queue N ROUND: a small store has no queue, and on a busy machine the store grows slowly.

@@ -8,7 +8,7 @@ use_memory
 keys=1000
 
 queued() {
-    look "$1" /metrics && sed -n 's/^raftd_store_queue_bytes //p' <<<"$body"
+    metric_of "$1" raftd_store_queue_bytes
 }
 
 has_drained() {
