@@ -124,8 +124,6 @@ run_test() {
     # These only compute, and leave the processors to tests whose members have timers. They can
     # therefore take ten times as long as they do alone.
     [[ $1 != *tests/@(raft|sim)/* ]] || niceness=10 deadline=${RAFTD_TEST_DEADLINE:-45m}
-    # These compile all of raftd while other tests run.
-    [[ $1 != *cmd/@(package|release).sh ]] || deadline=${RAFTD_TEST_DEADLINE:-45m}
     if [ "${RAFTD_TEST_NAMESPACES:-}" != no ] && "${namespaces[@]}" true 2>/dev/null; then
         isolated=("${namespaces[@]}" "$BASH" "$0" --init)
     fi
