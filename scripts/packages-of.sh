@@ -38,6 +38,7 @@ unpack   conda/docker-compose                    docker-compose
 unpack   conda/kubernetes-client                 kubernetes-client
 unpack   conda/kubernetes-server                 kubernetes-server
 unpack   conda/minio-server                      minio-server rclone
+unpack   conda/opentofu                          opentofu
 unpack   conda/vault                             vault
 '
 

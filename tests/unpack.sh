@@ -16,10 +16,10 @@ mkdir -p "$1/unpacked"
 cd "$1/unpacked"
 shift
 declare -A conda_versions=([docker-compose]=5 [kubernetes-client]=1.34 [kubernetes-server]=1.34 [minio-server]=2025
-    [rclone]=1 [vault]=1.21)
+    [opentofu]=1 [rclone]=1 [vault]=1.21)
 for_ci=(etcd-client etcd-server jq python3-grpcio python3-etcd3 python3-etcd3gw prometheus promtool)
 [ $# -gt 0 ] || set -- "${for_ci[@]}" python3-etcd patroni postgresql kubernetes-server kubernetes-client \
-    docker-compose minio-server rclone
+    docker-compose minio-server opentofu rclone
 [ "$*" != ci ] || set -- "${for_ci[@]}"
 [ "$*" != soak ] || set -- etcd-client etcd-server jq python3-grpcio golang-go golang-etcd-server-dev vault
 

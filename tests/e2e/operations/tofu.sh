@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
-# The recipe for OpenTofu in raftd-recipes(7), where it is installed: Debian does not have it.
+# The recipe for OpenTofu in raftd-recipes(7).
 . "$(dirname "$0")/machines.sh"
 . "$(dirname "$0")/lib.sh"
+PATH=$programs/conda/opentofu/bin:$PATH
 need_tools tofu
 export TF_CLI_CONFIG_FILE=/dev/null TF_CLI_ARGS=-no-color
 begin_machines
