@@ -99,13 +99,14 @@ def flood(port, framing, read):
         return reader.result()
 
     before = [own_megabytes(pid) for pid in PIDS.values()]
-    peaks = list(before)
+    peaks, refusals = list(before), metric("refusals_total", port)
     with contextlib.ExitStack() as stack, concurrent.futures.ThreadPoolExecutor(1) as threads:
         clients = [stack.enter_context(open_without_reading(port)) for _ in range(CLIENTS)]
         with frozen(port):
             for client in clients:
                 client.sendall(framing(lost_swap(read, b"flood")))
-        until(lambda: metric("bytes", port) > BUDGET_MB * MIB // 2)
+        # A slow poll can miss the time when the budget is full, but not the resulting refusals.
+        until(lambda: metric("bytes", port) > BUDGET_MB * MIB // 2 or metric("refusals_total", port) > refusals)
         assert Gateway(port).put(key=b"small", value=b"1", prev_kv=True).revision
         assert Gateway(port).delete(**below(b"small"), prev_kv=True).revision
         until(is_served_with_peaks)
@@ -210,11 +211,14 @@ def slow_readers_and_short_responses_keep_their_connections():
     requests = {follower(): in_http2(write, window=1 << 30), leader(): in_http1(write)}
     Grpc(leader()).put(key=b"large/0", value=VALUE)
     with concurrent.futures.ThreadPoolExecutor(4) as threads, contextlib.ExitStack() as stack:
-        clients = {port: send_and_await_response(stack, port, request) for port, request in requests.items()}
+        waited, readers = concurrent.futures.Future(), []
+        for port, request in requests.items():  # a reader that starts late counts as stalled
+            client = send_and_await_response(stack, port, request)
+            readers.append(threads.submit(read_slowly_until, waited, client, count * MIB))
         short, frames = hold_short_response_to_long_request(stack, leader())
-        waits = {port: threads.submit(wait_for_memory_in_vain, port) for port in clients}
-        readers = [threads.submit(read_slowly_until, waits[port], clients[port], count * MIB) for port in clients]
-        same([future.exception() for future in [*readers, *waits.values()]], [None] * 4)
+        waits = [threads.submit(wait_for_memory_in_vain, port) for port in requests]
+        waited.set_result(concurrent.futures.wait(waits))
+        same([future.exception() for future in readers + waits], [None] * 4)
         short.sendall(frame(WINDOW_UPDATE, 0, 1, struct.pack(">I", 65535)))
         await_frame(frames, DATA)
 
