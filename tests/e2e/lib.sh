@@ -10,6 +10,7 @@
 set -u
 [ -n "${TEST_SCRATCH:-}" ] || exec "$(dirname "${BASH_SOURCE[0]}")/../timed.sh" "$BASH" "$0" "$@"
 . "$(dirname "${BASH_SOURCE[0]}")/../../scripts/lib.sh"
+. "$top/scripts/releases.sh"
 
 build=${top_builddir:-$build}
 raftd=$build/raftd
@@ -194,28 +195,6 @@ log_shrinks_to() {
 # free_disk N: undoes fill_disk.
 free_disk() {
     rm -f "$dir/node.$1/lost+found"
-}
-
-# ---- the released versions ----
-
-declare -A release_commits=([0.1.0]=7c6802a [0.2.0]=8ce99a3 [0.3.0]=7cc763d [0.4.0]=65c583c [0.5.0]=2d2934f)
-
-has_release() {
-    [ -e "$top/.git" ] && git -C "$top" cat-file -e "${release_commits[$1]}^{commit}" 2>/dev/null
-}
-
-# build_release VERSION: its program, as $build/released/VERSION/raftd, which stays there for other
-# tests.
-build_release() {
-    local into=$build/released/$1
-    (
-        flock 9
-        [ ! -e "$into/raftd" ] || exit 0
-        rm -rf "$into/source" && mkdir -p "$into/source/build" &&
-            git -C "$top" archive "${release_commits[$1]}" | tar -x -C "$into/source" && cd "$into/source" &&
-            autoreconf -i && cd build && ../configure -q CFLAGS=-O0 && make -j"$(nproc)" raftd &&
-            mv raftd "$into" && rm -rf "$into/source"
-    ) 9<"$build/Makefile" >"$dir/released.out" 2>&1 || tail -n 20 "$dir/released.out"
 }
 
 # ---- chance ----

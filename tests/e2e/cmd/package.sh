@@ -17,8 +17,8 @@ is_current() {
 # package_release FILE: it has the program of the release, and all else from the current package.
 package_release() (
     mkdir "$dir/package" && cd "$dir/package" && dpkg-deb -R "$package" . &&
-        cp "$build/released/0.5.0/raftd" usr/bin/raftd &&
-        sed -i 's/^Version:.*/Version: 0.5.0/' DEBIAN/control &&
+        cp "$build/released/$last_release/raftd" usr/bin/raftd &&
+        sed -i "s/^Version:.*/Version: $last_release/" DEBIAN/control &&
         dpkg-deb --root-owner-group -b . "$1" >/dev/null
 )
 
@@ -31,11 +31,11 @@ fi
 [ -e "$package" ] || finish
 client=${package%/*}/raftd-client_${package##*/raftd_}
 first=$package
-if ! has_release 0.5.0; then
-    skip_part "the history of git has no release 0.5.0 here: no upgrade from it"
+if ! has_release "$last_release"; then
+    skip_part "the history of git has no release $last_release here: no upgrade from it"
 else
     first=$dir/released.deb
-    build_release 0.5.0
+    build_release "$last_release"
     check "the release is packaged" package_release "$first"
 fi
 echo "# packages are there after $SECONDS s"

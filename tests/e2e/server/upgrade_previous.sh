@@ -2,10 +2,10 @@
 # A rolling upgrade from the previous release under load, and a rolling downgrade back to it before
 # the format upgrade. Each release leads the other, and sends it a snapshot.
 . "$(dirname "$0")/lib.sh"
-has_release 0.5.0 || skip "the git history has no release 0.5.0"
+has_release "$last_release" || skip "the git history has no release $last_release"
 begin 23
-build_release 0.5.0
-new=$raftd old=$build/released/0.5.0/raftd
+build_release "$last_release"
+new=$raftd old=$build/released/$last_release/raftd
 (umask 077 && openssl rand -hex 32 >"$dir/secret")
 options+=(-secret "$dir/secret")
 
@@ -26,6 +26,8 @@ stores_agree() {
 }
 
 run "$old" 1
+look 1 /cluster
+format=$(number format)
 answers PUT 1 /db/changed 201 -d before
 before=$(etag)
 check "the log outgrows its limit" curl -sf -X PUT -d v "localhost:$(port 1)/db/filler[1-1000]" -o /dev/null
@@ -45,7 +47,7 @@ for program in "$new" "$old"; do
     done
     eventually "all stores are equal" 10 stores_agree
     look 1 /cluster
-    matches "the format is still that of the release" '"format":6' "$body"
+    equals "the format is still that of the release" "${format:?}" "$(number format)"
 done
 stop_writers
 every_acked_is_found_everywhere
