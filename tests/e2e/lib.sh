@@ -259,6 +259,10 @@ eventually() {
     if wait_for "$seconds" "$@"; then ok "$what"; else not_ok "$what, within $seconds s (failed: $*)"; fi
 }
 
+has_lines() { # FILE COUNT
+    [ -e "$1" ] && [ "$(wc -l <"$1")" -ge "$2" ]
+}
+
 # ---- members ----
 
 port() {
@@ -316,6 +320,17 @@ kill9() {
     unset "pids[$1]"
 }
 
+lose_disk() {
+    kill9 "$1"
+    rm -rf "$dir/node.$1"
+}
+
+# link_to PORT BYTES-A-SECOND [ARGUMENT...]: forwards that port to a member with -bind 127.0.0.3.
+link_to() {
+    "$build/tests/e2e/tools/slow_link" 127.0.0.1 "$1" 127.0.0.3 "$@" &
+    helpers+=($!)
+}
+
 # kill_until_missed N: returns when the leader has stopped keeping its log for that member, so that
 # the writes that follow leave it in need of a snapshot, however fast they are.
 kill_until_missed() {
@@ -359,6 +374,15 @@ leader() {
 
 has_leader() {
     leader >/dev/null
+}
+
+leads_now() {
+    [ "$(leader)" = "$1" ]
+}
+
+has_stepped_down() {
+    local now
+    now=$(leader) && [ "$now" != "$1" ]
 }
 
 # followers: the numbers of the running members that do not lead.
@@ -440,6 +464,10 @@ metric_of() {
 # reports_condition N CODE
 reports_condition() {
     look "$1" /status && [[ $body == *"\"code\":\"$2\""* ]]
+}
+
+cluster_id() {
+    look "$1" /cluster && number cluster
 }
 
 term_of() {
@@ -592,6 +620,10 @@ put_many() {
 # applied_of N: the index of the last entry that member N has applied.
 applied_of() {
     number_of "$1" applied
+}
+
+has_applied() { # N INDEX
+    [ "$(applied_of "$1")" -ge "$2" ] 2>/dev/null
 }
 
 # number_of N FIELD: that number in the member's /status.

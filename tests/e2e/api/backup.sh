@@ -19,9 +19,6 @@ verify() {
 restore() {
     "$raftd" restore "$@" >"$dir/restore.out" 2>&1
 }
-cluster_id() {
-    curl -s -m "$patience" "localhost:$(port "$1")/cluster" | grep -oE '"cluster":[0-9]+' | grep -oE '[0-9]+'
-}
 backup() { # N FILE [CURL-OPTION...]
     status=$(curl -s -m "$patience" -D "$dir/headers" -o "$2" -w '%{http_code}' "${@:3}" "localhost:$(port "$1")/backup")
 }

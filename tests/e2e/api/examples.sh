@@ -31,7 +31,6 @@ lock() {
     run "$2.$1" "$2-$1" "$4"
 }
 succeeds() { wait_for "$patience" is_gone "$1" && wait "$1"; }
-has_lines() { [ -e "$1" ] && [ "$(wc -l <"$1")" -ge "$2" ]; }
 has_holders() { [ "$(grep -sc ' 0$' "$1")" = "$2" ]; }
 
 url() { echo "https://localhost:$(port "$1")"; }

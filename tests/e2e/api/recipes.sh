@@ -51,7 +51,6 @@ run() {
     succeed $! || echo "failed: $*"
 }
 
-has_lines() { [ -e "$1" ] && [ "$(wc -l <"$1")" -ge "$2" ]; }
 holds() { cmp -s "$1" <(printf %s "$2"); }
 write() { check "$1 is written" write_until "$1" "$2" "${!pids[@]}"; }
 

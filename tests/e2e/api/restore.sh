@@ -10,10 +10,6 @@ many=20000
 rounds=6
 [ -z "$short" ] || { many=4000 rounds=3; }
 
-cluster_id() {
-    curl -s -m "$patience" "localhost:$(port "$1")/cluster" | grep -oE '"cluster":[0-9]+' | grep -oE '[0-9]+'
-}
-
 # lines NAME: a backup in lines, with $many keys k-0000000.. whose values begin with NAME, and one
 # key NAME.
 lines() {

@@ -8,10 +8,6 @@ recover() {
     "$raftd" recover "$@" >"$dir/recover.out" 2>"$dir/recover.err"
 }
 
-cluster_id() {
-    curl -s -m "$patience" "localhost:$(port "$1")/cluster" | grep -oE '"cluster":[0-9]+'
-}
-
 start 1 -name a
 eventually "member 1 is ready" 5 ready 1
 for n in 2 3; do start $n -name m$n -join "localhost:$(port 1)"; done

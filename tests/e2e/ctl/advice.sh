@@ -5,11 +5,6 @@
 begin 13
 . "$(dirname "$0")/lib.sh"
 
-lose_disk() {
-    kill9 "$1"
-    rm -rf "$dir/node.$1"
-}
-
 # advises N: whether status has a command for that member, which is then in `advice`.
 advises() {
     [[ $(ctl status) =~ lost:\ RAFTCTL_SERVERS=[^\ ]+\ raftctl\ (members\ replace\ [^ ]+\ $(at "$1"))$ ]] && advice=${BASH_REMATCH[1]}

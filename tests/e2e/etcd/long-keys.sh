@@ -30,10 +30,6 @@ stores_agree() {
     look "$(leader)" /cluster && [[ $body =~ (\"map_agrees\":true.*){3} ]]
 }
 
-has_lines() { # FILE COUNT
-    [ "$(wc -l <"$1")" -ge "$2" ]
-}
-
 is_absent() { # KEY
     http GET "$lead" "/db/$1"
     [ "$status" = 404 ]

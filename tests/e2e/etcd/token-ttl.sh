@@ -46,10 +46,6 @@ can_log_in() { # N
     accepts "$1" "$token"
 }
 
-has_lines() { # FILE COUNT
-    [ "$(wc -l <"$1")" -ge "$2" ]
-}
-
 has_waiter() {
     [ "$(as_root get --prefix --keys-only job/ | grep -c .)" = 2 ]
 }

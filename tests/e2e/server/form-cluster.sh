@@ -14,10 +14,6 @@ list() {
     echo "$all"
 }
 
-cluster_id() {
-    curl -s -m "$patience" "localhost:$(port "$1")/cluster" | grep -oE '"cluster":[0-9]+'
-}
-
 # are_one N...: whether each of them reports that all have a vote in one cluster.
 are_one() {
     local n id
@@ -36,11 +32,6 @@ refused() {
     equals "a start with $* ends with status $status" "$status" $?
     matches "and prints what to do" "$text" "$(grep '^raftd: ' "$dir/refused.log")"
     rm -rf "$dir/node.19"
-}
-
-wipe() {
-    kill9 "$1"
-    rm -rf "$dir/node.$1"
 }
 
 # ---- addresses ----
@@ -69,10 +60,10 @@ start 3 -cluster "$(list 1 2 3)" -name c
 start 2 -cluster "$(list 3 2 1)" -name b
 for n in 2 3; do eventually "member $n answers" 10 look $n /livez; done
 sleep 0.5
-equals "without the first there is no cluster" '"cluster":0' "$(cluster_id 2)"
+equals "without the first there is no cluster" 0 "$(cluster_id 2)"
 start 1 -cluster "$(list 2 1 3)" -name a
 eventually "three form one cluster" 10 are_one 1 2 3
-check "whose id is logged" grep -q "Initializing new cluster: id=$(cluster_id 1 | cut -d : -f 2) " "$dir/node.1.log"
+check "whose id is logged" grep -q "Initializing new cluster: id=$(cluster_id 1) " "$dir/node.1.log"
 own_kb() { awk '/^RssAnon:/ { print $2 }' "/proc/${pids[$1]}/status"; }
 [ -n "$sanitized" ] || check "the founder reopens its stores without using much more memory than the others" \
     test $(($(own_kb 1) - $(own_kb 2))) -lt 4096
@@ -85,7 +76,7 @@ check "and logs that" grep -q -- '-cluster ignored' "$dir/node.1.log"
 # ---- a wiped founder; a wiped one that never founds ----
 
 id=$(cluster_id 2)
-wipe 1
+lose_disk 1
 eventually "the others have a leader" 5 has_leader
 term=$(term_of "$(leader)")
 timeout "$patience" "$raftd" -p "$(port 1)" -peer-port "$(peer_port 1)" -cluster "$(list 1 2 3)" "$dir/node.1" >"$dir/wiped.log" 2>&1
@@ -104,7 +95,7 @@ start 1 -cluster "$(list 1 2 3 4)" -name a
 eventually "one that was given another list is logged" 10 grep -q 'not started with the same -cluster' "$dir/node.1.log"
 check "the first member is alive while it waits" look 1 /livez
 answers GET 1 /readyz 503
-equals "and no cluster is formed with it" '"cluster":0' "$(cluster_id 4)"
+equals "and no cluster is formed with it" 0 "$(cluster_id 4)"
 kill9 1
 kill9 4
 start 2 -cluster "$(list 1 2 3)"
@@ -117,7 +108,7 @@ start 1 -cluster "$(list 1 2 3)" -name a
 eventually "and accept the first member again after its removal" 10 are_one 1 2 3
 equals "as the same cluster" "$id" "$(cluster_id 1)"
 equals "with what was written" y "$(curl -s -m "$patience" "localhost:$(port 1)/db/x")"
-for n in 1 2 3; do wipe $n; done
+for n in 1 2 3; do lose_disk $n; done
 
 # ---- one server does not answer for two ----
 
@@ -128,8 +119,8 @@ for twice in 1 2; do
     for n in 1 2; do start $n -host 127.0.0.1 -cluster "$aliased" -name "n$n"; done
     eventually "member $twice is found to answer for the third" 10 \
         grep -q "one server, n$twice, responds at localhost:$(port $twice) and at another" "$dir/node.1.log"
-    equals "and no cluster is formed without that one" '"cluster":0' "$(cluster_id 1)"
-    for n in 1 2; do wipe $n; done
+    equals "and no cluster is formed without that one" 0 "$(cluster_id 1)"
+    for n in 1 2; do lose_disk $n; done
 done
 
 # ---- kill -9 while it is being formed ----
@@ -140,7 +131,7 @@ for pause in 0.01 0.05 0.1 0.15 0.2 0.3; do
     for n in 1 2 3; do kill9 $n; done
     for n in 2 3 1; do start $n -cluster "$(list 1 2 3)"; done
     eventually "killed after $pause s they still form one cluster" 20 are_one 1 2 3
-    for n in 1 2 3; do wipe $n; done
+    for n in 1 2 3; do lose_disk $n; done
 done
 
 # ---- all come back at other addresses, as containers do ----
@@ -155,7 +146,7 @@ for n in 1 2 3; do
 done
 eventually "and find each other by the list where no known address answers" 20 ready 11
 equals "as the same cluster" "$id" "$(cluster_id 12)"
-for n in 1 2 3; do wipe 1$n; rm -rf "$dir/node.$n"; done
+for n in 1 2 3; do lose_disk 1$n; rm -rf "$dir/node.$n"; done
 
 # ---- IPv6 alone ----
 
@@ -165,8 +156,8 @@ one_by_ipv6() {
     [ "$(curl -s -m "$patience" "http://[::1]:$(port 2)/cluster" | grep -o '"voter":true' | wc -l)" = 2 ]
 }
 eventually "members with IPv6 addresses bootstrap a cluster" 20 one_by_ipv6
-wipe 1
-wipe 2
+lose_disk 1
+lose_disk 2
 
 # ---- sixteen ----
 

@@ -22,9 +22,6 @@ large_are_whole() {
     for _ in $(seq "$large"); do cat "$dir/large"; done | cmp -s - <(curl -s "localhost:$(port "$1")/db/large-[1-$large]?stale")
 }
 
-caught_up() {
-    [ "$(applied_of "$1")" -ge "$2" ] 2>/dev/null
-}
 no_dumps() {
     [ ! -e "$dir/node.1/dump" ] && [ ! -e "$dir/node.2/dump" ] && [ ! -e "$dir/node.3/dump" ] &&
         [ ! -e "$dir/node.$1/incoming" ]
@@ -51,7 +48,7 @@ equals "all writes succeed" $many "$(put_many 1 away 1 $many)"
 eventually "the leader has compacted what it misses" 10 begins_behind "$(leader)" $((last + 1))
 last=$(applied_of "$(leader)")
 start 3 "${limits[@]}"
-eventually "the member that was away has caught up" 30 caught_up 3 "$last"
+eventually "the member that was away has caught up" 30 has_applied 3 "$last"
 matches "by a snapshot" "snapshot transfer begins" "$(cat "$dir/node.3.log")"
 eventually "it has all that the leader has" 10 has_all 3 away $many
 eventually "no file is left" 10 no_dumps 3
@@ -92,11 +89,11 @@ all_are_taken() {
 }
 eventually "writes go on" 20 all_are_taken
 last=$(applied_of "$(leader)")
-eventually "the receiver gets a snapshot from another leader" 60 caught_up 4 "$last"
+eventually "the receiver gets a snapshot from another leader" 60 has_applied 4 "$last"
 check "large values are whole" large_are_whole 4
 start "$sender" "${limits[@]}"
 eventually "the killed sender is back" 30 ready "$sender"
-eventually "and has caught up" 30 caught_up "$sender" "$last"
+eventually "and has caught up" 30 has_applied "$sender" "$last"
 
 # A receiver that is paused during the transfer (CATALOGUE D9).
 kill_until_missed 4
@@ -109,7 +106,7 @@ equals "clients go on" 2000 "$(put_many 1 unaffected 1 2000)"
 equals "nor does the leader" "$term" "$(term_of "$(leader)")"
 kill -CONT "${pids[4]}"
 last=$(applied_of "$(leader)")
-eventually "it continues and catches up" 60 caught_up 4 "$last"
+eventually "it continues and catches up" 60 has_applied 4 "$last"
 eventually "the files go when it is done" 20 no_dumps 4
 
 # A member also compacts a long log if it gets no writes, in memory and on disk. It is a follower,

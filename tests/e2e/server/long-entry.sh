@@ -4,15 +4,8 @@
 . "$(dirname "$0")/../lib.sh"
 begin 22
 use_memory
-[ -x "$build/tests/e2e/tools/slow_link" ] || skip "tests/e2e/tools/slow_link is not built: make check-e2e does it"
 export RAFTD_ELECTION_TIMEOUT=2000
 megabytes=6 # and the link takes one a second
-
-# Member 2 listens at another address than the one that it reports; the link is between the two.
-link_to() {
-    "$build/tests/e2e/tools/slow_link" 127.0.0.1 "$1" 127.0.0.3 "$1" "$2" &
-    helpers+=($!)
-}
 
 # lines PREFIX
 lines() {

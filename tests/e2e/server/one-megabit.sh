@@ -4,15 +4,8 @@
 . "$(dirname "$0")/../lib.sh"
 begin 23
 use_memory
-[ -x "$build/tests/e2e/tools/slow_link" ] || skip "tests/e2e/tools/slow_link is not built: make check-e2e does it"
 (umask 077 && echo "the secret of this cluster" >"$dir/secret")
 options=(-bind 127.0.0.3 -secret "$dir/secret" -log-max-entries 100)
-
-# The members listen at another address than the one that they report; the links are in between.
-link_to() {
-    "$build/tests/e2e/tools/slow_link" 127.0.0.1 "$1" 127.0.0.3 "$1" "$2" &
-    helpers+=($!)
-}
 
 follower_has() {
     curl -s -m "$patience" "localhost:$(port 2)/db/$1?stale" | cmp -s - "$dir/value"

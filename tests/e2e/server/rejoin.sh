@@ -28,11 +28,6 @@ up_as() {
     start "$2" -name "$1" -join "$list" "${@:3}"
 }
 
-lose_disk() {
-    kill9 "$1"
-    rm -rf "$dir/node.$1"
-}
-
 logs() {
     grep -qE -- "$2" "$dir/node.$1.log"
 }

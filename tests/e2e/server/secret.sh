@@ -4,7 +4,6 @@
 # send.
 . "$(dirname "$0")/../lib.sh"
 begin 24
-[ -x "$build/tests/e2e/tools/slow_link" ] || skip "tests/e2e/tools/slow_link is not built: make check-e2e does it"
 
 # give N LINE...: writes the secret file of member N. All files have the same comment, which is not
 # part of the secret.
@@ -108,8 +107,7 @@ equals "without an election" "$term" "$(term_of "$lead")"
 # One member listens at another address, and a link between the two keeps a copy.
 stop "$lost"
 for port in $(port "$lost") $(peer_port "$lost"); do
-    "$build/tests/e2e/tools/slow_link" 127.0.0.1 "$port" 127.0.0.3 "$port" 1e9 0 "$dir/copy.$port" &
-    helpers+=($!)
+    link_to "$port" 1e9 0 "$dir/copy.$port"
 done
 start_member "$lost" -secret "$dir/secret.$lost" -bind 127.0.0.3
 eventually "behind a link that is read it is back" 30 ready "$lost"

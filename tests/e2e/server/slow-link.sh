@@ -3,19 +3,9 @@
 # it is killed during the transfer, and catches up; the leader stays.
 . "$(dirname "$0")/../lib.sh"
 begin 21
-[ -x "$build/tests/e2e/tools/slow_link" ] || skip "tests/e2e/tools/slow_link is not built: make check-e2e does it"
 speed=${RAFTD_TEST_SPEED:-262144} # bytes a second
 limits=(-log-max-entries 1000 -log-max-size 1M -election-timeout 1000) # so long that a busy machine loses no leader
 
-# Member 3 listens at another address than the one that it reports; the slow link is between the
-# two.
-link_to() {
-    "$build/tests/e2e/tools/slow_link" 127.0.0.1 "$1" 127.0.0.3 "$1" "$2" &
-    helpers+=($!)
-}
-caught_up() {
-    [ "$(number_of 3 applied)" -ge "$1" ] 2>/dev/null
-}
 has_received() {
     [ "$(stat -c %s "$dir/node.3/incoming" 2>/dev/null || echo 0)" -ge "$1" ]
 }
@@ -50,9 +40,9 @@ start 3 "${limits[@]}" -bind 127.0.0.3
 eventually "it receives a snapshot" 30 has_received 1000000
 kill9 3
 start 3 "${limits[@]}" -bind 127.0.0.3
-eventually "it has caught up with what was there then" 60 caught_up "$(number_of 1 applied)"
+eventually "it has caught up with what was there then" 60 has_applied 3 "$(number_of 1 applied)"
 stop_writers
-eventually "and with all" 20 caught_up "$(number_of 1 applied)"
+eventually "and with all" 20 has_applied 3 "$(number_of 1 applied)"
 leaders=$(($(number_of 1 term) - term)) # that came meanwhile, if the machine was very busy
 check "it was sent one snapshot" [ "$(times "snapshot transfer begins: from")" -le $((1 + leaders)) ]
 matches "and went on with it after its restart" "snapshot transfer continues: index=[0-9]+ bytes=[1-9][0-9]{5,} of" "$(cat "$dir/node.3.log")"

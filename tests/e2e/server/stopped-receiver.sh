@@ -4,14 +4,10 @@
 # an orderly way, and the member catches up when it continues.
 . "$(dirname "$0")/../lib.sh"
 begin 22
-[ -x "$build/tests/e2e/tools/slow_link" ] || skip "tests/e2e/tools/slow_link is not built: make check-e2e does it"
 limits=(-log-max-entries 1000 -log-max-size 1M -history-size 1M -election-timeout 1000)
 
 has_received() {
     [ "$(stat -c %s "$dir/node.3/incoming" 2>/dev/null || echo 0)" -ge "$1" ]
-}
-caught_up() {
-    [ "$(number_of 3 applied)" -ge "$1" ] 2>/dev/null
 }
 # store_size_of N: the size of member N's store file, in KiB.
 store_size_of() {
@@ -64,6 +60,6 @@ eventually "and starts again" 20 ready "$sender"
 check "writes go on" write_until after-that yes "$sender" "$other"
 
 kill -CONT "${pids[3]}"
-eventually "the member catches up when it continues" 90 caught_up "$(number_of "$sender" applied)"
+eventually "the member catches up when it continues" 90 has_applied 3 "$(number_of "$sender" applied)"
 eventually "and has all" 20 test_value 3 after-that yes
 finish

@@ -17,13 +17,6 @@ refused() {
 taken() {
     case $(put "$1" "$2" "$dir/value") in 20?) ;; *) return 1 ;; esac
 }
-leads_now() {
-    [ "$(leader)" = "$1" ]
-}
-has_stepped_down() {
-    local now
-    now=$(leader) && [ "$now" != "$1" ]
-}
 same_everywhere() {
     local n
     for n in 2 3; do

@@ -8,7 +8,6 @@ begin 19
 shim=$build/tests/e2e/tools/iofault.so
 [ -e "$shim" ] || skip "$shim is not built"
 
-
 start_shimmed() {
     local n=$1
     shift
@@ -20,10 +19,6 @@ hang() {
 }
 unhang() {
     : >"$dir/rules.$1"
-}
-has_stepped_down() {
-    local now
-    now=$(leader) && [ "$now" != "$1" ]
 }
 follows() {
     look "$1" /status && [[ $body =~ \"role\":\ *\"follower\" ]]

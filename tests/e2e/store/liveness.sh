@@ -14,9 +14,6 @@ ctl() {
 status_matches() {
     [[ $(ctl status) =~ $1 ]]
 }
-leads_now() {
-    [ "$(leader)" = "$1" ]
-}
 
 # leave_no_space_for_snapshot N: a snapshot needs 37 MiB. A log of 18 MiB has 2 MiB of entries or
 # more, so the disk stays too full even if the log returns all of its free pages later.

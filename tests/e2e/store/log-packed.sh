@@ -19,10 +19,6 @@ expect_packed() {
     check "and valid" "$raftd" verify "$dir/node.$1"
 }
 
-has_applied() {
-    [ "$(applied_of "$1")" -ge "$2" ] 2>/dev/null
-}
-
 start 1
 eventually "a new cluster is ready" 10 ready 1
 expect_packed 1 1
