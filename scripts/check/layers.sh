@@ -3,6 +3,7 @@
 # when make check runs it, which library may use the symbols of which. Prints each forbidden
 # #include and symbol, and ends with status 1 if there is one.
 set -eu
+export LC_ALL=C # bash matches patterns much faster
 cd "${top_srcdir:-$(dirname "$0")/../..}"
 
 # The headers of src/front for protocols.
@@ -84,10 +85,9 @@ refuse() {
 # Sets `row` to the line of a table that begins with "$2:", without that name; fails if there is
 # none.
 find_row() {
-    local rest=${1#*$'\n'"$2:"}
     row=
-    [ "$rest" != "$1" ] || return 1
-    row=${rest%%$'\n'*}
+    [[ $1 =~ $'\n'"$2:"([^$'\n']*) ]] || return 1
+    row=${BASH_REMATCH[1]}
 }
 
 # Whether $1 matches one of the patterns that follow.
