@@ -13,7 +13,7 @@ E2E_TESTS = $$($(srcdir)/scripts/tests-of.sh plain | grep -E '^tests/(e2e|nemesi
 check-e2e: e2e-tools
 	$(MAKE) $(AM_MAKEFLAGS) -j$(E2E_JOBS) check-some SOME="$$(echo $(E2E_TESTS))"
 e2e-tools: all tests/e2e/tools/attack$(EXEEXT) tests/e2e/tools/iofault.so$(EXEEXT) tests/e2e/tools/slow_link$(EXEEXT) \
-	tests/e2e/tools/wrong_clock.so$(EXEEXT) \
+	tests/e2e/tools/wrong_clock.so$(EXEEXT) tests/bench/etcd_load$(EXEEXT) tests/bench/bare_write$(EXEEXT) \
 	tests/e2e/tools/ignore_case.so$(EXEEXT) tests/e2e/tools/print_routes$(EXEEXT) \
 	tests/e2e/tools/bad_key.so$(EXEEXT) tests/e2e/tools/corrupt_store$(EXEEXT) $(POWER_DISK) $(nemesis_programs)
 .PHONY: check-e2e e2e-tools
@@ -23,7 +23,7 @@ EXTRA_PROGRAMS += tests/e2e/tools/attack
 tests_e2e_tools_attack_LDADD = libnet.a libwire.a libbase.a $(XXHASH_LIBS) $(CRYPTO_LIBS)
 tests/e2e/front/hostile.log: tests/e2e/tools/attack$(EXEEXT)
 
-# Faults of disks, to be preloaded. (Not with sanitizers: their runtime must come first.)
+# Faults of disks, to be preloaded.
 EXTRA_PROGRAMS += tests/e2e/tools/iofault.so
 tests_e2e_tools_iofault_so_SOURCES = tests/e2e/tools/iofault.c
 tests_e2e_tools_iofault_so_CFLAGS = $(AM_CFLAGS) -fPIC
@@ -33,7 +33,7 @@ tests/e2e/etcd/slow.log tests/e2e/store/hung-disk.log tests/e2e/store/hung-store
 	tests/e2e/tools/iofault.so$(EXEEXT)
 tests/e2e/backups/faults.log tests/e2e/backups/hung-directory.log: tests/e2e/tools/iofault.so$(EXEEXT)
 tests/e2e/etcd/log-outputs.log tests/e2e/server/audit-file.log: tests/e2e/tools/iofault.so$(EXEEXT)
-tests/e2e/backups/command.log tests/e2e/backups/schedule.log: tests/nemesis/clock.so$(EXEEXT)
+tests/e2e/api/txn.log tests/e2e/backups/command.log tests/e2e/backups/schedule.log: tests/nemesis/clock.so$(EXEEXT)
 tests/e2e/backups/faults.log tests/e2e/backups/long-weekend.log: tests/nemesis/clock.so$(EXEEXT)
 tests/e2e/backups/schedule.log: tests/e2e/tools/corrupt_store$(EXEEXT)
 

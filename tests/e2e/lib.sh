@@ -36,6 +36,22 @@ ask_seconds=$slow
 # four of these. A test that assumes nothing about who leads may unset it.
 export RAFTD_ELECTION_TIMEOUT=1000
 
+# slow_clock: members that `start` starts later get a clock at a quarter of the real rate, which
+# extends all their timeouts and TTLs. It is for tests whose requests need seconds of CPU time, and
+# is the default with the thread sanitizer.
+slow_clock() {
+    clock_library=$build/tests/nemesis/clock.so
+    export CLOCK_RATE=0.25
+}
+
+# real_clock: for tests that compare a member's durations with those of a client.
+real_clock() {
+    clock_library=
+}
+
+if grep -qs __tsan_init "$raftd"; then slow_clock; else real_clock; fi
+export ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 # allows preloaded libraries
+
 oks=0 not_oks=0
 all_ok=$TEST_SCRATCH/all-ok.$$ # a file, so that "not ok" in a subshell can remove it
 finished=
@@ -277,7 +293,8 @@ peer_port() {
 start() {
     local n=$1
     shift
-    "$raftd" -p "$(port "$n")" -peer-port "$(peer_port "$n")" "$@" "$dir/node.$n" >>"$dir/node.$n.log" 2>&1 </dev/null &
+    LD_PRELOAD="${LD_PRELOAD:-} $clock_library" \
+        "$raftd" -p "$(port "$n")" -peer-port "$(peer_port "$n")" "$@" "$dir/node.$n" >>"$dir/node.$n.log" 2>&1 </dev/null &
     pids[$n]=$!
 }
 

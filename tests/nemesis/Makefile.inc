@@ -6,7 +6,8 @@ nemesis_programs = tests/nemesis/clock.so$(EXEEXT) tests/nemesis/check_history$(
 tests/nemesis/scenarios.log: tests/e2e/tools/iofault.so$(EXEEXT) $(nemesis_programs)
 EXTRA_PROGRAMS += tests/nemesis/clock.so tests/nemesis/check_history
 tests_nemesis_clock_so_SOURCES = tests/nemesis/clock.c
-tests_nemesis_clock_so_CFLAGS = $(AM_CFLAGS) -fPIC
+# The thread sanitizer would take the clock's atomic variables for synchronization, and miss races.
+tests_nemesis_clock_so_CFLAGS = $(AM_CFLAGS) -fPIC -fno-sanitize=all -U_FORTIFY_SOURCE
 tests_nemesis_clock_so_LDFLAGS = -shared
 tests_nemesis_clock_so_LDADD = -ldl
 tests_nemesis_check_history_SOURCES = tests/nemesis/check_history.c tests/linear.c tests/linear.h

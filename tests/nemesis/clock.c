@@ -3,14 +3,19 @@
  * the real one, and the wall clock is off by SECONDS.
  *
  * Deadlines on the monotonic clock are translated, so a thread that sleeps until a deadline wakes
- * when its own clock shows it. Without the file the clocks are right.
+ * when its own clock shows it. Without the file the clocks are right, unless CLOCK_RATE sets a
+ * constant rate.
  *
  * A process keeps its rate until it reads the file again, which a paused one does late. So it tells
  * each rate on stderr, for the check that no key expires early. */
 #include <dlfcn.h>
 #include <fcntl.h>
+#include <limits.h>
+#include <linux/futex.h>
+#include <poll.h>
 #include <pthread.h>
 #include <semaphore.h>
+#include <stdarg.h>
 #include <stdatomic.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -58,6 +63,17 @@ static int64_t true_ns(clockid_t id)
     }
     real(id, &t);
     return t.tv_sec * SECOND + t.tv_nsec;
+}
+
+__attribute__((constructor)) static void set_constant_rate(void)
+{
+    const char *rate = getenv("CLOCK_RATE");
+
+    if (rate == NULL || getenv("CLOCK_RULE") != NULL)
+        return;
+    first.rate = strtod(rate, NULL);
+    first.real = first.fake = true_ns(CLOCK_MONOTONIC);
+    next_look = LLONG_MAX;
 }
 
 static int64_t fake_of(const struct era *e, int64_t real)
@@ -176,4 +192,35 @@ int pthread_cond_timedwait(pthread_cond_t *restrict cond, pthread_mutex_t *restr
         return pthread_cond_clockwait(cond, mutex, CLOCK_MONOTONIC, &at);
     wall.tv_sec -= atomic_load(&current)->wall_offset / SECOND;
     return pthread_cond_clockwait(cond, mutex, CLOCK_REALTIME, &wall);
+}
+
+/* The following waits limit work that a fast clock does not speed up, so they are only extended. */
+
+int poll(struct pollfd *fds, nfds_t nfds, int timeout)
+{
+    const double rate = atomic_load(&current)->rate;
+    const struct timespec limit = timespec_of((int64_t)(timeout * 1e6 / (rate < 1 ? rate : 1)));
+
+    return ppoll(fds, nfds, timeout < 0 ? NULL : &limit, NULL);
+}
+
+/* For the futex of base/eventcount.c. Like libc's function, it always takes six arguments. */
+long syscall(long sysno, ...)
+{
+    long (*real)(long, ...);
+    void *args[6];
+    struct timespec at;
+    va_list list;
+
+    va_start(list, sysno);
+    for (int i = 0; i < 6; i++)
+        args[i] = va_arg(list, void *);
+    va_end(list);
+    if (sysno == SYS_futex && (int)(intptr_t)args[1] == FUTEX_WAIT_BITSET_PRIVATE && args[3] != NULL &&
+        atomic_load(&current)->rate < 1) {
+        at = true_deadline(args[3]);
+        args[3] = &at;
+    }
+    find_real("syscall", &real);
+    return real(sysno, args[0], args[1], args[2], args[3], args[4], args[5]);
 }

@@ -2,7 +2,7 @@
 # POST /txn and DELETE /db/?prefix=: all or nothing, at one revision, and what they refuse.
 . "$(dirname "$0")/../lib.sh"
 begin 3
-export RAFTD_ELECTION_TIMEOUT=2000 # the leader stays, also on a busy machine
+slow_clock
 
 # txn WHAT STATUS [LINE...]
 txn() {
@@ -78,12 +78,7 @@ large() {
     for i in {1..8}; do printf '{"key":"%s","etag":0,"value":"%*s"}\n' "$1$i" $(($2 - 35)) ''; done
 }
 equals "nothing that was refused is written" "" "$(keys no/)"
-# With a sanitizer a busy member can need more than the 5 s after which the outcome is unknown.
-for _ in 1 2 3 4 5; do
-    post_lines 2 /txn < <(large xl/ 1048576)
-    [[ $sanitized && $status == 504 ]] || break
-    wait_for "$patience" curl -sfL -m "$patience" -o /dev/null -X DELETE "localhost:$(port 2)/db/?prefix=xl/"
-done
+post_lines 2 /txn < <(large xl/ 1048576)
 equals "8 MiB: 200" 200 "$status"
 equals "exactly" 8388608 "$(wc -c <"$dir/lines")"
 equals "all of its keys are written" "$(echo xl/{1..8})" "$(keys xl/ | xargs)"

@@ -4,7 +4,6 @@
 . "$(dirname "$0")/../lib.sh"
 begin 4
 . "$top/tests/e2e/backups/lib.sh"
-export ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0
 
 start_faulty() {
     LD_PRELOAD=$build/tests/e2e/tools/iofault.so IOF_PATH=$directory/ IOF_RULES=$dir/rules start_saving 1 -backup-keep 1

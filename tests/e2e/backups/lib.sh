@@ -14,8 +14,7 @@ start_saving() {
 # with_clock COMMAND...: the member that it starts has the clocks of the file "clock"
 # (tests/nemesis/clock.c). That library frees nothing.
 with_clock() {
-    CLOCK_RULE=$dir/clock LD_PRELOAD=$build/tests/nemesis/clock.so \
-        ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0:detect_leaks=0 "$@"
+    CLOCK_RULE=$dir/clock LD_PRELOAD=$build/tests/nemesis/clock.so ASAN_OPTIONS=$ASAN_OPTIONS:detect_leaks=0 "$@"
 }
 
 put() { # N KEY [VALUE]

@@ -326,8 +326,7 @@ equals "one that SIGKILL left does not block an export with the same process id"
 gives 0 'raftctl-draft.[0-9]+ is skipped.*Nothing to change: 1 unchanged' apply -prefix own/ owned -yes
 
 ignoring_case() {
-    LD_PRELOAD=$build/tests/e2e/tools/ignore_case.so ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 \
-        "$raftctl" "$@" 2>&1
+    LD_PRELOAD=$build/tests/e2e/tools/ignore_case.so "$raftctl" "$@" 2>&1
     echo "status $?"
 }
 

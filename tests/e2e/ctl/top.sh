@@ -2,6 +2,7 @@
 # GET /activity and raftctl top on three members with users. top.py has the clients.
 . "$(dirname "$0")/../lib.sh"
 begin 37
+real_clock
 use_memory
 . "$top/tests/e2e/ctl/lib.sh"
 

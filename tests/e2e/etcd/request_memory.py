@@ -85,7 +85,7 @@ def raftctl(*arguments, **more):
 @case()
 def a_request_that_exceeds_the_budget_is_served():
     Grpc(PORT).txn(success=puts(b"r/0", b"r/1", value=VALUE))
-    Gateway(PORT).txn(success=puts(*[b"many/%d" % i for i in range(int(os.environ["RAFTD_MAX_TXN_OPS"]))]))
+    Gateway(PORT).txn(success=puts(*[b"many/%d" % i for i in range(16000)]))
     assert http("POST", "/v3/kv/put", iter([to_json(dict(key=b"w", value=VALUE))]))
     assert all(request() for request in large_requests())
 

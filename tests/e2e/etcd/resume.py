@@ -1,5 +1,4 @@
 """Watches that read the store's history. resume.sh gives the members short logs."""
-import concurrent.futures
 import contextlib
 import json
 import os
@@ -74,11 +73,9 @@ def a_deletion_that_memory_does_not_list_comes_as_one_revision():
             Grpc(port).watch(key=other) as quiet, plain_watch(port, prefix, since) as lines:
         # The HTTP API waits for a long deletion, where a call of etcd's has a deadline.
         revision = json.loads(plain(leader(), "DELETE", "/db/?prefix=" + prefix.decode()).body)["revision"]
-        with concurrent.futures.ThreadPoolExecutor(1) as thread:  # an unread watch is disconnected
-            response = thread.submit(next, watch)
-            found, end = changes(lines, 1)
+        found, end = changes(lines, 1)
         same(([line["key"].encode() for line in found], end), (keys, revision))
-        same([(e.kv.key, e.prev_kv.value) for e in response.result().events], [(key, b"v") for key in keys])
+        same([(e.kv.key, e.prev_kv.value) for e in next(watch).events], [(key, b"v") for key in keys])
         same(single.events(1)[0].kv.mod_revision, revision)
         same(c.set(other), quiet.events(1)[0].kv.mod_revision)
     await_ready()

@@ -4,6 +4,7 @@
 . "$(dirname "$0")/lib.sh"
 need_modules grpc
 begin 16
+real_clock
 use_memory
 shim=$build/tests/e2e/tools/iofault.so
 [ -e "$shim" ] || skip "$shim is not built"

@@ -99,14 +99,13 @@ def flood(port, framing, read):
         return reader.result()
 
     before = [own_megabytes(pid) for pid in PIDS.values()]
-    peaks, refusals = list(before), metric("refusals_total", port)
+    peaks = list(before)
     with contextlib.ExitStack() as stack, concurrent.futures.ThreadPoolExecutor(1) as threads:
         clients = [stack.enter_context(open_without_reading(port)) for _ in range(CLIENTS)]
         with frozen(port):
             for client in clients:
                 client.sendall(framing(lost_swap(read, b"flood")))
-        # A slow poll can miss the time when the budget is full, but not the resulting refusals.
-        until(lambda: metric("bytes", port) > BUDGET_MB * MIB // 2 or metric("refusals_total", port) > refusals)
+        until(lambda: metric("bytes", port) > BUDGET_MB * MIB // 2)
         assert Gateway(port).put(key=b"small", value=b"1", prev_kv=True).revision
         assert Gateway(port).delete(**below(b"small"), prev_kv=True).revision
         until(is_served_with_peaks)
