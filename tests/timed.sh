@@ -127,7 +127,7 @@ run_test() {
     if [ "${RAFTD_TEST_NAMESPACES:-}" != no ] && "${namespaces[@]}" true 2>/dev/null; then
         isolated=("${namespaces[@]}" "$BASH" "$0" --init)
     fi
-    unset RAFTD_TEST_{DEADLINE,IN_MEMORY,NAMESPACES} # raftd warns of unknown variables
+    unset RAFTD_TEST_{DEADLINE,IN_MEMORY,NAMESPACES} RAFTD_NO_INSTALL # raftd warns of unknown variables
 
     TEST_SCRATCH=$scratch TMPDIR=$scratch TEST_MEMORY=$memory TEST_NAMESPACES=${isolated:+yes} \
         "${isolated[@]}" env TEST_TIMER="$scratch" timeout --verbose --kill-after $grace "$deadline" \
