@@ -109,6 +109,7 @@ EXTRA_DIST += \
 	scripts/packages-of.sh \
 	scripts/power-hunt.sh \
 	scripts/quickstart \
+	scripts/released.sh \
 	scripts/releases.sh \
 	scripts/results.sh \
 	scripts/soak.sh \

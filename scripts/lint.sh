@@ -8,14 +8,20 @@
 #   scripts/lint.sh changed [COMMIT]
 #                                 the same for the files that differ from COMMIT, and the subjects
 #                                 of the commits after it; by default the branch's upstream
+#   scripts/lint.sh recent        "fast" for the files of the last 150 commits, if they have changed
+#                                 since the last release; for CI, whose clone equals its upstream
 set -eu
 . "$(dirname "$0")/lib.sh"
+. "$top/scripts/releases.sh"
 cd "$top"
 
 directories=(src tests scripts man .ci)
-base= # with "changed": the commit to compare with
+base= # the commit to compare with; without one, all files are checked
 if [ "${1:-}" = changed ]; then
     base=$(git merge-base HEAD "${2:-@{upstream\}}") || die "name the commit to compare with: $0 changed COMMIT"
+elif [ "${1:-}" = recent ] && has_release "$last_release"; then
+    base=${release_commits[$last_release]}
+    ! git merge-base --is-ancestor "$base" HEAD~150 || base=HEAD~150
 fi
 
 # Prints the files to check, one in a line. A changed header stands for its .c file, too.
@@ -203,9 +209,11 @@ lint_subjects() {
 }
 
 fast=(wording comments man eslint flake8 mypy tsc format cppcheck tidy analyzer shell) # the cheapest first
-[ $# -gt 0 ] || set -- "${fast[@]}" paths
-[ "$*" != fast ] || set -- "${fast[@]}"
-[ -z "$base" ] || set -- "${fast[@]}" subjects
+case ${1:-} in
+'') set -- "${fast[@]}" paths ;;
+fast | recent) set -- "${fast[@]}" ;;
+changed) set -- "${fast[@]}" subjects ;;
+esac
 for part; do
     say "lint: $part"
     "lint_$part" || bad=1

@@ -63,17 +63,40 @@ fail() {
     failed=$((failed + 1))
 }
 
-# name_slowest DIRECTORY: from the last lines that tests/timed.sh has written to the logs there.
-name_slowest() {
-    local trs name
-    while read -r trs; do
-        name=${trs%.trs}
-        awk -v name="${name#"$1"/}" '/^timed: / { print $2, $3 + $4, name }' "$name.log"
-    done < <(find "$1" -name '*.trs' -not -path '*/_build/*') | sort -rn | awk '
-        NR <= 5 { printf "%7.0f s, %4.0f s of a processor: %s\n", $1, $2, $3 }
-        { clock += $1; processor += $2 }
-        END { printf "%7.0f s, %4.0f s of a processor: all %d together\n", clock, processor, NR }'
+# ---- durations ----
+
+# A line for each test and each other step: elapsed seconds, CPU seconds, the part, the name.
+times=$build/times.tsv
+
+# timed PART STEP COMMAND...: runs it in a subshell, and records its duration.
+timed() {
+    local TIMEFORMAT='%1R %1U %1S'
+    { { time "${@:3}" >&4 2>&5 4>&- 5>&-; } 2>&1 | record_time "$1" "$2"; } 4>&1 5>&2
+    return "${PIPESTATUS[0]}"
 }
+
+# record_time PART NAME: reads elapsed, user and system seconds.
+record_time() {
+    tr , . | LC_ALL=C awk -v OFS='\t' -v part="$1" -v name="$2" '{ print $1, $2 + $3, part, name }' >>"$times"
+}
+
+# record_test_times PART DIRECTORY: from the last lines that tests/timed.sh has written to the logs.
+record_test_times() {
+    local name
+    while read -r name; do
+        sed -n 's/^timed: //p' "$2/$name.log" | tail -n 1 | record_time "$1" "$name"
+    done < <(find "$2" -name '*.trs' -not -path '*/_build/*' -printf '%P\n' | sed 's/[.]trs$//')
+}
+
+name_costliest() {
+    say "elapsed    CPU  (seconds; the full table is $times)"
+    LC_ALL=C sort -k 2,2rn "$times" | awk -F '\t' '
+        NR <= 15 { printf "%7.0f %6.0f  %s: %s\n", $1, $2, $3, $4 }
+        { cpu += $2 }
+        END { printf "%14.0f  all %d steps and tests\n", cpu, NR }'
+}
+
+# ---- omissions ----
 
 # name_omitted: the tests of tests/RUNS that no part has started, by directory.
 name_omitted() {
@@ -90,7 +113,7 @@ name_skipped() {
     local omitted
     omitted=$(name_omitted)
     [ $# -eq 0 ] || say "parts that are not in this run: $*"
-    if [ ${#started[@]} -gt 0 ] && [ -n "$omitted" ]; then
+    if [[ " ${!started[*]}" == *' tests/'* && -n $omitted ]]; then
         say "tests that are not in this run (see tests/RUNS):"
         say "$omitted"
     fi

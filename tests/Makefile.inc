@@ -5,7 +5,7 @@ check_LIBRARIES =
 dist_check_SCRIPTS =
 check_DATA =
 TESTS = $(check_PROGRAMS) $(dist_check_SCRIPTS)
-EXTRA_DIST += tests/README tests/CATALOGUE tests/RUNS tests/SEEDS tests/timed.sh tests/unpack.sh tests/valgrind.supp $(srcdir)/tests/*.h
+EXTRA_DIST += tests/README tests/CATALOGUE tests/RELEASED tests/RUNS tests/SEEDS tests/timed.sh tests/unpack.sh tests/valgrind.supp $(srcdir)/tests/*.h
 
 # A test script is run as it is; its log is NAME.log.
 TEST_EXTENSIONS = .sh

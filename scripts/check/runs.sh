@@ -34,7 +34,7 @@ while read -r test its_runs; do
     done
     [[ $its_runs =~ plain|soak ]] || wrong "$test is neither in plain nor in soak"
     [[ $test != *.sh || ! -e $test || -x $test ]] || wrong "$test is not executable"
-done < <(grep -vE '^(#|$)' tests/RUNS | sed -E 's/\((plain|asan|tsan)\)/\1/g')
+done < <(grep -vE '^(#|$)' tests/RUNS | sed -E 's/\((plain|asan)\)/\1/g')
 
 for test in "${!exists[@]}"; do
     [ -n "${listed[$test]:-}" ] || wrong "$test has no line"

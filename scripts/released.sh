@@ -1,0 +1,47 @@
+# released.sh -- the part "released" of scripts/test: the end-to-end tests of a release, with its
+# manual and examples, run on the current programs. The tools of tests/e2e/tools are the current
+# ones too, because they depend on internal formats. tests/RELEASED lists the accepted failures.
+# shellcheck shell=bash
+# shellcheck disable=SC2154 # variables of lib.sh and releases.sh
+
+tested_release=${TEST_RELEASE:-$last_release}
+released_tree=released/$tested_release/tree # relative to the build directory
+
+prepare_released() {
+    has_release "$tested_release" || die "the git history has no release $tested_release; use a full clone"
+    unpack_release "$tested_release" "$build/$released_tree"
+}
+
+released_tests() {
+    "$build/$released_tree/scripts/tests-of.sh" plain | grep '^tests/e2e/' |
+        grep -vxFf <(awk '$1 == "omitted" { print "tests/e2e/" $2 ".sh" }' "$top/tests/RELEASED") |
+        sed "s,^,$released_tree/,"
+}
+
+# accept_failures TEST TEXT: marks the failed checks that contain the text. The test passes if no
+# other check has failed and it has reached its end; after an abort, later checks have not run.
+accept_failures() {
+    local result=$build/$released_tree/tests/e2e/$1
+    [ -e "$result.trs" ] || return 0
+    if ! grep -a '^not ok ' "$result.log" | grep -qF -- "$2"; then
+        fail "tests/RELEASED lists a check of $1 that does not fail: $2"
+        return
+    fi
+    TEXT=$2 awk '/^not ok / && index($0, ENVIRON["TEXT"]) { $0 = "accepted: " $0 } { print }' \
+        "$result.log" >"$result.new"
+    mv "$result.new" "$result.log"
+    if ! grep -aq '^not ok ' "$result.log" && grep -aqE '^[0-9]+ ok, [0-9]+ not ok' "$result.log"; then
+        echo ':test-result: PASS' >"$result.trs"
+    fi
+}
+
+accept_listed_failures() {
+    local kind test text
+    while read -r kind test text; do
+        case $kind:$text in
+        omitted:) ;;
+        message:?* | corrected:?*) accept_failures "$test" "$text" ;;
+        *) fail "tests/RELEASED has an invalid line: $kind $test $text" ;;
+        esac
+    done < <(grep -vE '^(#|$)' "$top/tests/RELEASED")
+}
