@@ -99,14 +99,21 @@ start_clients() { # ROUND
     "${root[@]}" lock --ttl 90 "/lock/$1" >node.holder.log 2>&1 &
     holder=$!
     eventually "a client holds the lock" 10 grep -q "^/lock/$1/" node.holder.log
-    # The waiter needs no login. etcdctl would exit if one failed, as it can at a stopping etcd.
-    "${client[@]}" --cert root.crt --key root.key lock --ttl 90 "/lock/$1" >node.waiter.log 2>&1 &
+    etcdctl --endpoints "$(url 1)" "${root[@]:3}" lock --ttl 90 "/lock/$1" >node.waiter.log 2>&1 &
     waiter=$!
     eventually "another waits for it" 10 has_waiter "$1"
     lock=$(patroni_lock)
     matches "pg0 has Patroni's lock" pg0 "$lock"
     check "Patroni pauses" timeout "$patience" patronictl -c 0.yml pause --wait test
     await_writes
+}
+
+# without_waiter COMMAND...: etcdctl 3.4 can exit or panic if it logs in at a stopping etcd. The
+# lock waiter therefore uses only member 1, and is paused while that etcd stops.
+without_waiter() {
+    kill -STOP "$waiter"
+    "$@"
+    kill -CONT "$waiter"
 }
 
 end_clients() {
@@ -121,16 +128,12 @@ has_watched() { # KEY
     watched_keys | grep -qx "$1"
 }
 
-remaining_ttl() { # LEASE
-    "${root[@]}" lease timetolive "$1" -w json | jq .ttl
-}
-
-# is_renewed LEASE: whether its remaining TTL has risen above last_ttl, which it updates.
+# is_renewed LEASE: whether its remaining TTL has risen since the last call, and not by an election.
 is_renewed() {
-    local before=$last_ttl
+    local ttl=$last_ttl term=$last_term
     pause 1
-    last_ttl=$(remaining_ttl "$1")
-    [ "$last_ttl" -gt "$before" ]
+    read -r last_ttl last_term < <("${root[@]}" lease timetolive "$1" -w json | jq -r '"\(.ttl) \(.raft_term + 0)"')
+    [[ $term -gt 0 && $last_term == "$term" && $last_ttl -gt $ttl ]]
 }
 
 patroni_lock() {
@@ -147,10 +150,9 @@ take_over() {
 }
 
 verify_clients() { # ROUND
-    local key
+    local key last_ttl=0 last_term=0
     await_writes
     key=$(head -n 1 node.holder.log)
-    last_ttl=$(remaining_ttl "${key##*/}")
     eventually "the holder renews its lease" 20 is_renewed "${key##*/}"
     check "Patroni resumes" timeout "$patience" patronictl -c 0.yml resume --wait test
     eventually "Patroni renews its lock" 20 more_cycles_than $(($(cycles) + 2))
@@ -199,12 +201,10 @@ set_up() {
 for name in pg{0,1}; do issue "$name" ca /O=patroni; done
 chmod go+r pg?.{crt,key}
 for n in 1 2 3; do echo 'enable-grpc-gateway: true' >>etcd-$n.conf; done
-issue root ca /CN=root
-sed -i '/^client-transport-security:/a\  client-cert-auth: true' etcd-?.conf
 
 set_up
 start_clients one-at-a-time
-terminate 1
+without_waiter terminate 1
 run bin/etcd 1
 await /livez 1
 await_writes
@@ -219,7 +219,7 @@ terminate 1 2 3
 
 set_up
 start_clients all-at-once
-terminate 1 2 3
+without_waiter terminate 1 2 3
 take_over all-at-once 1 2 3
 await /readyz 1 2 3
 verify_clients all-at-once
