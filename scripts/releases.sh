@@ -21,9 +21,9 @@ build_release() (
     local into=$build/released/$1
     mkdir -p "$into" && cd "$into" && exec 9<. && flock 9 || exit
     [ ! -e raftd ] || exit 0
-    unpack_release "$1" source && cd source || exit
-    quietly "autoreconf of $1" autoreconf -i
-    quietly "configure of $1" ./configure -q --disable-dependency-tracking CFLAGS=-O0
+    unpack_release "$1" source && mkdir source/build && cd source/build || exit
+    quietly "autoreconf of $1" autoreconf -i ..
+    quietly "configure of $1" ../configure -q --disable-dependency-tracking CFLAGS=-O0
     MAKEFLAGS='' quietly "make of $1" make -j"$(nproc)" raftd
-    cd .. && mv source/raftd . && rm -rf source
+    cd ../.. && mv source/build/raftd . && rm -rf source
 )
