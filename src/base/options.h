@@ -112,9 +112,6 @@ struct options {
     const char *audit_reads;                 /* the prefix whose reads are audited; NULL: none */
     const char *backup_dir, *backup_command; /* NULL: no scheduled backups, or no command */
     uint64_t backup_every_ms, backup_keep, backup_keep_daily, backup_keep_weekly;
-    /* True if the environment variable RES_OPTIONS (the resolver's timeouts) was unset at startup.
-     * raftd then sets the variable for its own use, and does not pass it on to -backup-command. */
-    bool has_set_res_options;
     const char *secret, *users; /* paths of the files; NULL: none */
     /* A hash of the users file as it was last read, and of tls_client_ca. */
     uint8_t users_hash[32];

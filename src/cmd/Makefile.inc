@@ -67,6 +67,8 @@ raftd_SOURCES = \
 	src/cmd/options/options_help.c \
 	src/cmd/options/options_table.c \
 	src/cmd/options/options_table.h \
+	src/cmd/peer_names.c \
+	src/cmd/peer_names.h \
 	src/cmd/preflight/data.c \
 	src/cmd/preflight/members.c \
 	src/cmd/preflight/preflight.c \

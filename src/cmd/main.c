@@ -25,7 +25,7 @@
 
 /* The stores are memory-mapped: if their disk cannot be read, or their file was truncated, a read
  * raises a signal. guard.h then reports the file, and the process ends. */
-static void prepare_process(struct options *o)
+static void prepare_process(void)
 {
     struct rlimit files;
     static const int ours[] = {SIGTERM, SIGINT, SIGHUP, NODE_SIGNAL, SIGPIPE};
@@ -41,10 +41,6 @@ static void prepare_process(struct options *o)
     signal(SIGCHLD, SIG_DFL); /* if it were left ignored, -backup-command would have no status */
     /* Without memory jansson leaves out a field and returns no error. */
     json_set_alloc_funcs(xmalloc, free);
-    /* getaddrinfo cannot be interrupted, and a stop waits for it. So a name server that does not
-     * answer gets 1 s. */
-    o->has_set_res_options = getenv("RES_OPTIONS") == NULL;
-    (void)setenv("RES_OPTIONS", "timeout:1 attempts:1", 0);
     /* Each arena keeps the most that it ever held. The applier and the decider allocate the same
      * things in turn, so even a second one costs several megabytes. */
     mallopt(M_ARENA_MAX, 1);
@@ -121,7 +117,7 @@ static int run(struct options *o, struct as_etcd *etcd)
 
     if (start_check_outside_datadir(o, etcd != NULL ? etcd->etcd_dir : o->datadir, &why) != 0)
         return end_with(SUBCOMMAND_USAGE, why.text);
-    prepare_process(o);
+    prepare_process();
     if (o->log_outputs != NULL && !o->check)
         logger_set_outputs(o->log_outputs);
     logger_configure(o->log_level, o->log_format, o->name);

@@ -25,6 +25,7 @@
 #include "cmd/as_etcd/takeover_fence.h"
 #include "cmd/audit_conditions.h"
 #include "cmd/limits.h"
+#include "cmd/peer_names.h"
 #include "cmd/security_files.h"
 #include "cmd/stop_guard.h"
 #include "front/http.h"
@@ -49,6 +50,7 @@ struct run {
     bool has_reported_administrators;
     raft_index log_last_at_start;
     uint64_t old_data_due_ms;     /* when report_old_data next measures */
+    uint64_t peer_names_due_ms;   /* when follow_peer_names next acts */
     char saved_peer[ADDRESS_MAX]; /* the configured address that follow_peer_url has last saved */
     struct datadir *datadir;
     struct node *node;
@@ -487,6 +489,14 @@ static void report_memory(struct run *r)
         log_warn("large requests are refused for lack of memory: to-do=\"raise -max-request-memory\"");
 }
 
+static void follow_peer_names(struct run *r)
+{
+    if (clock_now_ms() < r->peer_names_due_ms)
+        return;
+    r->peer_names_due_ms = clock_now_ms() + PEER_NAMES_POLL_MS;
+    peer_names_refresh(r->node);
+}
+
 /* Waits for news of the node. NODE_NOTHING: a signal stops the member. */
 static enum node_news wait_for_end(struct run *r, struct why *why)
 {
@@ -510,6 +520,7 @@ static enum node_news wait_for_end(struct run *r, struct why *why)
         report_old_data(r);
         report_force_flag(r);
         follow_peer_url(r);
+        follow_peer_names(r);
         log_limits_report(clock_now_ms());
         if (signal == SIGTERM || signal == SIGINT)
             break;

@@ -23,6 +23,8 @@ libnet_a_SOURCES = \
 	src/net/link_private.h \
 	src/net/peer_tls.c \
 	src/net/peer_tls.h \
+	src/net/resolver.c \
+	src/net/resolver.h \
 	src/net/secret.c \
 	src/net/secret.h \
 	src/net/self_signed.c \

@@ -27,6 +27,25 @@
 /* Maximum bytes of input that are discarded before a socket is closed. */
 #define SOCKET_DRAIN_BYTES (1u << 20)
 
+/* ---- host names ---- */
+
+/* Maximum number of cached host names, and so of concurrent look-ups. While all are in use, a
+ * connection to any other name fails. */
+#define RESOLVER_NAMES_MAX (4 * RAFT_PEERS_MAX)
+/* Maximum number of addresses of one name. Further addresses are ignored. */
+#define RESOLVER_ADDRESSES_MAX 32
+/* A connection uses cached addresses once a look-up has taken its timeout divided by this. */
+#define RESOLVER_WAIT_PART 10
+/* Interval between background look-ups of a member's name. A new address that is younger than this
+ * may be unknown when DNS fails. */
+#define RESOLVER_REFRESH_MS 5000
+/* Duration of the effect of resolver_keep. It outlasts a pause of the process. */
+#define RESOLVER_KEEP_MS 600000
+/* Interval at which a thread that waits for a look-up checks whether it has been interrupted. */
+#define RESOLVER_INTERRUPT_MS 50
+/* Stack size of a look-up. It is generous, because getaddrinfo loads the system's NSS modules. */
+#define RESOLVER_STACK_BYTES (1u << 20)
+
 /* ---- TLS and secrets ---- */
 
 /* Maximum bytes that OpenSSL reads from a link's socket at a time. Reading ahead saves system

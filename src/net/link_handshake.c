@@ -12,6 +12,7 @@
 #include "net/link.h"
 #include "net/link_private.h"
 #include "net/peer_tls.h"
+#include "net/resolver.h"
 #include "net/secret.h"
 #include "net/socket.h"
 #include "net/tls.h"
@@ -161,7 +162,8 @@ int link_open(struct link *l, const struct address *to, const struct hello *hell
         err = peer_tls_is_enabled() ? greet_over_tls(l, to->host, hello, w, refusal) : greet(l, hello, w, refusal);
     if (err == ERR_REFUSED && refusal->reason == REFUSAL_SECRET)
         l->keys_refused++;
-    if (err == ERR_REFUSED && refusal->reason == REFUSAL_CLUSTER)
+    /* The last address of a name that no longer resolves may have been assigned to a stranger. */
+    if (err == ERR_REFUSED && refusal->reason == REFUSAL_CLUSTER && resolver_status(to->host).error == NULL)
         send_expectation(l, w);
     return link_close_on_error(l, err);
 }

@@ -5,7 +5,6 @@
 #include <limits.h>
 #include <linux/sockios.h>
 #include <linux/tcp.h>
-#include <netdb.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <stdio.h>
@@ -20,6 +19,7 @@
 #include "base/clock.h"
 #include "base/err.h"
 #include "net/limits.h"
+#include "net/resolver.h"
 
 #define BACKLOG INT_MAX /* net.core.somaxconn: thousands reconnect at once */
 
@@ -71,36 +71,20 @@ static void set_connection_options(int fd)
     set_option(fd, IPPROTO_TCP, TCP_KEEPCNT, SOCKET_KEEPALIVE_PROBES);
 }
 
-/* ---- name resolution ---- */
-
-/* localhost is resolved to the loopback interface even if /etc/hosts lacks it, and without asking a
- * name server [RFC 6761, 6.3]: getaddrinfo returns the loopback addresses for a NULL name, or with
- * AI_PASSIVE those that stand for all. */
-static int resolve(const char *host, uint16_t port, int flags, struct addrinfo **out)
-{
-    struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV | flags};
-    const bool needs_no_name = flags == AI_PASSIVE || strcasecmp(host, "localhost") == 0;
-    char service[8];
-    int err;
-
-    snprintf(service, sizeof service, "%u", (unsigned)port);
-    err = getaddrinfo(needs_no_name ? NULL : host, service, &hints, out);
-    if (err == 0)
-        return 0;
-    if (err == EAI_MEMORY || (err == EAI_SYSTEM && err_lacks_resources(errno)))
-        return ERR_NO_RESOURCES;
-    return ERR_RESOLVE;
-}
-
 /* ---- listening ---- */
 
+static socklen_t size_of(const union ip_address *a)
+{
+    return a->any.sa_family == AF_INET ? sizeof a->v4 : sizeof a->v6;
+}
+
 /* Tries the addresses of one family until one works. Returns 0 or an errno value. */
-static int listen_family(const struct addrinfo *list, int family, int *out)
+static int listen_family(const struct ip_addresses *list, int family, int *out)
 {
     int error = EADDRNOTAVAIL;
 
-    for (const struct addrinfo *a = list; a != NULL; a = a->ai_next) {
-        if (a->ai_family != family)
+    for (const union ip_address *a = list->all; a < list->all + list->count; a++) {
+        if (a->any.sa_family != family)
             continue;
 
         int fd = socket(family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
@@ -112,7 +96,7 @@ static int listen_family(const struct addrinfo *list, int family, int *out)
         set_option(fd, SOL_SOCKET, SO_REUSEADDR, 1);
         if (family == AF_INET6)
             set_option(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0);
-        if (bind(fd, a->ai_addr, a->ai_addrlen) == 0 && listen(fd, BACKLOG) == 0) {
+        if (bind(fd, &a->any, size_of(a)) == 0 && listen(fd, BACKLOG) == 0) {
             *out = fd;
             return 0;
         }
@@ -140,19 +124,19 @@ static int listen_failed(int error, const char *host, uint16_t port, struct why 
 }
 
 /* The port of `a` is 0. */
-static bool is_of_this_machine(const struct addrinfo *a)
+static bool is_of_this_machine(const union ip_address *a)
 {
-    const int fd = socket(a->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    const bool is_own = fd >= 0 && bind(fd, a->ai_addr, a->ai_addrlen) == 0;
+    const int fd = socket(a->any.sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    const bool is_own = fd >= 0 && bind(fd, &a->any, size_of(a)) == 0;
 
     socket_close(fd);
     return is_own;
 }
 
-static bool is_listed(const struct addrinfo *a, const struct addrinfo *list)
+static bool is_listed(const union ip_address *a, const struct ip_addresses *list)
 {
-    for (const struct addrinfo *b = list; b != NULL; b = b->ai_next)
-        if (a->ai_addrlen == b->ai_addrlen && memcmp(a->ai_addr, b->ai_addr, a->ai_addrlen) == 0)
+    for (unsigned i = 0; i < list->count; i++)
+        if (memcmp((const uint8_t *)a, (const uint8_t *)&list->all[i], sizeof *a) == 0)
             return true;
     return false;
 }
@@ -160,21 +144,18 @@ static bool is_listed(const struct addrinfo *a, const struct addrinfo *list)
 enum socket_reach socket_reach(const char *host, const char *listen_host)
 {
     const bool all = *listen_host == '\0' || strcmp(listen_host, "*") == 0;
-    struct addrinfo *targets = NULL, *own = NULL;
+    struct ip_addresses targets, own = {.count = 0};
     enum socket_reach reach = all ? SOCKET_MAY_REACH : SOCKET_REACHES_NOT;
 
     if (strcasecmp(host, listen_host) == 0)
         return SOCKET_REACHES;
-    if (resolve(host, 0, 0, &targets) != 0)
+    if (resolver_query(host, 0, &targets) != 0)
         return SOCKET_MAY_REACH;
-    if (!all && resolve(listen_host, 0, 0, &own) != 0)
+    if (!all && resolver_query(listen_host, 0, &own) != 0)
         reach = SOCKET_MAY_REACH;
-    for (const struct addrinfo *a = targets; a != NULL; a = a->ai_next)
-        if (all ? is_of_this_machine(a) : is_listed(a, own))
+    for (const union ip_address *a = targets.all; a < targets.all + targets.count; a++)
+        if (all ? is_of_this_machine(a) : is_listed(a, &own))
             reach = SOCKET_REACHES;
-    if (own != NULL)
-        freeaddrinfo(own);
-    freeaddrinfo(targets);
     return reach;
 }
 
@@ -197,17 +178,16 @@ uint16_t socket_reserve_port(void)
 int socket_listen(const char *host, uint16_t port, int *fd, struct why *why)
 {
     const bool all = *host == '\0' || strcmp(host, "*") == 0;
-    struct addrinfo *list = NULL;
-    int error, err = resolve(host, port, all ? AI_PASSIVE : 0, &list);
+    struct ip_addresses list;
+    int error, err = resolver_query(all ? NULL : host, port, &list);
 
     if (err != 0)
         return why_set(why, err, "cannot listen on \"%s\": %s; give a bare address of this host", host, err_text(err));
     /* All addresses of IPv6 include those of IPv4. For a name IPv4 comes first: for some clients
      * "localhost" is only 127.0.0.1, and those that try both find it, too. */
-    error = listen_family(list, all ? AF_INET6 : AF_INET, fd);
+    error = listen_family(&list, all ? AF_INET6 : AF_INET, fd);
     if (error == EADDRNOTAVAIL)
-        error = listen_family(list, all ? AF_INET : AF_INET6, fd);
-    freeaddrinfo(list);
+        error = listen_family(&list, all ? AF_INET : AF_INET6, fd);
     if (error != 0)
         return listen_failed(error, all ? "*" : host, port, why);
     return 0;
@@ -270,14 +250,14 @@ static int await_connection(int fd, struct socket_wait w)
     return error == 0 ? 0 : connect_error(error);
 }
 
-static int connect_one(const struct addrinfo *a, struct socket_wait w, int *out)
+static int connect_one(const union ip_address *a, struct socket_wait w, int *out)
 {
-    int fd = socket(a->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    int fd = socket(a->any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     int err = 0;
 
     if (fd < 0)
         return connect_error(errno);
-    if (connect(fd, a->ai_addr, a->ai_addrlen) != 0) {
+    if (connect(fd, &a->any, size_of(a)) != 0) {
         if (errno == EINPROGRESS || errno == EINTR)
             err = await_connection(fd, w);
         else
@@ -307,22 +287,17 @@ static struct socket_wait share_of(struct socket_wait w, unsigned addresses_left
 
 int socket_connect(const struct address *to, struct socket_wait w, int *fd)
 {
-    struct addrinfo *list = NULL;
-    unsigned left = 0;
-    int err = resolve(to->host, to->port, 0, &list);
+    struct ip_addresses list;
+    int err = resolver_find(to, w, &list);
 
     if (err != 0)
         return err;
-    for (const struct addrinfo *a = list; a != NULL; a = a->ai_next)
-        left++;
     err = ERR_RESOLVE;
-    for (const struct addrinfo *a = list; a != NULL; a = a->ai_next) {
-        err = connect_one(a, share_of(w, left), fd);
+    for (unsigned i = 0; i < list.count; i++) {
+        err = connect_one(&list.all[i], share_of(w, list.count - i), fd);
         if (err == 0 || err == ERR_CLOSED) /* another thread has ended the wait */
             break;
-        left--;
     }
-    freeaddrinfo(list);
     return err;
 }
 
@@ -425,11 +400,7 @@ size_t socket_queued_bytes(int fd)
 
 void socket_find_peer(int fd, struct socket_peer *out)
 {
-    union {
-        struct sockaddr_in6 v6;
-        struct sockaddr_in v4;
-        struct sockaddr any;
-    } peer = {.v6.sin6_family = AF_UNSPEC};
+    union ip_address peer = {.v6.sin6_family = AF_UNSPEC};
     socklen_t size = sizeof peer;
 
     *out = (struct socket_peer){.ip = "?", .address = "?"};

@@ -1,8 +1,7 @@
 /* socket.h -- TCP with deadlines: listen, accept, connect, read, write.
  *
  * Descriptors are non-blocking and close-on-exec, and each wait is a poll(2) for the remaining
- * time. Another thread can end a wait with shutdown(2). Names are resolved by getaddrinfo, which
- * has its own timeouts (resolv.conf).
+ * time. Another thread can end a wait with shutdown(2). resolver.h explains how names are resolved.
  *
  * The kernel closes a connection if the other end has acknowledged nothing for SOCKET_UNACKED_MS.
  * This speeds up recovery from a network partition: on an old connection TCP would retransmit less

@@ -7,6 +7,8 @@ import collections
 import random
 import signal
 
+from names import SILENT, UNKNOWN
+
 KINDS = {}  # name: (group, function)
 
 
@@ -20,8 +22,10 @@ def kind(group):
 class World:
     """The state that all current faults want together."""
 
-    def __init__(self, cluster):
+    def __init__(self, cluster, dns=0):
         self.cluster = cluster
+        self.dns = dns  # a mode of names.py
+        self.renumbered = set()  # their names have other addresses
         self.down = {}  # member: signal that ends it
         self.paused = set()
         self.dark = set()  # without power
@@ -372,6 +376,20 @@ def clock_jumps(cluster, rng):
     return lambda world, t: world.clock.update({member: f"1 {3600 if t % 0.5 < 0.25 else -3600}"})
 
 
+# ---- DNS (names.py) ----
+
+@kind("dns")
+def failing_dns(_, rng):
+    mode = rng.choice((SILENT, UNKNOWN, 0.2, 1.2))
+    return lambda world, t: setattr(world, "dns", mode)
+
+
+@kind("dns")
+def changed_dns(cluster, rng):
+    members = majority(cluster, rng)
+    return lambda world, t: world.renumbered.update(members)
+
+
 # ---- descriptors ----
 
 @kind("descriptors")
@@ -436,7 +454,7 @@ Planned = collections.namedtuple("Planned", "begin end name seed")
 
 # Simultaneous faults should be of different kinds: an isolated leader that is then killed loses
 # more than with either fault.
-LANES = (("link",), ("process", "failpoint", "power"), ("disk", "clock", "descriptors", "memory", "lead"))
+LANES = (("link",), ("process", "failpoint", "power"), ("disk", "clock", "descriptors", "memory", "lead", "dns"))
 
 
 def plan(seed, seconds, lanes, kinds):

@@ -7,7 +7,7 @@ sender is known by the name in its hello, or in its request to join.
 The rules are for each direction of each pair of members: "1>2" is from member 1 to member 2,
 whichever of them opened the connection.
     cut     nothing passes; bytes arrive late or never
-    refuse  connections are reset, old and new
+    refuse  connections are reset, old and new; this rule may also be for an advertised address
     delay   milliseconds, plus a random time of up to as much again
     rate    bytes a second
     lose    the probability, for each piece, that the connection breaks in the middle of it
@@ -47,6 +47,7 @@ class Connection:
     def __init__(self, client, server, target):
         self.client, self.server, self.target = client, server, target
         self.there, self.back = Pipe(client, server), Pipe(server, client)
+        self.address = client.getsockname()[0]
         self.greeting = b""
         self.closed = False
 
@@ -114,7 +115,7 @@ class Proxy:
         return True
 
     def refused(self, c):
-        return any(self.rules.get(p.link, {}).get("refuse") for p in (c.there, c.back))
+        return any(self.rules.get(key, {}).get("refuse") for key in (c.there.link, c.back.link, c.address))
 
     def accept(self, listener, member, address):
         try:

@@ -99,8 +99,12 @@ class Member:
         place = self.disk.directory if self.disk else self.cluster.directory
         return os.path.join(place, f"member.{self.number}.{self.volume}")
 
-    def public(self, moved=None):
-        return self.cluster.address(1 + (self.moved if moved is None else moved), self.number)
+    def public(self, moved):
+        return self.cluster.address(1 + moved, self.number)
+
+    def host(self, moved=None):
+        moved = self.moved if moved is None else moved
+        return f"host{moved}-{self.number}.test" if self.cluster.has_names else self.public(moved)
 
     def set_failpoint(self, order):
         """(name, passes) or None: a struct failpoint_order in the file that its process has mapped."""
@@ -118,14 +122,14 @@ class Member:
         c = self.cluster
         self.plug_in()
         listen = "0.0.0.0" if self.namespace else self.real
-        command = [*self.namespace, c.raftd, "-name", self.name, "-host", self.public(), "-bind", listen,
+        command = [*self.namespace, c.raftd, "-name", self.name, "-host", self.host(), "-bind", listen,
                    "-p", str(CLIENT_PORT), "-peer-port", str(PEER_PORT), "-join-timeout", "120000",
                    "-record", self.recording, *c.options]
         if self.joins:
             others = [m for m in c.members if m.in_cluster and m is not self]
-            command += ["-join", ",".join(f"{m.public()}:{PEER_PORT}" for m in others)]
+            command += ["-join", ",".join(f"{m.host()}:{PEER_PORT}" for m in others)]
         elif not c.formed:
-            command += ["-cluster", ",".join(f"{m.public(0)}:{CLIENT_PORT}" for m in c.founders)]
+            command += ["-cluster", ",".join(f"{m.host(0)}:{CLIENT_PORT}" for m in c.founders)]
         if self.rejoins:
             command.append("-rejoin")
         environment = dict(os.environ, FAILPOINT=self.failpoint)
@@ -247,7 +251,7 @@ class Cluster:
         self.network, self.lock = take_network()
         self.members = []
         self.founders = []
-        self.formed = False
+        self.formed = self.has_names = False
         self.token = None  # of an administrator, if clients are checked
         with open(raftd, "rb") as program:
             code = program.read()
@@ -276,7 +280,7 @@ class Cluster:
 
     def at(self, host):
         """The member with that address, as redirections name it."""
-        number = int(host.rsplit(".", 1)[1])
+        number = int(re.findall(r"\d+", host)[-1])
         return self.members[number - 1] if 1 <= number <= len(self.members) else None
 
     def inside(self):

@@ -44,6 +44,9 @@ default, it also calls AuthDisable and AuthEnable; permissions.py does not run t
 With the fault "places", MemberAdd adds members whose servers start late or never. Each place goes to one server
 only. One member remains unstarted: it gets no vote, and delays neither log compaction nor store comparison.
 
+With the fault "dns", members have host names. The cluster forms while DNS is slow. At the end it must follow a
+change of all addresses, and then replace its leader while DNS is silent.
+
 test_checkers.py shows that the checkers reject doctored histories. -jepsen DIRECTORY writes the
 histories of the single keys for Porcupine (jepsen.py).
 
@@ -73,6 +76,7 @@ import jepsen  # noqa: E402
 from links import Links  # noqa: E402
 import logins  # noqa: E402
 from members import Cluster, PowerDisk  # noqa: E402
+import names  # noqa: E402
 import namespaces  # noqa: E402
 from operators import Operator  # noqa: E402
 import replay  # noqa: E402
@@ -131,6 +135,7 @@ class Run:
             self.links = namespaces.Namespaces(self.cluster)
         else:
             self.links = Links(self.cluster.routes(), options.seed)
+        self.names = names.Names(self.cluster) if "dns" in groups else None
         self.clients = []
         numbers = iter(range(options.clients + 1, IDS - 2))
 
@@ -162,6 +167,8 @@ class Run:
         may_mount = os.environ.get("TEST_NAMESPACES") and os.access("/dev/fuse", os.W_OK)
         if not may_mount or not os.path.exists(os.path.join(self.options.build, POWER_DISK)):
             missing.add("power")
+        if not os.environ.get("TEST_NAMESPACES") or self.options.namespaces:
+            missing.add("dns")
         if self.cluster.sanitized:
             missing |= {"disk", "clock", "memory"}  # a sanitizer's runtime stands neither other libraries nor a limit
         if self.options.haste > 1:
@@ -197,6 +204,8 @@ class Run:
     # ---- making true what the faults want ----
 
     def apply(self, world):
+        if self.names:
+            self.names.set(world)
         self.links.set(world.links)
         for member in world.dark:  # all at one moment
             if member.disk and not member.held:
@@ -301,14 +310,14 @@ class Run:
 
     # ---- afterwards ----
 
-    def until(self, what, true):
-        """Waits without faults until the cluster has recovered; reports what has not."""
+    def until(self, what, true, world=None):
+        """Waits, by default without faults, until the cluster has recovered; reports what has not."""
         begun = time.monotonic()
         while not true():
             if time.monotonic() - begun > (1 if len(self.troubles) >= 10 else self.patience):
                 self.trouble(f"{self.patience} s after all was healed: {what}")
                 return None
-            self.apply(faults.World(self.cluster))
+            self.apply(world or faults.World(self.cluster))
             time.sleep(STEP_S)
         return time.monotonic() - begun
 
@@ -352,6 +361,24 @@ class Run:
             self.options.keep = True  # not wrong on a busy machine, but worth a look
         self.clients.append(writer)
         return first
+
+    def check_names(self):
+        writer = Client(self.cluster, IDS - 1, self.options.seed, self.trouble)
+        world, inside = faults.World(self.cluster), self.cluster.inside()
+
+        def warnings():
+            return sum("dns_fails" in str(m.status()) for m in inside)
+
+        world.renumbered = set(inside)
+        self.apply(world)
+        reported = time.monotonic() + 10  # by then, a member has refreshed all names, or warns
+        self.until("changed addresses are not followed", lambda: writer.change("dns", "set"), world)
+        self.until("look-ups still fail", lambda: time.monotonic() > reported and not warnings(), world)
+        world.dns, world.down = names.SILENT, {self.cluster.leader(): signal.SIGKILL}
+        self.apply(world)
+        self.until("no write succeeds without DNS", lambda: writer.change("dns", "set"), world)
+        self.until("silent DNS is no condition", warnings, world)
+        self.until("not all members are ready with DNS", lambda: all(m.ready() for m in inside))
 
     def stop(self, clients):
         for client in clients:
@@ -495,8 +522,10 @@ class Run:
         return f"{inputs} inputs of the core repeated; " + checker.stdout.strip().rsplit("\n", 1)[-1]
 
     def run(self):
+        slow_dns = faults.World(self.cluster, dns=1.2)
+        self.apply(slow_dns)
         self.cluster.found(self.options.members)
-        if self.until("the cluster does not form", lambda: all(m.ready() for m in self.cluster.inside())) is None:
+        if self.until("no cluster forms", lambda: all(m.ready() for m in self.cluster.inside()), slow_dns) is None:
             return ""
         self.cluster.formed = True
         if self.has_secret and not self.start_logins():
@@ -529,6 +558,8 @@ class Run:
         if self.operator.unstarted:
             self.check_unstarted()
         self.read_all()
+        if self.names:
+            self.check_names()
         for member in self.cluster.inside():
             status = member.end(signal.SIGTERM, self.patience)
             if status != 0:
@@ -560,7 +591,7 @@ def parse():
     p.add_argument("-seconds", type=float, default=15)
     p.add_argument("-lanes", type=int, default=3, help="faults at a time")
     p.add_argument("-faults", type=lambda text: text.split(","),
-                   help="groups: process, link, disk, clock, power, descriptors, memory, failpoint, lead, "
+                   help="groups: process, link, disk, clock, power, descriptors, memory, failpoint, lead, dns, "
                         "members, rejoin, places, auth; or single kinds (faults.py)")
     p.add_argument("-clients", type=int, default=8, help="of single keys")
     p.add_argument("-election", type=int, default=300, help="election timeout in milliseconds")

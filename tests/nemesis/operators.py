@@ -223,7 +223,7 @@ class Operator(threading.Thread):
         place = self.add_and_promote_early()
         self.note(f"member {coming.number} is to claim the place {place}")
         self.ask("POST", "/v3/cluster/member/update",
-                 {"ID": place, "peerURLs": [f"http://{coming.public()}:{PEER_PORT}"]})
+                 {"ID": place, "peerURLs": [f"http://{coming.host()}:{PEER_PORT}"]})
         self.join(coming)
         if self.id_of(coming) != place:
             self.trouble(f"member {coming.number} has joined without the id of its place")

@@ -59,5 +59,10 @@ else
     scenario "watches fall behind a short log and history, leaders hand over, minutes pass" -seed 7 -seconds 5 \
         -faults halves,lead -lanes 2 -log 100 -history 256K -haste 15
 fi
+if [ -n "${TEST_NAMESPACES:-}" ]; then
+    scenario "DNS is silent or slow, addresses change, processes end" -seed 6 -seconds 5 -faults dns,process
+else
+    echo "SKIPPED in part: DNS faults need root and namespaces"
+fi
 echo "$((runs - failed)) ok, $failed not ok"
 [ $failed -eq 0 ]

@@ -17,6 +17,7 @@
 
 #include "../suite.h"
 #include "loopback.h"
+#include "net/resolver.h"
 #include "net/tls.h"
 
 #define MANY (4u << 20)
@@ -88,22 +89,24 @@ END_TEST
 
 /* ---- name resolution ---- */
 
-/* Replaces the resolver: the test sets the address of one name, localhost is unknown, as on a
+/* Replaces the resolver: the test sets the address of *.example, localhost is unknown, as on a
  * machine without /etc/hosts, and the system resolves all others. */
-static const char *moving_to;
-static unsigned lookups;
+static const char *_Atomic moving_to;
+static _Atomic unsigned lookups;
+static _Atomic bool is_silent;
 
 int getaddrinfo(const char *name, const char *service, const struct addrinfo *req, struct addrinfo **pai)
 {
-    static int (*system_one)(const char *, const char *, const struct addrinfo *, struct addrinfo **);
+    int (*system_one)(const char *, const char *, const struct addrinfo *, struct addrinfo **);
 
-    if (system_one == NULL)
-        *(void **)&system_one = dlsym(RTLD_NEXT, "getaddrinfo");
-    if (name != NULL && strcmp(name, "moving.example") == 0) {
+    *(void **)&system_one = dlsym(RTLD_NEXT, "getaddrinfo");
+    if (name != NULL && strstr(name, ".example") != NULL && (req->ai_flags & AI_NUMERICHOST) == 0) {
         lookups++;
-        if (moving_to == NULL)
-            return EAI_NONAME;
+        while (is_silent)
+            sleep_ms(1);
         name = moving_to;
+        if (name == NULL)
+            return EAI_NONAME;
     }
     if (name != NULL && strcasecmp(name, "localhost") == 0)
         return EAI_NONAME;
@@ -138,6 +141,64 @@ START_TEST(a_name_is_resolved_at_each_connect)
         socket_close(server);
         socket_close(listener);
     }
+}
+END_TEST
+
+/* Returns the last byte of the host's address, or an error. */
+static int find(const char *host, int timeout_ms, int wake)
+{
+    struct address at = {.port = 1};
+    struct ip_addresses found;
+
+    snprintf(at.host, sizeof at.host, "%s", host);
+    const int err = resolver_find(&at, socket_wait_for(timeout_ms, wake), &found);
+    return err != 0 ? err : (int)(ntohl(found.all[0].v4.sin_addr.s_addr) & 0xff);
+}
+
+static void answer_and_fall_silent(const char *host, const char *address)
+{
+    moving_to = address;
+    is_silent = false;
+    do
+        sleep_ms(2);
+    while (resolver_status(host).unresolved_ms != 0);
+    is_silent = true;
+}
+
+START_TEST(a_late_answer_serves_the_next_attempt)
+{
+    const int wake = eventfd(1, 0);
+
+    is_silent = true;
+    lookups = 0;
+    ck_assert_int_eq(find("slow.example", 10, -1), ERR_RESOLVE);
+    ck_assert_int_eq(find("slow.example", -1, wake), ERR_CLOSED);
+    answer_and_fall_silent("slow.example", "127.0.0.2");
+    ck_assert_uint_eq(lookups, 1);
+    ck_assert_int_eq(find("slow.example", 10, -1), 2);
+    answer_and_fall_silent("slow.example", "127.0.0.3");
+    ck_assert_int_eq(find("slow.example", 10, -1), 3);
+    is_silent = false;
+    close(wake);
+}
+END_TEST
+
+START_TEST(only_a_members_address_survives_failures_and_other_names)
+{
+    char other[32];
+
+    moving_to = "127.0.0.2";
+    resolver_keep("member.example");
+    while (!resolver_status("member.example").has_addresses)
+        sleep_ms(1);
+    for (unsigned i = 0; i < 2 * RESOLVER_NAMES_MAX; i++) {
+        snprintf(other, sizeof other, "%u.example", i);
+        ck_assert_int_eq(find(other, -1, -1), 2);
+    }
+    moving_to = NULL;
+    ck_assert_int_eq(find(other, -1, -1), ERR_RESOLVE);
+    ck_assert_int_eq(find("member.example", -1, -1), 2);
+    ck_assert_ptr_nonnull(resolver_status("member.example").error);
 }
 END_TEST
 
@@ -485,7 +546,8 @@ START_TEST(a_readable_wake_descriptor_ends_a_wait)
 }
 END_TEST
 
-TEST_MAIN("socket", a_name_is_resolved_at_each_connect, listening_on_all_addresses_includes_IPv4_and_IPv6,
+TEST_MAIN("socket", a_name_is_resolved_at_each_connect, a_late_answer_serves_the_next_attempt,
+          only_a_members_address_survives_failures_and_other_names, listening_on_all_addresses_includes_IPv4_and_IPv6,
           names_can_be_listened_on_and_connected_to, an_address_that_cannot_be_listened_on_is_named,
           a_port_without_a_listener_is_unreachable, an_unanswered_connect_times_out,
           connections_wait_for_a_busy_server_up_to_the_limit_of_the_system,

@@ -32,6 +32,7 @@ const struct condition_kind condition_kinds[CONDITIONS] = {
                                             "history retention is far shorter than -history-time, because the history "
                                             "has reached -history-size; an administrator can see who filled it"},
     [CONDITION_CLOCK_DIFFERS] = {.code = "clock_differs"},
+    [CONDITION_DNS_FAILS] = {.code = "dns_fails"},
     [CONDITION_REQUEST_MEMORY_EXHAUSTED] = {.code = "request_memory_exhausted"},
     [CONDITION_LOG_FILE_UNWRITABLE] = {.code = "log_file_unwritable",
                                        .public_message =

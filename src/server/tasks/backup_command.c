@@ -15,21 +15,6 @@
 #include "base/check.h"
 #include "base/clock.h"
 
-/* Free the array, but not its strings. */
-static char **environment_for(const struct backup_command *c)
-{
-    size_t count = 0, kept = 0;
-    char **variables = NULL;
-
-    while (environ[count] != NULL)
-        count++;
-    variables = xcalloc(count + 1, sizeof *variables);
-    for (size_t i = 0; i < count; i++)
-        if (!c->drops_res_options || strncmp(environ[i], "RES_OPTIONS=", strlen("RES_OPTIONS=")) != 0)
-            variables[kept++] = environ[i];
-    return variables;
-}
-
 /* When one end of a pipe is closed, the kernel signals the owner of the other (O_ASYNC). raftd
  * holds both, so its exit kills the group, whichever is closed first. PR_SET_PDEATHSIG would kill a
  * script, but not the upload that it runs. Group 0 disarms the pipe. */
@@ -47,7 +32,6 @@ static void set_lifeline(const int ends[2], pid_t group)
 static int spawn(const struct backup_command *c, char *file, int output, pid_t *pid)
 {
     char *words[] = {xstrdup(c->program), file, NULL};
-    char **variables = environment_for(c);
     posix_spawn_file_actions_t files;
     posix_spawnattr_t attributes;
     sigset_t none, all;
@@ -64,10 +48,9 @@ static int spawn(const struct backup_command *c, char *file, int output, pid_t *
     CHECK(posix_spawn_file_actions_adddup2(&files, output, STDERR_FILENO) == 0);
     CHECK(posix_spawn_file_actions_addopen(&files, STDIN_FILENO, "/dev/null", O_RDONLY, 0) == 0);
     CHECK(posix_spawn_file_actions_addclosefrom_np(&files, STDERR_FILENO + 1) == 0);
-    error = posix_spawnp(pid, words[0], &files, &attributes, words, variables);
+    error = posix_spawnp(pid, words[0], &files, &attributes, words, environ);
     posix_spawn_file_actions_destroy(&files);
     posix_spawnattr_destroy(&attributes);
-    free(variables);
     free(words[0]);
     return error;
 }
@@ -107,7 +90,6 @@ int backup_command_start(struct backup_command *c, const char *file, struct why 
         return explain_start(c, errno, why);
     *c = (struct backup_command){.program = c->program,
                                  .limit_ms = c->limit_ms,
-                                 .drops_res_options = c->drops_res_options,
                                  .started_ms = clock_now_ms(),
                                  .lifeline = {-1, -1},
                                  .output = ends[0]};

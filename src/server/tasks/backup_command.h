@@ -17,9 +17,6 @@
 struct backup_command {
     const char *program; /* a path, or a name in PATH */
     uint64_t limit_ms;   /* the program is killed if it runs for longer */
-    /* True if RES_OPTIONS (the DNS resolver's timeouts) is to be removed from the program's
-     * environment, because raftd has set that variable only for itself. */
-    bool drops_res_options;
 
     pid_t pid; /* 0 if the program is not running */
     uint64_t started_ms;

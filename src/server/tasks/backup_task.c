@@ -59,7 +59,6 @@ static void backup_task_init(void *job)
                                              .weeks = o->backup_keep_weekly,
                                              .every_ms = o->backup_every_ms,
                                              .revision = UINT64_MAX};
-    j->command.drops_res_options = o->has_set_res_options;
     j->command.program = o->backup_command;
     j->command.limit_ms = MAX(o->backup_every_ms, BACKUP_COMMAND_LIMIT_MIN_MS);
 }
