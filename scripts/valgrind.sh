@@ -19,6 +19,6 @@ shift
 tests=${*:-$("$top/scripts/tests-of.sh" $run | xargs)}
 
 command -v valgrind >/dev/null || die "valgrind is missing: apt-get install valgrind"
-build_tree "$tree" --disable-hardening CFLAGS="-g -O1" CPPFLAGS="-include $top/tests/valgrind.h -DLOG_MAX_SIZE=0x100000000u"
+build_tree "$tree" --disable-hardening CFLAGS="-g -O1" CPPFLAGS="-include $top/tests/valgrind.h"
 export RAFTD_TEST_DEADLINE=${RAFTD_TEST_DEADLINE:-2h}
 make -C "$tree" -k check-some SOME="$tests" CK_FORK=no LOG_FLAGS="valgrind $options"

@@ -137,9 +137,6 @@ _Static_assert(OPTIONS_VALUE_SIZE_DEFAULT < MMAP_OPEN_BYTES, "usual values come 
 
 /* ---- restore, recover and verify ---- */
 
-/* Size of LMDB's memory map when an offline command opens the log or the store. A file that is
- * already larger is mapped in full. */
-#define OFFLINE_MAX_SIZE ((uint64_t)256 << 30)
 /* Maximum number of concurrent LMDB read transactions on the store in an offline command. */
 #define OFFLINE_READERS 8
 /* Maximum number of log entries that an offline command applies to the store in one transaction. */

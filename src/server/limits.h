@@ -52,11 +52,6 @@ _Static_assert(RAFT_MEMBERS_MAX - 1 + NODE_NON_MEMBERS <= RAFT_PEERS_MAX,
 
 /* ---- log and store ---- */
 
-#ifndef LOG_MAX_SIZE /* valgrind has less address space */
-/* Maximum size of the log's LMDB file, in bytes. This only reserves address space; the disk is the
- * real limit. The thread sanitizer allows no larger value. */
-#define LOG_MAX_SIZE ((uint64_t)256 << 30)
-#endif
 /* Number of additional LMDB read transactions that may be open on the store. The total limit is the
  * number of worker threads + NODE_PAUSED_RANGES + NODE_EXTRA_READERS. */
 #define NODE_EXTRA_READERS 80

@@ -166,6 +166,11 @@ named_example() {
     sed -n "/^\.\\\\\" example: $1\$/,/^\.Ed/{ /^\./d; s/^\\\\&//; s/\\\\e/\\\\/g; p; }" "$top"/man/*.7
 }
 
+# small_address_space: limits all later programs to 39 bits, as on many ARM boards.
+small_address_space() {
+    [ -n "$sanitized" ] || ulimit -v $((512 << 20))
+}
+
 # ---- small disks ----
 
 may_mount() {

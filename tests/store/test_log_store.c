@@ -623,10 +623,11 @@ END_TEST
 
 START_TEST(a_lack_of_address_space_names_the_limit_to_raise)
 {
-    struct log_store *huge;
+    const struct env_options options = {.headroom = 1ull << 60, .table_count = 1};
+    struct env *huge;
     struct why why = {""};
 
-    ck_assert_int_eq(log_store_open(temp_path("log2"), 1ull << 52, &huge, &why), ERR_NO_RESOURCES);
+    ck_assert_int_eq(env_open(temp_path("log2"), &options, &huge, &why), ERR_NO_RESOURCES);
     ck_assert_ptr_nonnull(strstr(why.text, "ulimit -v"));
 }
 END_TEST

@@ -344,7 +344,7 @@ static bool is_unused(const struct datadir *d)
         return true;
     if (!identity->is_restored)
         return false;
-    if (log_store_open_read_only(datadir_path(d, DATADIR_LOG), OFFLINE_MAX_SIZE, &log, &ignored) != 0)
+    if (log_store_open_read_only(datadir_path(d, DATADIR_LOG), LOG_MAX_SIZE, &log, &ignored) != 0)
         return false;
     const bool is_empty = log_store_state(log, &state) == 0 && state.last == identity->joined;
     log_store_close(log);

@@ -44,7 +44,7 @@ static int back_up_copy(struct datadir *d, const char *directory, struct dump_fi
     struct log_store *log = NULL;
     struct kv_store *kv = NULL;
     bool is_copied = false;
-    int err = log_store_open_read_only(datadir_path(d, DATADIR_LOG), OFFLINE_MAX_SIZE, &log, why);
+    int err = log_store_open_read_only(datadir_path(d, DATADIR_LOG), LOG_MAX_SIZE, &log, why);
 
     if (err == 0)
         err = datadir_keep_store(d, directory, &is_copied, why);
@@ -52,7 +52,7 @@ static int back_up_copy(struct datadir *d, const char *directory, struct dump_fi
         err = why_set(why, ERR_NO_SPACE, "%.200s needs twice the size of the store in free space",
                       path_parent(directory).text);
     if (err == 0)
-        err = kv_store_open(path_add(directory, "/kv").text, OFFLINE_MAX_SIZE, OFFLINE_READERS, &kv, why);
+        err = kv_store_open(path_add(directory, "/kv").text, KV_NO_QUOTA, OFFLINE_READERS, &kv, why);
     if (err == 0)
         err = apply_log(kv, log, why);
     if (err == 0)

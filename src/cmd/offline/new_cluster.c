@@ -34,7 +34,7 @@ int new_cluster_write_log(const char *path, struct raft_pos base, struct why *wh
 {
     const struct log_write w = {.hard = {.term = base.term}, .reset = true, .base = base, .first = 1, .last = 0};
     struct log_store *log = NULL;
-    int err = log_store_open(path, OFFLINE_MAX_SIZE, &log, why);
+    int err = log_store_open(path, LOG_MAX_SIZE, &log, why);
 
     if (err != 0)
         return err;

@@ -66,10 +66,10 @@ struct recovery {
 static int open_log(struct recovery *r, struct why *why)
 {
     const char *path = datadir_path(r->datadir, DATADIR_LOG);
-    const int err = log_store_open(path, OFFLINE_MAX_SIZE, &r->log, why);
+    const int err = log_store_open(path, LOG_MAX_SIZE, &r->log, why);
 
     r->has_corrupt_log = err == ERR_CORRUPT;
-    return r->has_corrupt_log ? log_store_open_read_only(path, OFFLINE_MAX_SIZE, &r->log, why) : err;
+    return r->has_corrupt_log ? log_store_open_read_only(path, LOG_MAX_SIZE, &r->log, why) : err;
 }
 
 static int open_store(struct recovery *r, struct why *why)
@@ -79,7 +79,7 @@ static int open_store(struct recovery *r, struct why *why)
     int err = r->before != 0 ? kv_store_take_back(path, why) : 0;
 
     if (err == 0)
-        err = kv_store_open(path, OFFLINE_MAX_SIZE, OFFLINE_READERS, &r->kv, why);
+        err = kv_store_open(path, KV_NO_QUOTA, OFFLINE_READERS, &r->kv, why);
     r->has_corrupt_store = err == ERR_CORRUPT;
     if (err != 0)
         return err;
@@ -304,7 +304,7 @@ static int exchange(const char *fresh, const char *path, struct why *why)
 
 static int build_new_store(struct recovery *r, const char *fresh, const char *directory, struct why *why)
 {
-    int err = kv_store_open(fresh, OFFLINE_MAX_SIZE, OFFLINE_READERS, &r->kv, why);
+    int err = kv_store_open(fresh, KV_NO_QUOTA, OFFLINE_READERS, &r->kv, why);
 
     if (err == 0 && r->corrupt != NULL)
         err = salvage_copy(&r->report, r->corrupt, r->kv, why);
@@ -336,7 +336,7 @@ static int salvage_store(struct recovery *r, const char *directory, struct why *
         err = file_failed(why, "make", path);
     if (err == 0)
         err = exchange(fresh.text, path, why);
-    return err == 0 ? kv_store_open(path, OFFLINE_MAX_SIZE, OFFLINE_READERS, &r->kv, why) : err;
+    return err == 0 ? kv_store_open(path, KV_NO_QUOTA, OFFLINE_READERS, &r->kv, why) : err;
 }
 
 /* Replaces the corrupt log, whose entries have been applied, with an empty log. */
@@ -359,7 +359,7 @@ static int replace_log(struct recovery *r, const char *scratch_dir, struct why *
     if (err != 0)
         return err;
     (void)env_remove(fresh.text); /* the corrupt log, of which there is a copy */
-    return log_store_open(path, OFFLINE_MAX_SIZE, &r->log, why);
+    return log_store_open(path, LOG_MAX_SIZE, &r->log, why);
 }
 
 /* Makes r->members the configuration of the new cluster, with this member as its only voter. */
@@ -582,7 +582,7 @@ int recover_force_new_cluster(const char *datadir, struct why *why)
 /* The salvage reader is the only way to open a store without writing to it. */
 static int read_without_changes(struct recovery *r, struct why *why)
 {
-    int err = log_store_open_read_only(datadir_path(r->datadir, DATADIR_LOG), OFFLINE_MAX_SIZE, &r->log, why);
+    int err = log_store_open_read_only(datadir_path(r->datadir, DATADIR_LOG), LOG_MAX_SIZE, &r->log, why);
 
     if (err == 0)
         err = log_store_state(r->log, &r->state);

@@ -105,7 +105,7 @@ static void make_identity(struct restoration *r, struct raft_pos last)
 static int write_store(struct restoration *r, struct why *why)
 {
     struct kv_store *kv = NULL;
-    int err = kv_store_open(datadir_path(r->datadir, DATADIR_KV), OFFLINE_MAX_SIZE, OFFLINE_READERS, &kv, why);
+    int err = kv_store_open(datadir_path(r->datadir, DATADIR_KV), KV_NO_QUOTA, OFFLINE_READERS, &kv, why);
 
     if (err != 0)
         return err;

@@ -69,6 +69,15 @@ uint64_t dir_free(const char *path)
     return (uint64_t)fs.f_bavail * fs.f_frsize;
 }
 
+uint64_t dir_disk_size(const char *path)
+{
+    struct statvfs fs;
+
+    if (statvfs(path, &fs) != 0 || fs.f_blocks == 0)
+        return UINT64_MAX;
+    return (uint64_t)fs.f_blocks * fs.f_frsize;
+}
+
 static int open_and_sync(const char *path, int flags)
 {
     int fd = open(path, flags | O_RDONLY | O_CLOEXEC);

@@ -36,8 +36,9 @@ int file_failed(struct why *why, const char *what, const char *path);
 /* Returns the bytes by which a file of `size` bytes may grow under ulimit -f, or UINT64_MAX if
  * there is no limit. */
 uint64_t file_growth(uint64_t size);
-/* Returns the free bytes on the directory's disk, or UINT64_MAX if unknown. */
+/* These return the free and the total bytes of the directory's disk, or UINT64_MAX if unknown. */
 uint64_t dir_free(const char *path);
+uint64_t dir_disk_size(const char *path);
 /* Returns the directory for large temporary files: TMPDIR if it is set, or else the first writable
  * one of /var/tmp, /tmp and /dev/shm. */
 const char *dir_temporary(void);

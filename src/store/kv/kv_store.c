@@ -107,8 +107,9 @@ static int open_env(struct kv_store *s, const char *path, unsigned readers, stru
     s->quarantine_path = path_add(path, KV_QUARANTINE_SUFFIX);
     atomic_store(&s->quarantined, note.there);
     options.headroom = s->reserve;
-    options.map_size = s->max_size * KV_ADDRESS_FACTOR + KV_ADDRESS_MORE;
-    options.map_size_min = s->max_size + s->reserve;
+    options.address_part = KV_ADDRESS_PART;
+    options.quota = s->max_size == KV_NO_QUOTA ? 0 : s->max_size;
+    options.map_size = (options.quota != 0 ? options.quota : KV_ADDRESS_MORE) * KV_ADDRESS_FACTOR + KV_ADDRESS_MORE;
     options.readers = readers + KV_OWN_READERS;
     options.guard.marker_path = s->quarantine_path.text;
     options.guard.text = "unreadable\nit has an invalid page\n";

@@ -25,6 +25,11 @@
 #define KV_ADDRESS_FACTOR 16u
 /* Bytes of address space that are added to the memory map, after applying KV_ADDRESS_FACTOR. */
 #define KV_ADDRESS_MORE ((uint64_t)256 << 30)
+/* The map takes at most the free address space divided by this, so that a replacement fits too. */
+#define KV_ADDRESS_PART 2u
+/* The size limit for a command that does not know the member's. It exceeds any -max-db-size, and
+ * reserves only the address space that is available. */
+#define KV_NO_QUOTA ((uint64_t)32 << 40)
 /* Number of read transactions that are reserved for raftd's own use: its tasks, statistics and
  * kv_store_position. */
 #define KV_OWN_READERS 7u

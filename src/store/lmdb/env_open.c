@@ -40,17 +40,6 @@ int env_remove(const char *path)
     return 0;
 }
 
-/* The least address space that the environment at `path` can be opened with. */
-static uint64_t map_least_for(const char *path, const struct env_options *o)
-{
-    uint64_t size = o->map_size_min != 0 ? o->map_size_min : o->map_size;
-    struct stat st;
-
-    if (stat(path_add(path, ENV_DATA).text, &st) != 0)
-        return size;
-    return MAX(size, (uint64_t)st.st_size + o->headroom);
-}
-
 static int why_open(struct why *why, const char *path, const struct env_options *o, int rc)
 {
     int err = env_error_of(rc);
@@ -59,7 +48,7 @@ static int why_open(struct why *why, const char *path, const struct env_options 
         return why_set(why, err,
                        "cannot reserve %" PRIu64
                        " MiB of address space for %s, or there is no memory: raise \"ulimit -v\" and \"ulimit -d\"",
-                       map_least_for(path, o) >> 20, path);
+                       env_map_for(path, o).least >> 20, path);
     if (rc == MDB_INVALID && library_check_file(path, why) != 0)
         return ERR_FORMAT;
     if (err == ERR_CORRUPT)
@@ -114,21 +103,15 @@ static int allocate_lock_file(const char *path, const struct env_options *o)
     return rc;
 }
 
-/* A limit on the address space of the process must leave some for other purposes, so the
- * environment then gets the minimum. */
 static int mdb_start(const char *path, const struct env_options *o, MDB_env **out)
 {
-    const uint64_t min = map_least_for(path, o);
+    const struct env_map map = env_map_for(path, o);
     int rc = (o->flags & MDB_RDONLY) != 0 ? 0 : allocate_lock_file(path, o);
 
     if (rc != 0)
         return rc;
-    if (o->map_size > min) {
-        rc = mdb_start_with(path, o, o->map_size, out);
-        if (rc != ENOMEM)
-            return rc;
-    }
-    return mdb_start_with(path, o, min, out);
+    rc = mdb_start_with(path, o, map.wanted, out);
+    return rc == ENOMEM ? mdb_start_with(path, o, map.least, out) : rc;
 }
 
 /* Opens the tables of that format. `flags`: of mdb_dbi_open, whose code it returns. */

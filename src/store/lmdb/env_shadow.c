@@ -19,12 +19,17 @@ int env_open_shadow(struct env *e, struct env **out)
 {
     const struct path path = path_add(e->path, ENV_SHADOW);
     struct env_options o = e->options;
+    MDB_envinfo info;
     int err = env_remove(path.text);
 
     if (err != 0)
         return err;
     o.flags |= MDB_NOSYNC; /* what a crash leaves of it is removed */
-    o.map_size_min += o.headroom;
+    /* Measuring the free address space now could make another thread's allocation fail. */
+    CHECK(mdb_env_info(e->file->mdb, &info) == 0);
+    o.map_size = info.me_mapsize;
+    o.address_part = 0;
+    o.quota += o.headroom;
     err = env_open(path.text, &o, out, NULL);
     /* A snapshot is read once, so no transaction can be repeated. Its keys are appended, and in
      * small pages the rows of its other tables are too large for a split to fail. */

@@ -62,4 +62,10 @@ _Static_assert(LOG_DELETED_MAX <= LOG_DEFERRED_MAX, "the deletions of a small wr
 
 _Static_assert(RAFT_MEMBERS_MAX + 2 <= LOG_READERS, "the senders, the applier and a snapshot transfer can all read");
 
+/* Maximum size of the log's LMDB file, in bytes. This only reserves address space; the disk is the
+ * real limit. */
+#define LOG_MAX_SIZE ((uint64_t)256 << 30)
+/* The log's map takes at most the free address space divided by this. The store needs the rest. */
+#define LOG_ADDRESS_PART 8u
+
 #endif

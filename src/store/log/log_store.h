@@ -17,6 +17,7 @@
 
 #include "base/check.h"
 #include "base/err.h"
+#include "store/log/limits.h"
 #include "wire/command.h"
 #include "wire/entry.h"
 #include "wire/members.h"
@@ -29,7 +30,7 @@
 struct ballast;
 struct log_store;
 
-/* Opens or creates the log in `path`. `max_size` is the size of LMDB's memory map in bytes, which
+/* Opens or creates the log in `path`. `max_size` limits LMDB's memory map in bytes, which
  * costs address space but no disk space. Returns ERR_FORMAT for a newer format, with both format
  * numbers in *why, and ERR_NO_RESOURCES for a lack of address space (see ulimit -v). The other
  * errors are ERR_CORRUPT, ERR_IO, ERR_NO_SPACE and ERR_PERMISSION. */

@@ -202,6 +202,7 @@ int log_table_open(struct log_table *t, const char *path, uint64_t max_size, str
     int err;
 
     options.map_size = max_size;
+    options.address_part = LOG_ADDRESS_PART;
     t->disk_max = ENV_ANY_SIZE;
     err = env_open(path, &options, &t->env, why);
     if (err != 0)

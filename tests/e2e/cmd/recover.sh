@@ -3,6 +3,7 @@
 # member.
 . "$(dirname "$0")/../lib.sh"
 begin 11
+small_address_space
 
 recover() {
     "$raftd" recover "$@" >"$dir/recover.out" 2>"$dir/recover.err"

@@ -4,6 +4,7 @@
 # owner of the directory can use.
 . "$(dirname "$0")/../lib.sh"
 begin 11
+small_address_space
 use_memory
 
 # first_revision N: starts member N, sets $revision to the ETag of its first write, and stops it.

@@ -3,6 +3,7 @@
 # test follows its advice: raftd recover -salvage keeps what verifies and reports the rest.
 . "$(dirname "$0")/../lib.sh"
 begin 11
+small_address_space
 use_memory
 corrupt_store=$build/tests/e2e/tools/corrupt_store
 advice='stop raftd and run raftd recover -salvage DATADIR'

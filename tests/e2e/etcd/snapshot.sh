@@ -3,6 +3,7 @@
 . "$(dirname "$0")/servers.sh"
 need_programs etcdctl
 begin 16
+small_address_space
 cd "$dir" || exit 1
 
 value_in() { # FILE KEY

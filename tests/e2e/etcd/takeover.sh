@@ -5,6 +5,7 @@
 need_programs etcd etcdctl
 need_modules grpc
 begin 17
+small_address_space
 use_memory
 
 PROGRAM=$raftd PORT=$(port 1) PEER_PORT=$(peer_port 1) UNUSED_PORT=$(peer_port 2) SHORT=$short run_cases takeover.py "$@"

@@ -4,6 +4,7 @@
 # members have all acknowledged writes, and snapshot files are deleted after use.
 . "$(dirname "$0")/../lib.sh"
 begin 9
+small_address_space
 limits=(-log-max-entries 1000 -log-max-size 4M -history-size 4M)
 many=20000 large=100
 [ -z "$short" ] || many=4000 large=30
