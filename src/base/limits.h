@@ -67,6 +67,8 @@ _Static_assert(LOG_LINE_BYTES <= LOG_QUEUE_BYTES, "the longest line fits into th
 #define LINE_FILE_ROTATION_MS 50
 /* A write that takes this long, in milliseconds, counts as hanging, and raises a condition. */
 #define LINE_FILE_HANG_MS 3000
+/* With fewer free bytes on its disk, a log file is written one line at a time. */
+#define LINE_FILE_SPARE_BYTES (4u << 20)
 
 /* ---- the audit log ---- */
 

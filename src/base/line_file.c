@@ -2,16 +2,69 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
+#include <poll.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/err.h"
 #include "base/limits.h"
 
 #define BLOCK_BYTES 4096
+
+/* ---- inherited descriptors ---- */
+
+int line_file_inherited(const char *path)
+{
+    static const struct {
+        const char *path;
+        int fd;
+    } names[] = {{"/dev/stdout", STDOUT_FILENO}, {"/dev/fd/1", STDOUT_FILENO}, {"/proc/self/fd/1", STDOUT_FILENO},
+                 {"/dev/stderr", STDERR_FILENO}, {"/dev/fd/2", STDERR_FILENO}, {"/proc/self/fd/2", STDERR_FILENO}};
+
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+        if (strcmp(path, names[i].path) == 0)
+            return names[i].fd;
+    return -1;
+}
+
+static size_t whole_lines_size(const uint8_t *text, size_t size)
+{
+    const uint8_t *newline = memrchr(text, '\n', size);
+
+    return newline == NULL ? 0 : (size_t)(newline - text) + 1;
+}
+
+size_t line_file_shared_size(struct view lines)
+{
+    const size_t size = whole_lines_size(lines.data, MIN(lines.size, PIPE_BUF));
+    const uint8_t *newline = memchr(lines.data, '\n', lines.size);
+
+    return MAX(size, newline == NULL ? lines.size : (size_t)(newline - lines.data) + 1);
+}
+
+/* Other processes share the descriptor's flags, so it may be non-blocking, and must stay so. */
+static int write_inherited(int fd, struct view *lines)
+{
+    while (lines->size > 0) {
+        const ssize_t written = write(fd, lines->data, line_file_shared_size(*lines));
+
+        if (written >= 0)
+            *lines = view_of(lines->data + written, lines->size - (size_t)written);
+        else if (errno == EAGAIN)
+            (void)poll(&(struct pollfd){.fd = fd, .events = POLLOUT}, 1, -1);
+        else if (errno != EINTR)
+            return errno;
+    }
+    return 0;
+}
+
+/* ---- a partial last line ---- */
 
 /* Returns the offset after the last newline, 0 if there is none, or -1 on an error. */
 static off_t find_last_line(int fd, off_t end)
@@ -31,7 +84,7 @@ static off_t find_last_line(int fd, off_t end)
     return 0;
 }
 
-/* A power failure can leave zero bytes in place of the line. */
+/* A power failure can leave zero bytes in place of the line, and an earlier repair spaces. */
 static bool is_own_line(const struct line_file *f, off_t offset)
 {
     char start[BLOCK_BYTES];
@@ -39,11 +92,26 @@ static bool is_own_line(const struct line_file *f, off_t offset)
     if (f->line_start == NULL)
         return false;
     const ssize_t size = pread(f->fd, start, MIN(strlen(f->line_start), sizeof start), offset);
-    return size > 0 && (start[0] == '\0' || memcmp(start, f->line_start, (size_t)size) == 0);
+    return size > 0 && (start[0] == '\0' || start[0] == ' ' || memcmp(start, f->line_start, (size_t)size) == 0);
 }
 
-/* Removes the partial line that a full disk or a crash has left. If another program wrote that
- * line, or the file is append-only, the line is terminated instead. */
+/* With O_APPEND, pwrite would append. An append-only file does not allow clearing that flag. */
+static bool overwrite_with_spaces(int fd, off_t begin, off_t end)
+{
+    char spaces[BLOCK_BYTES];
+    bool is_written = fcntl(fd, F_SETFL, 0) == 0;
+
+    memset(spaces, ' ', sizeof spaces);
+    for (off_t at = begin; at < end && is_written; at += BLOCK_BYTES) {
+        const size_t size = (size_t)MIN(end - at, BLOCK_BYTES);
+
+        is_written = pwrite(fd, spaces, size, at) == (ssize_t)size;
+    }
+    return fcntl(fd, F_SETFL, O_APPEND) == 0 && is_written;
+}
+
+/* Turns the partial line that a crash has left into indentation of the next line. If another
+ * program wrote that line, or the file is append-only, the line is terminated instead. */
 static int repair_last_line(const struct line_file *f)
 {
     struct stat st;
@@ -57,15 +125,20 @@ static int repair_last_line(const struct line_file *f)
         return EIO;
     if (offset == st.st_size)
         return 0;
-    if (is_own_line(f, offset) && ftruncate(f->fd, offset) == 0)
+    if (is_own_line(f, offset) && overwrite_with_spaces(f->fd, offset, st.st_size))
         return 0;
     return write(f->fd, "\n", 1) < 0 ? errno : 0;
 }
+
+/* ---- files ---- */
 
 void line_file_close(struct line_file *f)
 {
     if (f->fd < 0)
         return;
+    if (f->partial_bytes > 0)
+        (void)repair_last_line(f); /* the next open tries again */
+    f->partial_bytes = 0;
     (void)fdatasync(f->fd); /* it fails for a pipe */
     close(f->fd);
     f->fd = -1;
@@ -107,28 +180,46 @@ static void close_if_rotated(struct line_file *f)
     line_file_close(f);
 }
 
-/* Gives up the file after a failed write, and returns the bytes of `written` that it has kept. */
-static size_t abandon_file(struct line_file *f, struct view written)
+/* Operators often empty or delete the file when its disk is full. */
+static bool can_complete_line(const struct line_file *f)
 {
-    const uint8_t *newline = memrchr(written.data, '\n', written.size);
+    struct stat st;
 
-    (void)repair_last_line(f); /* the next open tries again */
-    line_file_close(f);
-    return newline == NULL ? 0 : (size_t)(newline - written.data) + 1;
+    return f->line_start != NULL && fstat(f->fd, &st) == 0 && st.st_size == lseek(f->fd, 0, SEEK_CUR);
+}
+
+/* On a disk that is nearly full, each line's space is reserved first. A collector then sees no
+ * partial line, unless the file system cannot reserve space. */
+static ssize_t write_lines(int fd, const uint8_t *text, size_t size)
+{
+    const uint8_t *newline = memchr(text, '\n', size);
+    struct statvfs disk;
+    struct stat st;
+
+    if (fstatvfs(fd, &disk) != 0 || disk.f_bavail * disk.f_frsize >= size + LINE_FILE_SPARE_BYTES)
+        return write(fd, text, size);
+    if (newline != NULL)
+        size = (size_t)(newline - text) + 1;
+    if (fstat(fd, &st) == 0 && fallocate(fd, FALLOC_FL_KEEP_SIZE, st.st_size, (off_t)size) != 0 && errno == ENOSPC)
+        return -1;
+    return write(fd, text, size);
 }
 
 static int append_lines(struct line_file *f, struct view *lines)
 {
-    size_t done = 0;
     int error = 0;
 
     close_if_rotated(f);
+    if (f->partial_bytes > 0 && !can_complete_line(f))
+        line_file_close(f);
+    size_t done = f->partial_bytes;
+
     if (f->fd < 0)
         error = open_file(f);
     if (error != 0 || lines->size == 0)
         return error;
     while (done < lines->size && error == 0) {
-        const ssize_t written = write(f->fd, lines->data + done, lines->size - done);
+        const ssize_t written = write_lines(f->fd, lines->data + done, lines->size - done);
 
         if (written >= 0)
             done += (size_t)written;
@@ -136,16 +227,22 @@ static int append_lines(struct line_file *f, struct view *lines)
             error = errno;
     }
     /* A pipe stays open, because it keeps its unread lines for the next reader. */
-    if (error != 0 && error != EPIPE)
-        done = abandon_file(f, view_of(lines->data, done));
+    const bool has_file_failed = error != 0 && error != EPIPE;
+
+    f->partial_bytes = has_file_failed ? done - whole_lines_size(lines->data, done) : 0;
+    done -= f->partial_bytes;
+    if (has_file_failed && err_from_errno(error) != ERR_NO_SPACE)
+        line_file_close(f);
     *lines = view_of(lines->data + done, lines->size - done);
     return error;
 }
 
 int line_file_write(struct line_file *f, struct view *lines)
 {
+    const int inherited = line_file_inherited(f->path);
+
     f->writing_since_ms = clock_now_ms();
-    const int error = append_lines(f, lines);
+    const int error = inherited >= 0 ? write_inherited(inherited, lines) : append_lines(f, lines);
     f->writing_since_ms = 0;
     return error;
 }

@@ -73,11 +73,11 @@ static void make_line(struct bytes *out, enum log_level level, const char *messa
     case LOG_FORMAT_JSON:
     case LOG_FORMAT_ETCD_JSON:
         bytes_printf(out, "{\"time\":\"%s\",\"level\":\"%s\",\"node\":\"", time, levels[level].name);
-        text_json_escape(out, view_of_text(logger.name));
+        text_json_escape_for_log(out, view_of_text(logger.name));
         bytes_append_char(out, '"');
         if (logger.format == LOG_FORMAT_ETCD_JSON) {
             bytes_printf(out, ",\"ts\":\"%s\",\"msg\":\"", time);
-            text_json_escape(out, logger_message_words(message));
+            text_json_escape_for_log(out, logger_message_words(message));
             bytes_append_char(out, '"');
         }
         logger_message_as_json(out, message);

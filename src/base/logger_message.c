@@ -92,7 +92,7 @@ static const char *append_value(struct bytes *out, const char *value, const char
     const char *quote = is_number(value, size) ? "" : "\"";
 
     bytes_append_text(out, quote);
-    text_json_escape(out, quoted ? view_of(value + 1, size - 2) : view_of(value, size));
+    text_json_escape_for_log(out, quoted ? view_of(value + 1, size - 2) : view_of(value, size));
     bytes_append_text(out, quote);
     return *end == ' ' ? end + 1 : end;
 }
@@ -114,7 +114,7 @@ void logger_message_as_json(struct bytes *out, const char *message)
     const char *p = has_colon ? colon : end;
 
     bytes_append_text(out, ",\"event\":\"");
-    text_json_escape(out, view_of(message, (size_t)(p - message)));
+    text_json_escape_for_log(out, view_of(message, (size_t)(p - message)));
     bytes_append_char(out, '"');
     if (has_colon)
         p++;

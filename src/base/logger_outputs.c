@@ -104,7 +104,7 @@ static void write_stream(int fd, struct view bytes, const _Atomic uint64_t *give
         ssize_t written = 0;
 
         if (poll(&ready, 1, may_wait ? LOGGER_POLL_MS : 0) > 0)
-            written = write(fd, bytes.data, MIN(bytes.size, LOGGER_WRITE_BYTES));
+            written = write(fd, bytes.data, MIN(line_file_shared_size(bytes), LOGGER_WRITE_BYTES));
         if (written > 0)
             bytes = view_of(bytes.data + written, bytes.size - (size_t)written);
         else if (!may_wait || (written < 0 && errno != EINTR && errno != EAGAIN))

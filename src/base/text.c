@@ -421,6 +421,21 @@ void text_json_escape(struct bytes *out, struct view in)
     }
 }
 
+void text_json_escape_for_log(struct bytes *out, struct view in)
+{
+    size_t begin = 0;
+
+    for (size_t i = 0; i + 3 <= in.size; i++) {
+        if (in.data[i] != 0xe2 || in.data[i + 1] != 0x80 || (in.data[i + 2] & 0xfe) != 0xa8)
+            continue;
+        text_json_escape(out, view_of(in.data + begin, i - begin));
+        bytes_append_text(out, in.data[i + 2] == 0xa8 ? "\\u2028" : "\\u2029");
+        begin = i + 3;
+    }
+    if (begin < in.size)
+        text_json_escape(out, view_of(in.data + begin, in.size - begin));
+}
+
 unsigned text_json_depth(struct view json)
 {
     unsigned depth = 0, deepest = 0;

@@ -75,6 +75,8 @@ static inline const char *text_plural(uint64_t count)
 size_t text_plain_length(struct view in);
 /* Appends an escaped JSON string without its quotes; each byte that is not UTF-8 becomes U+FFFD. */
 void text_json_escape(struct bytes *out, struct view in);
+/* Also escapes U+2028 and U+2029, at which some log collectors split lines. */
+void text_json_escape_for_log(struct bytes *out, struct view in);
 /* Returns the nesting depth of arrays and objects in a JSON text. Check it before parsing with
  * jansson, whose parser is recursive. */
 unsigned text_json_depth(struct view json);

@@ -18,6 +18,7 @@
 
 #include "auth/users.h"
 #include "base/check.h"
+#include "base/line_file.h"
 #include "base/logger.h"
 #include "base/text.h"
 #include "base/thread.h"
@@ -419,7 +420,7 @@ struct why start_check_files(struct options *o, struct verify *v)
         check_record(o->record, o->datadir, v);
     if (o->backup_dir != NULL)
         warn_of_backup_dir(o->backup_dir);
-    if (o->audit_log != NULL)
+    if (o->audit_log != NULL && line_file_inherited(o->audit_log) < 0)
         warn_of_audit_log(o->audit_log);
     check_backups(o, v);
     return unsuitable;

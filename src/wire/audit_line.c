@@ -19,7 +19,7 @@ static void append_string(struct bytes *out, const char *name, struct view text)
 {
     if (text_is_utf8(text)) {
         append_name(out, name, "\":\"");
-        text_json_escape(out, text);
+        text_json_escape_for_log(out, text);
     } else {
         append_name(out, name, "_base64\":\"");
         base64_encode(out, text);

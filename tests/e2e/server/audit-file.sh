@@ -49,7 +49,8 @@ printf '{"time":"2026-' >>log/audit
 serve log/audit
 put c
 eventually "the member continues after kill -9" 10 has log/audit c
-check "it has removed the partial line" is_json log/audit
+check "it has erased the partial line" is_json log/audit
+check "without truncating the file" grep -q '^ \{14\}{"time"' log/audit
 matches "the crash shows as a start without a stop" 'put:b start (put:b )?put:c$' "$(events log/audit)"
 equals "a repeated line is identical" 1 "$(grep '"key":"b"' log/audit | sort -u | wc -l)"
 
@@ -122,17 +123,50 @@ if may_mount; then
     small_disk small 1
     head -c 900K /dev/zero >small/other
     serve small/audit
+    tail -n +1 -F small/audit >collected 2>/dev/null &
+    helpers+=($!)
     bulk full 200
     eventually "a full disk is a condition" 10 reports_condition 1 audit_log_fails
     check "writes continue" put last
+    check "the full disk has no partial line" is_json small/audit
     rm small/other
     eventually "the queue is written when there is space" 10 has small/audit last
     check "no partial line is left" is_json small/audit
     equals "no line is lost or repeated" 200 "$(grep -c '"key":"full' small/audit)"
+    eventually "a collector has read each line once" 10 cmp -s collected small/audit
+    kill_own "${helpers[-1]}"
+    stop 1
+    # Reserving space does not anticipate a size limit, so a line is cut off.
+    truncate -s $(((1 << 30) - 1000)) small/audit && echo >>small/audit
+    serve small/audit
+    prlimit --pid "${pids[1]}" --fsize=$((1 << 30))
+    bulk more 3
+    eventually "the file reaches its limit" 10 reports_condition 1 audit_log_fails
+    put emptied
+    : >small/audit
+    eventually "emptying the file helps" 10 has small/audit emptied
+    check "the emptied file begins with a whole line" is_json small/audit
     stop 1
 else
     skip_part "a full disk needs root and namespaces"
 fi
+
+# ---- standard output is a non-blocking socket, which the server log shares ----
+
+python3 -c 'import os, socket, subprocess, sys
+ours, theirs = socket.socketpair()
+subprocess.Popen(["cat"], stdin=theirs)
+ours.setblocking(False)
+for fd in 1, 2: os.dup2(ours.fileno(), fd)
+os.execv(sys.argv[1], sys.argv[1:])' "$raftd" -p "$(port 1)" -peer-port "$(peer_port 1)" -log-format json \
+    -audit-log /dev/stdout streamed >stream &
+pids[1]=$!
+eventually "the member starts with a socket" 10 ready 1
+bulk socket 500
+put %E2%80%A8a%E2%80%A9
+eventually "the socket receives the lines, with escaped line separators" 10 has stream '\u2028a\u2029'
+stop 1
+check "both logs have whole lines" is_json stream
 
 # ---- started as etcd ----
 
