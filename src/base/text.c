@@ -11,8 +11,9 @@
 #include "base/bytes.h"
 #include "base/err.h"
 
-#define DIGITS "0123456789"
-#define SPACES " \t\r\n"
+#define NS_PER_MS UINT64_C(1000000)
+#define DIGITS    "0123456789"
+#define SPACES    " \t\r\n"
 
 struct view text_cut(struct view *rest, char c)
 {
@@ -207,6 +208,47 @@ int text_ms(const char *text, uint64_t max, uint64_t *out)
 int text_seconds_to_ms(const char *text, uint64_t max, uint64_t *out)
 {
     return parse_time(text, 1000, max, out);
+}
+
+int text_go_ms(const char *text, uint64_t max, uint64_t *out)
+{
+    static const struct {
+        const char *name;
+        uint64_t ns;
+    } units[] = {{"ns", 1},
+                 {"us", 1000},
+                 {"\u00b5s", 1000},
+                 {"\u03bcs", 1000},
+                 {"ms", NS_PER_MS},
+                 {"s", 1000 * NS_PER_MS},
+                 {"m", 60000 * NS_PER_MS},
+                 {"h", 3600000 * NS_PER_MS},
+                 {NULL, 0}};
+    const int err = text_ms(text, max, out);
+    uint64_t ns = 0;
+
+    if (err != ERR_INVALID)
+        return err;
+    text += *text == '+';
+    do {
+        const char *number = text;
+        size_t i = 0;
+
+        text += strspn(text, DIGITS);
+        if (*text == '.')
+            text += 1 + strspn(text + 1, DIGITS);
+        const struct view unit = view_of(text, strcspn(text, DIGITS "."));
+
+        while (units[i].name != NULL && !view_equal(unit, view_of_text(units[i].name)))
+            i++;
+        if (units[i].name == NULL || decimal_length(number) == 0)
+            return ERR_INVALID;
+        if (add_decimal(number, units[i].ns, MIN(max, INT64_MAX / NS_PER_MS) * NS_PER_MS, &ns) != 0)
+            return ERR_TOO_LONG;
+        text += unit.size;
+    } while (*text != '\0');
+    *out = howmany(ns, NS_PER_MS);
+    return 0;
 }
 
 int text_hex_value(uint8_t c)

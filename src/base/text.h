@@ -40,6 +40,8 @@ int text_size(const char *text, uint64_t max, uint64_t *out);
  * and seconds for text_seconds_to_ms. */
 int text_ms(const char *text, uint64_t max, uint64_t *out);
 int text_seconds_to_ms(const char *text, uint64_t max, uint64_t *out);
+/* Like text_ms, but also accepts Go's durations, such as +3s, 3.s, 30s1m and 3000000us. */
+int text_go_ms(const char *text, uint64_t max, uint64_t *out);
 
 /* Returns the value of a hexadecimal digit, or -1 for any other character. */
 int text_hex_value(uint8_t c);

@@ -310,7 +310,8 @@ static bool holds_back(struct certificate_files *c, struct validity next, struct
     return true;
 }
 
-/* Open connections keep the certificate that they began with. */
+/* Open connections keep the certificate that they began with. The revocation list comes first, here
+ * and for peers, so that it applies even if another file is rejected. */
 static void reload_tls(struct security_files *f, struct node *n, struct http *http)
 {
     struct why refusal = {""}, delay = {""};
@@ -318,7 +319,7 @@ static void reload_tls(struct security_files *f, struct node *n, struct http *ht
 
     if (f->options->tls_cert == NULL && f->options->tls_ca == NULL)
         return;
-    if (read_tls(f, &files, &refusal) != 0) {
+    if (http_reload_revocations(http, &refusal) != 0 || read_tls(f, &files, &refusal) != 0) {
         log_error("the old certificates stay in use: error=\"%s\"", refusal.text);
     } else if (holds_back(&f->client, files.facts.dates, &delay)) {
         log_error("the old certificates stay in use: error=\"%s\"", delay.text);
@@ -343,7 +344,7 @@ static void reload_peer_tls(struct security_files *f, struct node *n)
 
     if (f->peer.path == NULL)
         return;
-    if (read_peer_tls(f, &tls, &dates, &unsuitable, &why) != 0) {
+    if (peer_tls_reload_revocations(&why) != 0 || read_peer_tls(f, &tls, &dates, &unsuitable, &why) != 0) {
         report_reload(n, CONDITION_PEER_FILES_REJECTED, f->peer.options, &why);
     } else if (holds_back(&f->peer, dates, &why)) {
         node_set_condition(n, CONDITION_PEER_FILES_REJECTED, why.text);

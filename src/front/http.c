@@ -118,6 +118,16 @@ void http_set_tls(struct http *h, struct tls_context *c)
     pthread_mutex_unlock(&h->tls_lock);
 }
 
+int http_reload_revocations(struct http *h, struct why *why)
+{
+    const int err = h->tls != NULL ? tls_context_reload_revocations(h->tls, why) : 0;
+
+    pthread_mutex_lock(&h->tls_lock);
+    atomic_fetch_add(&h->tls_generation, 1);
+    pthread_mutex_unlock(&h->tls_lock);
+    return err;
+}
+
 int64_t http_tls_expiry(struct http *h)
 {
     int64_t expiry_s = 0;

@@ -15,8 +15,11 @@
 
 struct loaded_rules {
     struct certificate_rules given;
-    STACK_OF(X509_CRL) * lists;
+    STACK_OF(X509_CRL) * lists; /* NULL if there is no file */
 };
+
+/* Guards `lists` in all rules. */
+static pthread_mutex_t lists_lock = PTHREAD_MUTEX_INITIALIZER;
 
 /* ---- storage in the context, which frees the rules after its last connection ---- */
 
@@ -89,10 +92,13 @@ static int load_lists(const char *path, STACK_OF(X509_CRL) * lists, struct why *
  * and dates are not checked, and a list that has expired still revokes. */
 static bool is_revoked(const struct loaded_rules *r, const X509 *x)
 {
-    for (int i = 0; i < sk_X509_CRL_num(r->lists); i++)
-        if (X509_CRL_get0_by_serial(sk_X509_CRL_value(r->lists, i), NULL, X509_get0_serialNumber(x)) != 0)
-            return true;
-    return false;
+    bool is_listed = false;
+
+    pthread_mutex_lock(&lists_lock);
+    for (int i = 0; i < sk_X509_CRL_num(r->lists) && !is_listed; i++)
+        is_listed = X509_CRL_get0_by_serial(sk_X509_CRL_value(r->lists, i), NULL, X509_get0_serialNumber(x)) != 0;
+    pthread_mutex_unlock(&lists_lock);
+    return is_listed;
 }
 
 /* ---- names ---- */
@@ -124,10 +130,30 @@ int certificate_rules_attach(SSL_CTX *ssl, const struct certificate_rules *rules
 {
     struct loaded_rules *r = xmalloc(sizeof *r);
 
-    *r = (struct loaded_rules){.given = *rules, .lists = sk_X509_CRL_new_null()};
-    CHECK_ALLOC(r->lists != NULL);
+    *r = (struct loaded_rules){.given = *rules};
     CHECK_ALLOC(SSL_CTX_set_ex_data(ssl, slot_of_rules(), r) == 1);
-    return rules->crl != NULL ? load_lists(rules->crl, r->lists, why) : 0;
+    return certificate_rules_reload(ssl, why);
+}
+
+int certificate_rules_reload(const SSL_CTX *ssl, struct why *why)
+{
+    struct loaded_rules *r = SSL_CTX_get_ex_data(ssl, slot_of_rules());
+
+    CHECK(r != NULL);
+    if (r->given.crl == NULL)
+        return 0;
+    STACK_OF(X509_CRL) *old = r->lists, *fresh = sk_X509_CRL_new_null();
+
+    CHECK_ALLOC(fresh != NULL);
+    if (load_lists(r->given.crl, fresh, why) != 0) {
+        sk_X509_CRL_pop_free(fresh, X509_CRL_free);
+        return ERR_INVALID;
+    }
+    pthread_mutex_lock(&lists_lock);
+    r->lists = fresh;
+    pthread_mutex_unlock(&lists_lock);
+    sk_X509_CRL_pop_free(old, X509_CRL_free);
+    return 0;
 }
 
 int certificate_rules_check(const SSL_CTX *ssl, X509 *x, const STACK_OF(X509) * intermediates)

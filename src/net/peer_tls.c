@@ -244,6 +244,11 @@ void peer_tls_use(struct tls_context *c)
     pthread_mutex_unlock(&context_lock);
 }
 
+int peer_tls_reload_revocations(struct why *why)
+{
+    return tls_context_reload_revocations(context, why);
+}
+
 bool peer_tls_is_enabled(void)
 {
     pthread_mutex_lock(&context_lock);

@@ -29,6 +29,8 @@ struct tls_context *peer_tls_generate(void);
 /* Makes new connections use `c`, and takes ownership of it. Passing NULL disables peer TLS. Do that
  * only while no other thread uses peer TLS. */
 void peer_tls_use(struct tls_context *c);
+/* As tls_context_reload_revocations, in the thread that calls peer_tls_use. */
+int peer_tls_reload_revocations(struct why *why);
 bool peer_tls_is_enabled(void);
 
 /* These functions start TLS on `fd` with the peer credentials, as the connecting or the accepting

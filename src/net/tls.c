@@ -320,6 +320,11 @@ bool tls_context_trusts(const struct tls_context *c, const struct certificate *c
     return certificate_has_ca_in(client, SSL_CTX_get_cert_store((const SSL_CTX *)c));
 }
 
+int tls_context_reload_revocations(const struct tls_context *c, struct why *why)
+{
+    return certificate_rules_reload((const SSL_CTX *)c, why);
+}
+
 bool tls_context_revokes(const struct tls_context *c, const struct tls *t)
 {
     X509 *x = SSL_get0_peer_certificate(t->ssl);

@@ -98,6 +98,8 @@ int tls_handshake_all(struct tls *t, int fd, struct socket_wait w);
 /* Returns the client's certificate after the handshake, and the caller frees it. Returns NULL if
  * the client presented none, or if it has already been taken. */
 struct certificate *tls_take_certificate(struct tls *t);
+/* Reads only the revocation list again. After an error, the old list stays in use. */
+int tls_context_reload_revocations(const struct tls_context *c, struct why *why);
 /* Returns whether the rules of `c`, which may be newer than the connection, reject the certificate
  * of its client. */
 bool tls_context_revokes(const struct tls_context *c, const struct tls *t);

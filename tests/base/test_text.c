@@ -626,14 +626,33 @@ START_TEST(views_are_cut_skipped_and_copied)
 }
 END_TEST
 
-TEST_MAIN("text", views_are_cut_skipped_and_copied, names_with_one_typo_are_almost_equal, numbers_are_decimal_digits,
-          anything_but_digits_is_no_number, a_number_over_its_maximum_is_too_long, sizes_have_units_of_1024,
-          sizes_with_other_units_are_invalid, times_have_units, a_size_over_its_maximum_is_too_long,
-          percent_decoding_is_done_once_and_leaves_the_rest, a_percent_sign_without_two_hex_digits_is_malformed,
-          a_decoded_text_may_fill_its_room_but_not_exceed_it, encoding_leaves_unreserved_characters_and_slashes,
-          every_byte_survives_encoding_and_decoding, a_query_is_searched_for_a_name,
-          a_name_that_is_not_in_the_query_is_not_found, utf8_sequences_are_measured_and_false_ones_refused,
-          json_strings_are_escaped, each_byte_that_is_not_utf8_becomes_a_replacement_character,
-          addresses_are_a_host_and_a_port, what_is_no_address_is_refused, a_url_may_name_a_port_that_speaks_tls,
-          a_host_has_255_bytes_at_most, a_typed_address_may_lack_its_port, a_formatted_address_parses_again,
-          loopback_hosts_are_known, paths_are_joined_with_one_slash, a_path_may_fill_its_room_but_not_exceed_it)
+START_TEST(durations_may_be_spelt_as_in_go)
+{
+    static const struct {
+        const char *text;
+        int64_t result;
+    } rows[] = {{"+3s", 3000},       {"3000000us", 3000},  {"2000\u00b5s", 2},  {"1ns", 1},
+                {"3.s", 3000},       {"1s1m.5s", 61500},   {"1d", 86400000},    {"+", ERR_INVALID},
+                {"+3", ERR_INVALID}, {"-3s", ERR_INVALID}, {".s", ERR_INVALID}, {"+25h", ERR_TOO_LONG}};
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        uint64_t ms = 0;
+        const int err = text_go_ms(rows[i].text, 86400000, &ms);
+
+        ck_assert_msg((err != 0 ? err : (int64_t)ms) == rows[i].result, "%s", rows[i].text);
+    }
+}
+END_TEST
+
+TEST_MAIN("text", durations_may_be_spelt_as_in_go, views_are_cut_skipped_and_copied,
+          names_with_one_typo_are_almost_equal, numbers_are_decimal_digits, anything_but_digits_is_no_number,
+          a_number_over_its_maximum_is_too_long, sizes_have_units_of_1024, sizes_with_other_units_are_invalid,
+          times_have_units, a_size_over_its_maximum_is_too_long, percent_decoding_is_done_once_and_leaves_the_rest,
+          a_percent_sign_without_two_hex_digits_is_malformed, a_decoded_text_may_fill_its_room_but_not_exceed_it,
+          encoding_leaves_unreserved_characters_and_slashes, every_byte_survives_encoding_and_decoding,
+          a_query_is_searched_for_a_name, a_name_that_is_not_in_the_query_is_not_found,
+          utf8_sequences_are_measured_and_false_ones_refused, json_strings_are_escaped,
+          each_byte_that_is_not_utf8_becomes_a_replacement_character, addresses_are_a_host_and_a_port,
+          what_is_no_address_is_refused, a_url_may_name_a_port_that_speaks_tls, a_host_has_255_bytes_at_most,
+          a_typed_address_may_lack_its_port, a_formatted_address_parses_again, loopback_hosts_are_known,
+          paths_are_joined_with_one_slash, a_path_may_fill_its_room_but_not_exceed_it)

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "cmd/as_etcd/flags.h"
 #include "cmd/limits.h"
+#include "net/tls.h"
 
 enum side { CLIENTS, PEERS, SIDES };
 
@@ -41,6 +42,8 @@ struct config {
     const yaml_node_t *sections[SIDES];  /* NULL if the file lacks the section */
     enum side side;                      /* of the section that is being read */
     bool section_has_certificate[SIDES]; /* true if it sets cert-file or auto-tls */
+    /* Values in the clients' section, or NULL; see apply_protocol. */
+    const yaml_node_t *min_version, *cipher_suites;
 };
 
 /* ---- nodes ---- */
@@ -176,7 +179,7 @@ static void ignore_tls_key(struct config *c, struct view key, const yaml_node_t 
     text_percent_encode(&name, key);
     flags_warn(c->flags,
                "%.*s in line %zu of --config-file has no effect in a TLS section, as in etcd; correct or remove it",
-               (int)name.size, name.size > 0 ? (const char *)name.data : "", c->line);
+               (int)name.size, name.size > 0 ? (const char *)name.data : "", value->start_mark.line + 1);
     bytes_clear(&name);
 }
 
@@ -188,7 +191,12 @@ static int read_tls_setting(struct config *c, struct view key, const yaml_node_t
         if (tls_keys[i].key != NULL && text_equals_in_any_case(key, tls_keys[i].key))
             return flag != NULL ? read_value(c, flags_find(view_of_text(flag)), value, why) : 0;
     }
-    ignore_tls_key(c, key, value);
+    if (c->side == CLIENTS && text_equals_in_any_case(key, "tls-min-version"))
+        c->min_version = value;
+    else if (c->side == CLIENTS && text_equals_in_any_case(key, "cipher-suites"))
+        c->cipher_suites = value;
+    else
+        ignore_tls_key(c, key, value);
     return 0;
 }
 
@@ -252,6 +260,43 @@ static int read_setting(struct config *c, struct view key, const yaml_node_t *va
     return 0;
 }
 
+static bool apply_min_version(struct config *c)
+{
+    const char *max = flags_get(c->flags, "tls-max-version");
+
+    if (!text_equals_in_any_case(scalar_of(c->min_version), "TLS1.3"))
+        return text_equals_in_any_case(scalar_of(c->min_version), "TLS1.2");
+    if (max != NULL && !text_equals_in_any_case(view_of_text(max), "TLS1.3"))
+        return false;
+    return read_value(c, flags_find(view_of_text("tls-min-version")), c->min_version, NULL) == 0;
+}
+
+static bool apply_cipher_suites(struct config *c)
+{
+    const struct flag *flag = flags_find(view_of_text("cipher-suites"));
+    struct tls_context *trial = NULL;
+
+    if (flags_get(c->flags, flag->name) != NULL || read_value(c, flag, c->cipher_suites, NULL) != 0)
+        return false;
+    const struct tls_files files = {.policy.cipher_suites = flags_get(c->flags, flag->name)};
+    const bool is_usable = tls_context_new(&files, &trial, NULL) == 0;
+
+    tls_context_free(trial);
+    if (!is_usable)
+        (void)flags_set(c->flags, flag, view_of_text(""), NULL);
+    return is_usable;
+}
+
+/* etcd reads these two settings only at the top level, but release 0.5.0 also enforced them in the
+ * clients' section. There they neither weaken the top level, nor prevent a start. */
+static void apply_protocol(struct config *c)
+{
+    if (c->min_version != NULL && !apply_min_version(c))
+        ignore_tls_key(c, view_of_text("tls-min-version"), c->min_version);
+    if (c->cipher_suites != NULL && !apply_cipher_suites(c))
+        ignore_tls_key(c, view_of_text("cipher-suites"), c->cipher_suites);
+}
+
 /* ---- the file ---- */
 
 static int refuse_depth(struct why *why)
@@ -294,7 +339,11 @@ static int read_document(struct config *c, struct why *why)
         err = read_mapping(c, root, find_section, why);
     for (enum side side = CLIENTS; side < SIDES && err == 0; side++)
         err = read_section(c, side, why);
-    return err != 0 ? err : read_mapping(c, root, read_setting, why);
+    if (err == 0)
+        err = read_mapping(c, root, read_setting, why);
+    if (err == 0)
+        apply_protocol(c);
+    return err;
 }
 
 /* The time that libyaml needs to load a document grows with the square of its depth, and of the

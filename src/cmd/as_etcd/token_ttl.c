@@ -29,7 +29,7 @@ static uint64_t parse_ttl_ms(struct view ttl)
 
     if (text_copy(text, sizeof text, ttl) != 0 || text_consists_of(text, "0123456789."))
         return 0;
-    return text_ms(text, UINT64_MAX, &ms) == 0 ? ms : 0;
+    return text_go_ms(text, UINT64_MAX, &ms) == 0 ? ms : 0;
 }
 
 int as_etcd_translate_token_ttl(struct as_etcd *e, struct options *o, struct why *why)

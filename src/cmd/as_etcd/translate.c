@@ -130,7 +130,7 @@ static int translate_retention(struct as_etcd *e, struct options *o, struct why 
         return 0;
     }
     const bool is_in_hours = text_consists_of(value, DIGITS);
-    if (text_ms(value, UINT64_MAX / HOUR_MS, &time) != 0 || (!is_in_hours && text_consists_of(value, DIGITS ".")))
+    if (text_go_ms(value, UINT64_MAX / HOUR_MS, &time) != 0 || (!is_in_hours && text_consists_of(value, DIGITS ".")))
         return why_set(why, ERR_INVALID,
                        "--auto-compaction-retention must be whole hours or a duration such as 30m, not \"%s\"", value);
     if (time != 0)
@@ -148,7 +148,7 @@ static int translate_progress(const struct as_etcd *e, struct options *o, struct
         return 0;
     if (text_u64(value, UINT64_MAX, &time) == 0)
         time /= NS_PER_MS;
-    else if (text_ms(value, UINT32_MAX, &time) != 0)
+    else if (text_go_ms(value, UINT32_MAX, &time) != 0)
         return why_set(why, ERR_INVALID, "--watch-progress-notify-interval must be a duration such as 5s, not \"%s\"",
                        value);
     if (time != 0)

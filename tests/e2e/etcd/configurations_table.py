@@ -199,6 +199,11 @@ ROWS = [
         file="trusted-ca-file: ca.pem\n" + FILE_HTTPS + "client-transport-security: {" + FILES + "}\n"),
     Row("top-level keys without a section", urls=None, raftd=tls(SIGNED), manual="raftd uses them only if",
         file=FILE_HTTPS + "cert-file: server.pem\nkey-file: server.key\ntrusted-ca-file: ca.pem\n"),
+    *(Row(f"{key} in the section", urls=tls(SIGNED), raftd=tls(SIGNED - OLD_TLS), manual="raftd also enforces them",
+          file=SECTION.replace("}", f", {key}: {value}}}") + "tls-min-version: TLS1.2\n")
+      for key, value in (("tls-min-version", "TLS1.3"), ("cipher-suites", "[TLS_RSA_WITH_AES_128_CBC_SHA]"))),
+    Row("invalid protocol in the section", urls=tls(SIGNED), conditions=NO_EFFECT,
+        file=SECTION.replace("}", ", tls-min-version: 1.3, cipher-suites: none}")),
     Row("repeated section", urls=tls(SIGNED), file="client-transport-security: {auto-tls: true}\n" + SECTION),
     Row("leftovers", urls=tls(SIGNED), conditions=NO_EFFECT,
         file=FILE_HTTPS + "debug: false\nlog-package-levels:\nlog-output: [default]\nproxy: 'off'\ndiscovery:\n"

@@ -95,9 +95,13 @@ await 1 2 3
 eventually "member 3 has stored the write" 20 at 3 get --prefix a
 equals "the peer port accepts a member's certificate" 200 "$(peer_call 1 /cluster/identity --cert third.pem --key third.key)"
 kill9 3
+mv peer.key away.key
 revoke third
-for n in 1 2; do eventually "member $n reads the new list" 20 logs $n 'peer certificates reloaded'; done
-equals "and then rejects that certificate" 000 "$(peer_call 1 /cluster/identity --cert third.pem --key third.key)"
+rejects_third() { [ "$(peer_call 1 /cluster/identity --cert third.pem --key third.key)" = 000 ]; }
+eventually "a new list applies although a key is missing" 20 rejects_third
+mv away.key peer.key
+for n in 1 2; do eventually "member $n reads all files" 20 logs $n 'peer certificates reloaded'; done
+check "and still rejects that certificate" rejects_third
 eventually "the others accept a write" 20 at 1 put a 2
 as_etcd 3 "${third[@]}"
 eventually "the revoked member reports it" 20 reports_condition 3 peer_certificate_unsuitable
@@ -135,10 +139,12 @@ curl -sN --cacert ca.pem --cert caller.pem --key caller.key "$(url 1)/v3/watch" 
 watcher=$!
 helpers+=($!)
 eventually "a client watches" 20 grep -qs created watch
+mv peer.key away.key
 revoke caller
-eventually "its revocation ends the connection" 20 is_gone $watcher
+eventually "its revocation ends the connection, although a key is missing" 20 is_gone $watcher
 check "and refuses a new one" fails curl -s --cacert ca.pem --cert caller.pem --key caller.key "$(url 1)/health"
 check "other clients are not affected" holds 1 1
+mv away.key peer.key
 echo corrupt >crl
 eventually "a corrupt list is reported" 20 logs 1 'old certificates stay in use.*revocation list'
 check "and the old list stays in force" fails curl -s --cacert ca.pem --cert caller.pem --key caller.key "$(url 1)/health"

@@ -117,7 +117,7 @@ fi
 # ---- a fixed lifetime ----
 
 stop 1
-start_member 1 --auth-token-ttl=3600 "--auth-token=$jwt,ttl=${ttl}s"
+start_member 1 --auth-token-ttl=3600 "--auth-token=$jwt,ttl=+${ttl}000000us"
 eventually "member 1 issues JWTs" 20 can_log_in 1
 eventually "which expire although they are used" 20 rejects 1 "$token"
 finish
