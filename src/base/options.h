@@ -63,6 +63,8 @@ struct etcd_conventions {
     bool admits_monitors;
     /* The Snapshot call returns etcd's format. -snapshot-format overrides this default. */
     bool sends_etcd_snapshots;
+    /* Without a quorum, the Snapshot call sends a store that may lack acknowledged writes. */
+    bool sends_stale_snapshots;
     /* Conditions replace three refusals to start: for a key file that other users can read, a peer
      * certificate that peers would reject, and a client CA without authenticated peers. */
     bool tolerates_weak_tls;

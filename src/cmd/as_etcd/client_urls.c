@@ -141,13 +141,22 @@ static bool has_working_gateway(const struct as_etcd *e, const struct options *o
                                     .policy = o->tls_policy};
     struct tls_context *tls = NULL;
 
-    if (flags_is_false(&e->flags, "enable-grpc-gateway"))
-        return false;
     if (!o->tls_policy.needs_certificate || has_plain_grpc_url(o))
         return true;
     const bool is_admitted = tls_context_new(&files, &tls, NULL) == 0 && tls_context_admits_itself(tls);
     tls_context_free(tls);
     return is_admitted;
+}
+
+/* A gateway that fails keeps anonymous clients from the keys, so raftd must do that too. Clients
+ * with credentials are served, as in release 0.5.0. */
+static bool serves_keys(const struct as_etcd *e, const struct options *o, const struct endpoint *http_url)
+{
+    const bool plain_needs_user = e->keeps_old_restrictions && !o->tls_policy.ignores_common_name;
+
+    if (flags_is_false(&e->flags, "enable-grpc-gateway"))
+        return false;
+    return !http_url->admits_plain || plain_needs_user || has_working_gateway(e, o);
 }
 
 static const struct endpoint *find_remote_plain_url(const struct options *o)
@@ -190,11 +199,11 @@ void as_etcd_restrict_client_urls(struct as_etcd *e, struct options *o)
         as_etcd_ignore(e, "client-cert-file");
         as_etcd_ignore(e, "client-key-file");
     }
-    if (has_http_urls && !has_working_gateway(e, o))
-        for (struct endpoint *each = e->endpoints; each < e->endpoints + o->endpoint_count; each++)
-            each->is_metrics = strcmp(each->flag, CLIENT_URLS) != 0;
-    else
+    if (!has_http_urls || !flags_is_false(&e->flags, "enable-grpc-gateway"))
         as_etcd_ignore(e, "enable-grpc-gateway");
+    for (struct endpoint *each = e->endpoints; each < e->endpoints + o->endpoint_count; each++)
+        if (strcmp(each->flag, HTTP_URLS) == 0)
+            each->is_metrics = !serves_keys(e, o, each);
     if (o->tls_policy.needs_certificate)
         judge_plain_urls(e, o);
 }

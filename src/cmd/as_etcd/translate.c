@@ -265,6 +265,7 @@ int as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why)
                                         .logs_for_scripts = true,
                                         .has_health_parameters = true,
                                         .sends_etcd_snapshots = true,
+                                        .sends_stale_snapshots = true,
                                         .tolerates_weak_tls = true};
     o->name = "default";
     o->cluster_token = token != NULL ? (uint32_t)checksum(token, strlen(token), 0) : 0;

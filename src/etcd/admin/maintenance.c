@@ -377,11 +377,13 @@ static void after_stale_barrier(struct rpc *r)
 }
 
 /* service_backup_open has a barrier of its own. This one fills in the header of the responses, and
- * finds out whether there is a quorum, without occupying a thread of the pool. As in etcd, a
+ * finds out whether there is a quorum, without occupying a thread of the pool. Started as etcd, a
  * survivor without a quorum sends what it has, because recovery starts with that snapshot. */
 static void after_backup_barrier(struct rpc *r)
 {
-    if (r->result->code == SERVICE_NO_QUORUM || r->result->code == SERVICE_NO_LEADER)
+    const bool lacks_quorum = r->result->code == SERVICE_NO_QUORUM || r->result->code == SERVICE_NO_LEADER;
+
+    if (lacks_quorum && r->api->options.etcd.sends_stale_snapshots)
         rpc_barrier(r, SERVICE_STALE, after_stale_barrier);
     else
         begin_backup(r, SERVICE_LINEARIZABLE);
@@ -394,5 +396,8 @@ void maintenance_handle_snapshot(struct rpc *r)
     /* The empty key is the prefix of all keys. */
     if (!rpc_may(r, PERMISSION_READ, ALL_KEYS, NO_KEY))
         return;
-    rpc_barrier_within(r, SNAPSHOT_QUORUM_MS, after_backup_barrier);
+    if (r->api->options.etcd.sends_stale_snapshots)
+        rpc_barrier_within(r, SNAPSHOT_QUORUM_MS, after_backup_barrier);
+    else
+        rpc_barrier(r, SERVICE_LINEARIZABLE, after_backup_barrier);
 }

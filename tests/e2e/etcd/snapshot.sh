@@ -30,6 +30,11 @@ stop 2
 as_etcd 2 "$(listing_of 1 2 3)"
 eventually "the survivor saves a snapshot after a restart" 20 saves 2 restarted.db
 equals "with the same data" first "$(value_in restarted.db k)"
+stop 2
+launch 2 "$raftd" -host 127.0.0.1 -port "$(port 2)" -peer-port "$(peer_port 2)" m2/raftd-data
+eventually "the survivor starts under raftd's own name" 10 logs 2 'Listening at'
+saves 2 native.db
+matches "and then refuses a snapshot that may lack writes" 'no leader|timed out' "$(<save.out)"
 
 # An empty snapshot would replace a good one in a backup job.
 wipe 2
