@@ -94,6 +94,8 @@ static ssize_t on_read(nghttp2_session *session, int32_t id, uint8_t *buffer, si
     case HTTP2_BODY_PAUSES:
         CHECK(written == 0);
         return NGHTTP2_ERR_DEFERRED;
+    case HTTP2_BODY_FAILS:
+        return NGHTTP2_ERR_DEFERRED; /* until the reset is sent */
     case HTTP2_BODY_ENDS:
         *flags = NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM; /* the trailers end it */
         break;
@@ -166,9 +168,9 @@ void http2_finish(struct http2_stream *s, const struct http2_field *fields, size
     close_stream(s);
 }
 
-void http2_refuse(struct http2_stream *s)
+void http2_reset(struct http2_stream *s, enum http2_error error)
 {
-    nghttp2_submit_rst_stream(s->connection->session, NGHTTP2_FLAG_NONE, s->id, NGHTTP2_HTTP_1_1_REQUIRED);
+    nghttp2_submit_rst_stream(s->connection->session, NGHTTP2_FLAG_NONE, s->id, error);
     close_stream(s);
 }
 

@@ -24,7 +24,8 @@ struct http2_field {
 enum http2_body {
     HTTP2_BODY_GOES_ON, /* the server must call `read` again when more can be sent */
     HTTP2_BODY_PAUSES,  /* there is no more data until the protocol calls http2_resume */
-    HTTP2_BODY_ENDS     /* the body is complete, and the protocol has called http2_finish */
+    HTTP2_BODY_ENDS,    /* the body is complete, and the protocol has called http2_finish */
+    HTTP2_BODY_FAILS    /* the protocol has called http2_reset */
 };
 
 /* The callbacks of a protocol. `state` is the value that `open` returned. */
@@ -72,12 +73,15 @@ void http2_request_input(struct http2_stream *s);
 /* Enlarges the stream's flow-control window to HTTP2_WINDOW_BYTES. */
 void http2_widen_window(struct http2_stream *s);
 
+/* Error codes of RST_STREAM [RFC 9113, 7]. */
+enum http2_error { HTTP2_CANCEL = 8, HTTP2_HTTP_1_1_REQUIRED = 13 };
+
 /* These end the stream, and call the `close` callback before they return.
  * - http2_finish sends `fields` as trailers if the response headers have been sent. In that case,
  *   call it from the `read` callback. Otherwise it sends `fields` as the headers of a response
  *   without a body.
- * - http2_refuse tells the client to resend the request over HTTP/1.1. */
+ * - http2_reset sends RST_STREAM. */
 void http2_finish(struct http2_stream *s, const struct http2_field *fields, size_t count);
-void http2_refuse(struct http2_stream *s);
+void http2_reset(struct http2_stream *s, enum http2_error error);
 
 #endif

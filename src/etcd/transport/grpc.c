@@ -122,6 +122,22 @@ static void wake(struct rpc *r)
     }
 }
 
+/* Go reports trailers inside a message as "unexpected EOF", whatever their status. gRPC clients
+ * translate a reset after their deadline back to that status. Other errors keep their text. */
+static enum http2_body end_body(struct grpc_stream *s)
+{
+    struct rpc *r = s->rpc;
+    const bool is_inside_message = r->parts.sent > 0 && r->parts.sent < r->parts.size;
+
+    if (!is_inside_message || r->status != GRPC_DEADLINE) {
+        finish(s);
+        return HTTP2_BODY_ENDS;
+    }
+    r->stats.is_response_sent = true;
+    http2_reset(s->stream, HTTP2_CANCEL);
+    return HTTP2_BODY_FAILS;
+}
+
 static enum http2_body on_read(void *state, uint8_t *buffer, size_t size, size_t *written)
 {
     struct grpc_stream *s = state;
@@ -132,10 +148,8 @@ static enum http2_body on_read(void *state, uint8_t *buffer, size_t size, size_t
     rpc_consume_output(s->rpc, *written);
     if (rpc_has_output(s->rpc))
         return HTTP2_BODY_GOES_ON;
-    if (rpc_has_ended(s->rpc)) {
-        finish(s);
-        return HTTP2_BODY_ENDS;
-    }
+    if (rpc_has_ended(s->rpc))
+        return end_body(s);
     return *written > 0 ? HTTP2_BODY_GOES_ON : HTTP2_BODY_PAUSES;
 }
 
@@ -222,7 +236,7 @@ static bool begin(struct grpc_stream *s)
     if (is_of_grpc)
         return true;
     s->rpc->stats.is_reset = true;
-    http2_refuse(s->stream);
+    http2_reset(s->stream, HTTP2_HTTP_1_1_REQUIRED);
     return false;
 }
 

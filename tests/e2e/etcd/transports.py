@@ -5,6 +5,7 @@ import json
 import random
 import socket
 import struct
+import time
 
 import grpc
 
@@ -228,6 +229,21 @@ def only_a_post_of_grpc_within_its_timeout_writes():
     for end in ["", "+proto", "; charset=utf-8"]:
         h.await_frame(DATA, put(content_type="application/grpc" + end))
     same(Grpc(leader()).get(key).version, 3)
+
+
+@case()
+def a_deadline_inside_a_message_resets_the_stream():
+    h, prefix = Http2(leader()), fresh()
+    for i in range(4):
+        Grpc(leader()).put(key=prefix + bytes([i]), value=bytes(MIB))
+    for seconds in 1, 3, 9, 27:  # until the response begins in time; also the stream's number
+        h.send(head(seconds, "/etcdserverpb.KV/Range", **{"grpc-timeout": f"{seconds}S"})
+               + frame(DATA, END_STREAM, seconds, message("Range", **below(prefix))))
+        if not h.await_frame(HEADERS, seconds)[0] & END_STREAM:
+            break
+    time.sleep(seconds)
+    h.send(frame(WINDOW_UPDATE, 0, seconds, struct.pack(">I", 1 << 30)))
+    same(h.await_frame(RST_STREAM, seconds)[1], struct.pack(">I", CANCEL))
 
 
 @case()
