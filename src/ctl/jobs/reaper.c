@@ -35,6 +35,15 @@ struct reaper {
 
 /* ---- in the reaper ---- */
 
+/* It fails if the program has changed its user, as sudo does. */
+static bool signal_program(const struct reaper *r, int signal)
+{
+    if (kill(r->program, signal) == 0)
+        return true;
+    warn("%s keeps running, because signal %d cannot be sent to process %d", r->name, signal, (int)r->program);
+    return false;
+}
+
 static void stop(struct reaper *r)
 {
     if (r->is_stopping)
@@ -42,7 +51,7 @@ static void stop(struct reaper *r)
     r->is_stopping = true;
     r->kill_at_ms = clock_now_ms() + RUN_GRACE_MS;
     if (!r->has_sent_term)
-        kill(r->program, SIGTERM);
+        (void)signal_program(r, SIGTERM);
 }
 
 static void forward(struct reaper *r, int signal)
@@ -51,7 +60,7 @@ static void forward(struct reaper *r, int signal)
         return;
     if (signal == SIGTERM)
         r->has_sent_term = true;
-    kill(r->program, signal);
+    (void)signal_program(r, signal);
 }
 
 static void await_request(struct reaper *r)
@@ -80,9 +89,9 @@ static int await_program(struct reaper *r)
         if (child > 0)
             continue;
         if (clock_now_ms() >= r->kill_at_ms) {
-            kill(r->program, SIGKILL);
             r->kill_at_ms = JOB_NO_DEADLINE;
-            warnx("%s was killed, because it did not exit within %d seconds", r->name, RUN_GRACE_MS / 1000);
+            if (signal_program(r, SIGKILL))
+                warnx("%s was killed, because it did not exit within %d seconds", r->name, RUN_GRACE_MS / 1000);
         }
         await_request(r);
     }

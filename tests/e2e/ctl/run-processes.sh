@@ -156,10 +156,22 @@ splay_delays_changes_but_not_signals() {
     shows "which has caused no restart" 'v1 TERM drained'
 }
 
+failed_signal_is_reported() {
+    may_mount || { skip_part "another user's program needs root" && return; }
+    ctl put "$case/v" 1
+    setpriv --bounding-set -kill --inh-caps -kill "$raftctl" run -prefix "$case/" -restart -- \
+        setpriv --reuid 12345 sh -c 'echo v$V; exec sleep 600' >"$case" 2>"$case.log" &
+    helpers+=($!)
+    shows "the program starts" v1
+    ctl put "$case/v" 2
+    eventually "$case" 15 grep -q 'signal 9 cannot be sent' "$case.log"
+    equals "$case: and no kill is claimed" "" "$(grep 'was killed' "$case.log")"
+}
+
 for case in ${ONLY_CASE:-restart_drains_and_spares_the_successor program_behind_a_script_drains
     daemons_end_with_the_program inherited_children_survive signal_to_the_group_arrives_once
     change_after_a_stop_is_reported program_that_survives_ctrl_c_is_restarted
-    sigquit_cancels_a_restart change_does_not_hide_a_crash
+    sigquit_cancels_a_restart change_does_not_hide_a_crash failed_signal_is_reported
     command_of_watch_gets_one_ctrl_c splay_delays_changes_but_not_signals}; do
     "$case"
 done
