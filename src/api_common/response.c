@@ -7,6 +7,7 @@
 
 #include "api_common/context.h"
 #include "api_common/limits.h"
+#include "base/advice.h"
 #include "base/check.h"
 #include "base/text.h"
 #include "front/http_response.h"
@@ -131,7 +132,7 @@ void response_send_error(struct http_request *r, int status, const char *code, c
     va_list args;
 
     va_start(args, format);
-    vsnprintf(text + used, sizeof text - used, format, args);
+    vsnprintf(text + used, sizeof text - used, advice(format), args);
     va_end(args);
     response_send_error_as(
         r, &(struct error_response){.status = status, .code = code, .text = text, .may_retry = may_retry});

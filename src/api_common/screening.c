@@ -21,6 +21,7 @@
 #include "api_common/response.h"
 #include "auth/users.h"
 #include "base/address.h"
+#include "base/advice.h"
 #include "base/site.h"
 #include "base/text.h"
 
@@ -84,8 +85,9 @@ static bool may_be_rebound(const struct http_request *r)
 /* The advice depends on why only local names are allowed. */
 static void refuse_rebound(struct http_request *r)
 {
-    const char *message = "this server listens on loopback only, so browsers must address it as localhost; to accept "
-                          "any host name, start it with -bind, or with another address in --listen-client-urls";
+    const char *message =
+        advice("this server listens on loopback only, so browsers must address it as localhost; to accept "
+               "any host name, start it with -bind");
 
     if (r->is_local_only)
         message = "this http URL needs no client certificate, so browsers must address it as localhost; use an https "

@@ -3,6 +3,7 @@
 
 #include "auth/limits.h"
 #include "auth/users.h"
+#include "base/advice.h"
 #include "wire/key.h"
 #include "wire/txn.h"
 
@@ -74,7 +75,7 @@ bool users_explain_certificate(struct users *users, const struct user *u, struct
                 name.text);
     else if (u->is_certified)
         why_set(why, 0, "the client certificate has no common name: issue a certificate whose CN is %s",
-                users_have_file(users) ? "a name in -users" : "the name of a user");
+                users_have_file(users) ? advice("a name in -users") : "the name of a user");
     else if (users_have_only_certificates(users))
         why_set(why, 0,
                 "a client certificate signed by a CA in -tls-client-ca is required: give the client a certificate and "

@@ -2,6 +2,8 @@ noinst_LIBRARIES += libbase.a
 libbase_a_SOURCES = \
 	src/base/address.c \
 	src/base/address.h \
+	src/base/advice.c \
+	src/base/advice.h \
 	src/base/audit_log.c \
 	src/base/audit_log.h \
 	src/base/budget.c \

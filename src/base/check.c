@@ -58,8 +58,8 @@ void check_alloc_failed(const char *condition)
 static void *or_die(void *memory, size_t size)
 {
     if (memory == NULL)
-        DIE("out of memory: cannot allocate %zu bytes: raise the limits (ulimit -v, ulimit -d), or lower -threads or "
-            "-max-value-size",
+        DIE("out of memory: cannot allocate %zu bytes: raise the limits (ulimit -v, ulimit -d), or use fewer threads "
+            "or smaller values",
             size);
     return memory;
 }

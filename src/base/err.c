@@ -1,4 +1,5 @@
 #include "base/err.h"
+#include "base/advice.h"
 
 #include <errno.h>
 #include <stdarg.h>
@@ -57,7 +58,7 @@ int why_set(struct why *why, int err, const char *format, ...)
     if (why == NULL)
         return err;
     va_start(args, format);
-    vsnprintf(why->text, sizeof why->text, format, args);
+    vsnprintf(why->text, sizeof why->text, advice(format), args);
     va_end(args);
     return err;
 }

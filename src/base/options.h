@@ -218,4 +218,10 @@ static inline bool options_list_peer_ports(const struct options *o)
     return o->etcd.uses_only_peer_urls || o->profile != PROFILE_RAFTD;
 }
 
+/* Returns the option that sets `host`, for messages. */
+static inline const char *options_client_host_option(const struct options *o)
+{
+    return o->etcd.names_etcd_flags ? "--advertise-client-urls" : "-host";
+}
+
 #endif

@@ -10,6 +10,7 @@ raftd_SOURCES = \
 	src/cmd/as_etcd/config_file.c \
 	src/cmd/as_etcd/etcd_takeover.c \
 	src/cmd/as_etcd/etcd_takeover.h \
+	src/cmd/as_etcd/flag_names.c \
 	src/cmd/as_etcd/flags.c \
 	src/cmd/as_etcd/flags.h \
 	src/cmd/as_etcd/flags_table.c \

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "base/advice.h"
 #include "base/check.h"
 #include "etcd/etcd.h"
 
@@ -89,9 +90,9 @@ int apis_start(const struct apis_options *o, struct node *node, struct apis **ou
     if (err == 0 && o->admin_port != 0)
         err = listen_for_administrators(a, o, why);
     if (err == 0 && o->metrics.port != 0)
-        err = listen_for_monitors(a, o->metrics.host,
-                                  (struct listener){.port = o->metrics.port, .option = "-metrics", .is_plain = true},
-                                  why);
+        err = listen_for_monitors(
+            a, o->metrics.host,
+            (struct listener){.port = o->metrics.port, .option = advice("-metrics"), .is_plain = true}, why);
     if (err == 0 && o->before_serving != NULL)
         err = o->before_serving(node);
     if (err == 0)

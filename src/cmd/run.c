@@ -11,6 +11,7 @@
 
 #include "auth/users.h"
 #include "base/address.h"
+#include "base/advice.h"
 #include "base/audit_log.h"
 #include "base/check.h"
 #include "base/clock.h"
@@ -135,7 +136,7 @@ static int bootstrap(struct run *r, struct why *why)
     if (o->joins && r->join.targets == NULL)
         return why_set(why, ERR_INVALID, "--join needs --cluster, too, with the URLs of the existing members");
     if (r->join.bootstraps && r->join.forming == NULL) {
-        sd_notify_send("READY=1\nSTATUS=waiting for the other members of -cluster");
+        sd_notify_send(advice("READY=1\nSTATUS=waiting for the other members of -cluster"));
         err = join_poll_others(&r->join, &taken, why);
         if (!taken)
             r->join.targets = NULL; /* no cluster of these members exists, so this one makes it */
@@ -203,16 +204,18 @@ static void report_admission(struct run *r)
     r->had_users = has_users;
     start_check_admission(r->files.users, o);
     if (has_users && o->tls_cert == NULL && !address_is_loopback(client_bind_of(o)))
-        log_warn("tokens cross the network unencrypted: to-do=\"set -tls-cert, or put a proxy with TLS in front\"");
+        log_warn(
+            advice("tokens cross the network unencrypted: to-do=\"set -tls-cert, or put a proxy with TLS in front\""));
 }
 
 /* The mode of a restored backup applies until the operator drops it, or the store enables
  * authentication for all members. An unknown mode is a warning while every client is admitted. */
 static void follow_backup_auth(struct run *r)
 {
-    const char *message =
+    const char *message = advice(
         "restored from a backup that does not record whether authentication was required, and every client may do "
-        "everything; enable authentication (see raftd-security(7)), or start this member once with -ignore-backup-auth";
+        "everything; enable authentication (see raftd-security(7)), or start this member once with "
+        "-ignore-backup-auth");
     const enum auth_mode mode = datadir_identity(r->datadir)->backup_auth;
     struct why why = {""};
 
@@ -480,13 +483,13 @@ static void report_log_file(struct run *r)
 
 static void report_memory(struct run *r)
 {
-    const char *message =
-        "large requests are repeatedly rejected for lack of memory; send fewer at a time, or raise -max-request-memory";
+    const char *message = advice("large requests are repeatedly rejected for lack of memory; send fewer at a time, or "
+                                 "raise -max-request-memory");
 
     if (!memory_refusals_persist(&r->apis->http->memory, clock_now_ms()))
         message = "";
     if (node_set_condition(r->node, CONDITION_REQUEST_MEMORY_EXHAUSTED, message))
-        log_warn("large requests are refused for lack of memory: to-do=\"raise -max-request-memory\"");
+        log_warn(advice("large requests are refused for lack of memory: to-do=\"raise -max-request-memory\""));
 }
 
 static void follow_peer_names(struct run *r)
@@ -616,7 +619,7 @@ static int await_list(struct run *r, struct why *why)
     bool taken = false;
     int err = 0;
 
-    sd_notify_send("STATUS=waiting for the other members of -cluster");
+    sd_notify_send(advice("STATUS=waiting for the other members of -cluster"));
     err = join_poll_others(&r->join, &taken, why);
     if (err != 0 || taken)
         return err;

@@ -2,6 +2,7 @@
 
 #include <time.h>
 
+#include "base/advice.h"
 #include "base/clock.h"
 #include "base/err.h"
 #include "base/logger.h"
@@ -139,10 +140,10 @@ int security_files_init(struct security_files *f, struct options *o, struct why 
         .users_file.paths = {o->users},
         .client = {.watch.paths = {o->tls_cert, o->tls_key, o->tls_ca, o->tls_client_ca, o->tls_policy.rules.crl},
                    .path = o->tls_cert,
-                   .options = "-tls-*"},
+                   .options = o->etcd.names_etcd_flags ? "the client TLS flags" : "-tls-*"},
         .peer = {.watch.paths = {peer->cert, peer->key, peer->ca, peer->rules.crl},
                  .path = peer->cert,
-                 .options = "-peer-*"},
+                 .options = o->etcd.names_etcd_flags ? "--peer-*" : "-peer-*"},
     };
     if (o->tls_client_ca != NULL && !o->tls_policy.ignores_common_name)
         users_take_certificates(f->users, o->users_hash);
@@ -207,7 +208,7 @@ static void report_reload(struct node *n, enum condition refused, const char *op
 
 static void report_users(struct security_files *f, struct node *n)
 {
-    report_reload(n, CONDITION_USERS_FILE_REFUSED, "-users", &f->users_refusal);
+    report_reload(n, CONDITION_USERS_FILE_REFUSED, advice("-users"), &f->users_refusal);
     node_set_condition(n, CONDITION_DOUBTFUL_PERMISSION, users_file_warning(f->users).text);
 }
 
@@ -259,7 +260,7 @@ static void reload_secret(struct security_files *f, struct node *n)
     if (f->options->secret == NULL)
         return;
     const int err = load_secret(f, &why);
-    report_reload(n, CONDITION_SECRET_FILE_REFUSED, "-secret", &why);
+    report_reload(n, CONDITION_SECRET_FILE_REFUSED, advice("-secret"), &why);
     if (err != 0) {
         log_error("the old secret stays in use: error=\"%s\"", why.text);
         return;
@@ -303,10 +304,11 @@ static bool holds_back(struct certificate_files *c, struct validity next, struct
     if (!validity_includes(c->dates, now_s))
         return false;
     c->reload_at_s = next.begin_s;
-    why_set(message, 0,
-            "the new certificate %s is not valid before %s, so no %s file is reloaded until then; do not restart "
-            "this member earlier, or check the clock",
-            c->path, tls_info_time(next.begin_s).text, c->options);
+    why_set(
+        message, 0,
+        "the new certificate %s is not valid before %s, so no file given by %s is reloaded until then; do not restart "
+        "this member earlier, or check the clock",
+        c->path, tls_info_time(next.begin_s).text, c->options);
     return true;
 }
 

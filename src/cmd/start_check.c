@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "auth/users.h"
+#include "base/advice.h"
 #include "base/check.h"
 #include "base/line_file.h"
 #include "base/logger.h"
@@ -222,8 +223,8 @@ void start_check_certificate(const struct options *o, const struct tls_context *
     if (o->tls_cert == NULL || tls_context_is_for(tls, o->host))
         return;
     log_warn("the certificate is for another host, so clients that are redirected here refuse it: file=%s host=%s "
-             "to-do=\"issue a certificate for -host, or set -host to a name in the certificate\"",
-             o->tls_cert, o->host);
+             "to-do=\"issue a certificate for that host, or set %s to a name in the certificate\"",
+             o->tls_cert, o->host, options_client_host_option(o));
 }
 
 void start_check_admission(struct users *users, const struct options *o)
@@ -241,7 +242,8 @@ void start_check_admission(struct users *users, const struct options *o)
                      of_etcd[i]);
     }
     if (o->tls_cert != NULL)
-        log_info("every client may do everything: TLS does not authenticate clients without users or -tls-client-ca");
+        log_info(advice(
+            "every client may do everything: TLS does not authenticate clients without users or -tls-client-ca"));
 }
 
 struct containment {
@@ -327,7 +329,8 @@ static void check_backups(const struct options *o, struct verify *v)
         verify_error(v, "%s", why.text);
     else if (o->backup_dir[strcspn(o->backup_dir, ":/")] == ':')
         log_warn("-backup-dir looks like a remote location, but is a local directory: "
-                 "to-do=\"upload with -backup-command\"");
+                 "to-do=\"upload with %s\"",
+                 advice("-backup-command"));
     if (o->backup_command != NULL && !finds_program(o->backup_command))
         verify_error(v,
                      "-backup-command %.200s is missing or not executable: give a program or script, without arguments",

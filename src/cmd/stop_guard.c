@@ -17,7 +17,7 @@ static void *await_end(void *guard)
     if (TEMP_FAILURE_RETRY(sem_clockwait(&g->ended, CLOCK_MONOTONIC, &until)) == 0)
         return NULL;
     log_error("the stop is given up after %d s, and no acknowledged write is lost: check whether the disk of DATADIR "
-              "or of -backup-dir hangs",
+              "or of the backups hangs",
               STOP_GIVE_UP_MS / 1000);
     logger_stop();
     _exit(EXIT_FAILURE);

@@ -49,8 +49,8 @@ static void report_certificate(const struct tls_info *f, const struct options *o
     if (f->is_for_other_host)
         why_set(&other_host, 0,
                 "the certificate is not valid for %s, so clients that are redirected here reject it; issue a "
-                "certificate for -host, or set -host to a name in %s",
-                o->host, o->tls_cert);
+                "certificate for that host, or set %s to a name in %s",
+                o->host, options_client_host_option(o), o->tls_cert);
     if (node_set_condition(n, CONDITION_CERTIFICATE_INVALID, invalid.text))
         log_error("clients refuse the certificate: file=%s begin=%s end=%s", o->tls_cert,
                   tls_info_time(f->dates.begin_s).text, tls_info_time(f->dates.end_s).text);

@@ -4,6 +4,7 @@
 #include <sys/socket.h>
 #include <time.h>
 
+#include "base/advice.h"
 #include "base/err.h"
 #include "base/log_limit.h"
 #include "front/client.h"
@@ -29,7 +30,7 @@ static const char *check_against_new_files(struct client *c)
         return NULL;
     pthread_mutex_lock(&h->tls_lock);
     if (has_valid_certificate(c) && !tls_context_trusts(h->tls, c->certificate))
-        reason = "the CA of its certificate was removed from -tls-client-ca";
+        reason = advice("the CA of its certificate was removed from -tls-client-ca");
     else if (tls_context_revokes(h->tls, c->socket.tls))
         reason = "its certificate has been revoked";
     else

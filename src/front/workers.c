@@ -12,6 +12,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/advice.h"
 #include "base/check.h"
 #include "base/log_limit.h"
 #include "base/text.h"
@@ -189,8 +190,9 @@ static void require_threads(struct workers *all)
          looks++)
         usleep(WORKER_ACCEPTOR_POLL_US); /* the accepting thread may exist, and not have run yet */
     if (lacks_workers || !atomic_load(&all->has_acceptor))
-        DIE("cannot start all %u threads of the HTTP server: see ulimit -u, and -v and -d for their stacks; or lower "
-            "-threads",
+        DIE(advice("cannot start all %u threads of the HTTP server: see ulimit -u, and -v and -d for their stacks; or "
+                   "lower "
+                   "-threads"),
             workers);
 }
 

@@ -1,11 +1,13 @@
 #include "net/accept_queue.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
+#include "base/advice.h"
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/checksum.h"
@@ -192,8 +194,10 @@ static void append_refusal_frame(struct bytes *out)
 {
     struct bytes payload = {.limit = FRAME_GREETING_MAX};
     uint8_t header[FRAME_HEADER_SIZE];
+    struct refusal refusal = {.reason = REFUSAL_SECRET};
 
-    refusal_encode(&(struct refusal){.reason = REFUSAL_SECRET, .text = TLS_REQUIRED}, &payload);
+    snprintf(refusal.text, sizeof refusal.text, "%s", advice(TLS_REQUIRED));
+    refusal_encode(&refusal, &payload);
     frame_header_encode(FRAME_UNAUTHENTICATED, (uint32_t)payload.size, checksum(payload.data, payload.size, 0), header);
     bytes_append(out, header, sizeof header);
     bytes_append(out, payload.data, payload.size);
@@ -209,13 +213,13 @@ static enum input reject_plaintext(struct pending_connection *c)
 
     if (c->speaks_http)
         bytes_printf(&out, "HTTP/1.1 %d Upgrade Required\r\nContent-Length: %zu\r\nConnection: close\r\n\r\n%s\n",
-                     PEER_TLS_REQUIRED_STATUS, sizeof TLS_REQUIRED, TLS_REQUIRED);
+                     PEER_TLS_REQUIRED_STATUS, strlen(advice(TLS_REQUIRED)) + 1, advice(TLS_REQUIRED));
     else
         append_refusal_frame(&out);
     (void)recv(c->fd, discarded, sizeof discarded, MSG_DONTWAIT);
     (void)send(c->fd, out.data, out.size, MSG_NOSIGNAL);
     bytes_clear(&out);
-    return reject(c, "it does not use TLS: members need -peer-cert, and clients must use the client port");
+    return reject(c, advice("it does not use TLS: members need -peer-cert, and clients must use the client port"));
 }
 
 /* Continues the handshake. A member sends its whole greeting in the first record after that. */
@@ -237,7 +241,8 @@ static enum input check_tls_input(struct pending_connection *c)
 static enum input begin_tls(struct pending_connection *c)
 {
     if (!peer_tls_is_enabled())
-        return reject(c, "it uses TLS, but this member has no -peer-cert: set that option on all members or on none");
+        return reject(
+            c, advice("it uses TLS, but this member has no -peer-cert: set that option on all members or on none"));
     c->tls = peer_tls_accept(c->fd);
     return check_tls_input(c);
 }

@@ -10,6 +10,7 @@
 #include <sys/param.h>
 #include <time.h>
 
+#include "base/advice.h"
 #include "base/bytes.h"
 #include "base/chain.h"
 #include "base/check.h"
@@ -29,20 +30,22 @@ static const char *fault_of_chain(const X509_STORE_CTX *chain)
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
     case X509_V_ERR_CERT_SIGNATURE_FAILURE: /* of another CA with the same name */
-        return "is signed by an unknown CA: add the CA to -tls-client-ca, or append the intermediate certificates to "
-               "the client's file";
+        return advice(
+            "is signed by an unknown CA: add the CA to -tls-client-ca, or append the intermediate certificates to "
+            "the client's file");
     case X509_V_ERR_CERT_HAS_EXPIRED:
-        return is_own
-                   ? "has expired: renew it"
-                   : "is signed by an expired CA: renew the CA certificate, in the client's file or in -tls-client-ca";
+        return is_own ? "has expired: renew it"
+                      : advice("is signed by an expired CA: renew the CA certificate, in the client's file or in "
+                               "-tls-client-ca");
     case X509_V_ERR_CERT_NOT_YET_VALID:
         return "is not yet valid, or its CA is not: check for clock skew between the server and the CA";
     case X509_V_ERR_INVALID_PURPOSE:
         return is_own ? "is not valid for client authentication: issue a certificate with extendedKeyUsage=clientAuth"
                       : "is signed by a CA that may not sign client certificates: see the CA's extendedKeyUsage";
     case X509_V_ERR_CERT_REJECTED:
-        return "is signed by a CA that -tls-client-ca marks as not trusted for clients: get a certificate from another "
-               "CA";
+        return advice(
+            "is signed by a CA that -tls-client-ca marks as not trusted for clients: get a certificate from another "
+            "CA");
     case X509_V_ERR_INVALID_CA:
     case X509_V_ERR_KEYUSAGE_NO_CERTSIGN:
         return "is signed by a certificate that is not a CA: the issuer needs basicConstraints=CA:TRUE and keyCertSign";

@@ -3,6 +3,7 @@
 #include <pthread.h>
 
 #include "base/address.h"
+#include "base/advice.h"
 #include "base/bytes.h"
 #include "base/err.h"
 #include "base/text.h"
@@ -190,13 +191,13 @@ static void explain(const struct transfer *c, int err, struct why *why)
 {
     const struct http_call *asked = c->asked;
     const char *reason = c->fault != NULL ? c->fault : err_text(err);
-    const char *advice = "";
+    const char *remedy = "";
     char address[ADDRESS_MAX];
 
     if (err == ERR_REFUSED && !c->uses_peer_tls)
-        advice = "; its certificate must be valid for this host, and trusted by -tls-ca";
+        remedy = advice("; its certificate must be valid for this host, and trusted by -tls-ca");
     why_set(why, 0, "%s %s://%s%.100s: %s%s", asked->method, asked->to.tls || c->uses_peer_tls ? "https" : "http",
-            address_format(&asked->to, address, sizeof address), asked->target, reason, advice);
+            address_format(&asked->to, address, sizeof address), asked->target, reason, remedy);
 }
 
 static int perform(struct transfer *c, struct why *why)

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/address.h"
+#include "base/advice.h"
 #include "base/bytes.h"
 #include "base/check.h"
 #include "net/dev_channel.h"
@@ -198,11 +199,12 @@ static int read_hello(struct link *l, const struct nonces *nonces, struct socket
     if (err != 0)
         return err;
     if (h.type == FRAME_CHALLENGE && l->secret.count == 0)
-        return refuse_unverified(l, "this member was started without -secret", w);
+        return refuse_unverified(l, advice("this member was started without -secret"), w);
     if (h.type != FRAME_HELLO)
         return ERR_MALFORMED;
     if (nonces == NULL && l->secret.count > 0)
-        return refuse_unverified(l, "this cluster requires a cluster secret: start every member with -secret", w);
+        return refuse_unverified(l, advice("this cluster requires a cluster secret: start every member with -secret"),
+                                 w);
     if (nonces == NULL) {
         err = link_take_frame(l, &h, &payload);
         return err != 0 ? err : hello_decode(payload, hello);
@@ -213,7 +215,7 @@ static int read_hello(struct link *l, const struct nonces *nonces, struct socket
         if (link_take_frame(l, &h, &payload) == 0)
             return hello_decode(payload, hello);
     }
-    return refuse_unverified(l, "this cluster uses a different cluster secret: compare the -secret files", w);
+    return refuse_unverified(l, advice("this cluster uses a different cluster secret: compare the -secret files"), w);
 }
 
 int link_accept(struct link *l, int fd, const struct nonces *nonces, int timeout_ms, struct hello *hello)

@@ -8,6 +8,7 @@
 #include <sys/param.h>
 
 #include "base/address.h"
+#include "base/advice.h"
 #include "base/chain.h"
 #include "base/check.h"
 #include "base/err.h"
@@ -82,8 +83,9 @@ static const char *explain_verification(long error)
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
     case X509_V_ERR_CERT_SIGNATURE_FAILURE:
-        return "its certificate is signed by an unknown CA: add the CA to -peer-ca on all members, or append the "
-               "intermediate certificates to -peer-cert";
+        return advice(
+            "its certificate is signed by an unknown CA: add the CA to -peer-ca on all members, or append the "
+            "intermediate certificates to -peer-cert");
     case X509_V_ERR_CERT_HAS_EXPIRED:
         return "its certificate or CA has expired: renew it";
     case X509_V_ERR_CERT_NOT_YET_VALID:
@@ -199,11 +201,11 @@ static SSL_CTX *new_context(void)
 int peer_tls_load(struct options *o, struct tls_context **out, struct why *why)
 {
     struct peer_tls_options *p = &o->peer_tls;
-    const struct tls_ca_option ca_option = {"CA file (-peer-ca)", "rotate the CA to revoke a certificate"};
+    const struct tls_ca_option ca_option = {advice("CA file (-peer-ca)"), "rotate the CA to revoke a certificate"};
     const struct tls_files files = {
         .certificate = p->cert, .key = p->key, .allows_exposed_key = o->etcd.tolerates_weak_tls};
     SSL_CTX *ssl = new_context();
-    int err = tls_load_pair(ssl, &files, "key (-peer-key)", why);
+    int err = tls_load_pair(ssl, &files, advice("key (-peer-key)"), why);
 
     SSL_CTX_set_verify(ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
     SSL_CTX_set_cert_verify_callback(ssl, verify_peer, ssl);
@@ -303,9 +305,9 @@ const char *peer_tls_failure(const struct tls *t)
     case SSL_R_CERTIFICATE_VERIFY_FAILED:
         return explain_verification(SSL_get_verify_result(t->ssl));
     case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
-        return "it presented no certificate: members need -peer-cert, and clients must use the client port";
+        return advice("it presented no certificate: members need -peer-cert, and clients must use the client port");
     case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
-        return "it does not trust this server's CA: add the CA to its -peer-ca";
+        return advice("it does not trust this server's CA: add the CA to its -peer-ca");
     case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
         return "it reports that this server's certificate or CA has expired: renew it, or check for clock skew";
     case SSL_R_DECRYPTION_FAILED_OR_BAD_RECORD_MAC:
@@ -317,7 +319,7 @@ const char *peer_tls_failure(const struct tls *t)
     if (t->reason >= SSL_AD_REASON_OFFSET && t->reason <= SSL_AD_REASON_OFFSET + UINT8_MAX)
         return "it rejected this server's certificate or handshake: its log has the reason";
     if (t->error != NULL && !SSL_is_init_finished(t->ssl) && SSL_get0_peer_certificate(t->ssl) == NULL)
-        return "it did not complete a TLS 1.3 handshake: check the peer address, and start every member with "
-               "-peer-cert";
+        return advice("it did not complete a TLS 1.3 handshake: check the peer address, and start every member with "
+                      "-peer-cert");
     return NULL;
 }

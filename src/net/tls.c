@@ -10,6 +10,7 @@
 #include <sys/param.h>
 #include <sys/stat.h>
 
+#include "base/advice.h"
 #include "base/chain.h"
 #include "base/check.h"
 #include "base/err.h"
@@ -169,7 +170,8 @@ int tls_load_ca(SSL_CTX *ssl, const char *path, struct tls_ca_option option, str
  * itself, and could not be told what is wrong with it. */
 static int ask_for_certificates(SSL_CTX *ssl, const char *ca_file, struct why *why)
 {
-    const struct tls_ca_option option = {"CA file (-tls-client-ca)", "omit the revoked names from -users"};
+    const struct tls_ca_option option = {advice("CA file (-tls-client-ca)"),
+                                         advice("omit the revoked names from -users")};
 
     SSL_CTX_set_verify(ssl, SSL_VERIFY_PEER, NULL);
     SSL_CTX_set_cert_verify_callback(ssl, judge_client, NULL);
@@ -242,7 +244,7 @@ int tls_context_new(const struct tls_files *f, struct tls_context **out, struct 
     /* A CA is trusted without its root, as by curl and by Go. */
     X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(ssl), X509_V_FLAG_PARTIAL_CHAIN);
     if (f->certificate != NULL)
-        err = tls_load_pair(ssl, f, "key (-tls-key)", why);
+        err = tls_load_pair(ssl, f, advice("key (-tls-key)"), why);
     if (err == 0)
         err = load_cas(ssl, f, why);
     if (err == 0)

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "base/advice.h"
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/err.h"
@@ -30,7 +31,7 @@ void verify_error(struct verify *v, const char *format, ...)
     if (v->errors++ > VERIFY_ERRORS_MAX)
         return;
     va_start(args, format);
-    vsnprintf(line, sizeof line, format, args);
+    vsnprintf(line, sizeof line, advice(format), args);
     va_end(args);
     v->on_error(v->context, v->errors > VERIFY_ERRORS_MAX ? "there are more errors, which are not listed" : line);
 }

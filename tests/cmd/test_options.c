@@ -9,6 +9,8 @@
 #include <unistd.h>
 
 #include "../suite.h"
+#include "base/advice.h"
+#include "cmd/as_etcd/flags.h"
 #include "cmd/options/env_file.h"
 
 static struct options o;
@@ -705,6 +707,17 @@ START_TEST(a_line_that_systemd_would_lose_is_an_error)
 }
 END_TEST
 
+START_TEST(started_as_etcd_advice_names_flags_and_variables)
+{
+    advice_set_renamer(flags_rename_option);
+    why_set(&why, 0, "-host (-peer-ca), -cluster or -join, -join-timeout, -rejoin; ulimit -v --name a-name %s",
+            "-host");
+    advice_set_renamer(NULL);
+    ck_assert_str_eq(why.text, "--initial-advertise-peer-urls (--peer-trusted-ca-file), --initial-cluster, "
+                               "RAFTD_JOIN_TIMEOUT, RAFTD_REJOIN=1; ulimit -v --name a-name -host");
+}
+END_TEST
+
 TEST_MAIN("options", a_file_of_variables_is_read_as_by_systemd, a_line_that_systemd_would_lose_is_an_error,
           raftexamples_defaults_are_its_own, raftexamples_command_line_is_recognised, shaj13s_too,
           balsas_environment_counts_without_a_directory, the_defaults_are_those_of_the_manual,
@@ -720,4 +733,4 @@ TEST_MAIN("options", a_file_of_variables_is_read_as_by_systemd, a_line_that_syst
           the_environment_comes_before_the_command_line, windows_line_ends_are_no_part_of_a_variable,
           an_empty_variable_is_not_set, the_variables_of_a_service_are_no_options,
           the_directory_may_come_from_the_environment, errors_name_the_variables,
-          unknown_variables_of_the_environment_are_reported)
+          unknown_variables_of_the_environment_are_reported, started_as_etcd_advice_names_flags_and_variables)

@@ -17,6 +17,7 @@
 #include "api/exchange/refusal.h"
 #include "api/handlers.h"
 #include "auth/users.h"
+#include "base/advice.h"
 #include "base/check.h"
 #include "base/timestamp.h"
 
@@ -66,7 +67,8 @@ static json_t *conditions_of(struct exchange *x)
     service_conditions(x->api->node, all);
     for (enum condition c = 0; c < CONDITIONS; c++) {
         const struct condition_kind *kind = &condition_kinds[c];
-        const char *message = is_admin || kind->public_message == NULL ? all->messages[c].text : kind->public_message;
+        const char *message =
+            is_admin || kind->public_message == NULL ? all->messages[c].text : advice(kind->public_message);
 
         if (condition_holds(all, c))
             json_array_append_new(list, json_pack("{s:s, s:s, s:b, s:s}", "code", kind->code, "severity",

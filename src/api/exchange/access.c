@@ -7,6 +7,7 @@
 #include "auth/credentials.h"
 #include "auth/inquiry.h"
 #include "auth/limits.h"
+#include "base/advice.h"
 #include "base/clock.h"
 #include "base/text.h"
 #include "front/body.h"
@@ -96,7 +97,7 @@ static void ask_for_secret(struct exchange *x, const char *challenge)
 {
     add_challenge(x);
     http_response_line(x->request, challenge);
-    if (refuse_certificate(x, "; a joining server needs only the cluster's -secret"))
+    if (refuse_certificate(x, advice("; a joining server needs only the cluster's -secret")))
         return;
     response_send_error(x->request, 401, "unauthorized",
                         "a joining server needs the cluster's -secret, and a client needs %s" A_TOKEN,

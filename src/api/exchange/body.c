@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "api/kv/bulk.h"
+#include "base/advice.h"
 #include "base/err.h"
 #include "front/body.h"
 
@@ -13,7 +14,7 @@ static void refuse_length(struct http_request *request, struct body_limit limit)
     if (limit.option != NULL)
         response_send_error(request, 413, "too_large",
                             "the body is longer than %" PRIu64 " bytes, the limit set by %s%s", limit.bytes,
-                            limit.option, hint);
+                            advice(limit.option), hint);
     else
         response_send_error(request, 413, "too_large", "the body is longer than %" PRIu64 " bytes%s", limit.bytes,
                             hint);

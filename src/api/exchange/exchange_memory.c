@@ -5,6 +5,7 @@
 #include "api/exchange/exchange.h"
 #include "api/limits.h"
 #include "api_common/limits.h"
+#include "base/advice.h"
 #include "base/clock.h"
 #include "front/http_response.h"
 #include "front/limits.h"
@@ -23,7 +24,8 @@ static void refuse(struct http_request *request)
         &(struct error_response){
             .status = 429,
             .code = "busy",
-            .text = "raftd: too many concurrent large requests (-max-request-memory), nothing was changed: try again"});
+            .text = advice(
+                "raftd: too many concurrent large requests (-max-request-memory), nothing was changed: try again")});
 }
 
 static void go_to_worker(struct http_request *request)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/address.h"
+#include "base/advice.h"
 #include "base/check.h"
 #include "base/profile.h"
 #include "base/text.h"
@@ -342,7 +343,7 @@ static struct draft make_draft(struct exchange *x, enum operation operation)
     bytes_init(&d.text, BYTES_NO_LIMIT);
     bytes_init(&d.fields, BYTES_NO_LIMIT);
     if (text != NULL)
-        set_text(&d, text);
+        set_text(&d, advice(text));
     else
         bytes_printf(&d.text, PREFIX "%s", result->text);
     add_details(x, operation, &d);
@@ -403,8 +404,9 @@ void refuse_value_of_line(struct exchange *x, uint64_t line)
     struct draft d = {.status = 413, .code = "too_large", .text.limit = BYTES_NO_LIMIT, .fields.limit = BYTES_NO_LIMIT};
 
     bytes_printf(&d.text,
-                 "the value is longer than %" PRIu64 " bytes, the limit set by -max-value-size; the lines before it "
-                 "were written",
+                 advice("the value is longer than %" PRIu64
+                        " bytes, the limit set by -max-value-size; the lines before it "
+                        "were written"),
                  x->api->options.max_value_size);
     name_line(&d, "line ", line, "");
     send_draft(x, &d);

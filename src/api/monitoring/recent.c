@@ -7,6 +7,7 @@
 #include "api/handlers.h"
 #include "api_common/samples.h"
 #include "auth/users.h"
+#include "base/advice.h"
 #include "base/clock.h"
 #include "base/timestamp.h"
 #include "server/service/service_events.h"
@@ -23,7 +24,7 @@ static void add_condition(struct exchange *x, json_t *object, const struct servi
     if (is_cleared)
         json_object_set_new(object, "message", json_sprintf("%s no longer reports %s", e->member, kind->code));
     else if (kind->public_message != NULL && !users_may(x->api->users, &x->user, PERMISSION_ADMIN, NO_KEY))
-        json_object_set_new(object, "message", json_string(kind->public_message));
+        json_object_set_new(object, "message", json_string(advice(kind->public_message)));
 }
 
 static json_t *event_object(struct exchange *x, const struct service_event *e, uint64_t started_wall_ms)

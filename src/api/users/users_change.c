@@ -13,6 +13,7 @@
 #include "api/users/permissions_text.h"
 #include "api/users/revoke_message.h"
 #include "api/users/user_request.h"
+#include "base/advice.h"
 #include "base/clock.h"
 #include "base/text.h"
 #include "server/service/service_auth.h"
@@ -283,8 +284,8 @@ static bool may_disable_auth(struct exchange *x)
 {
     if (!users_have_file(x->api->users))
         return true;
-    refuse_conflict(
-        x, "authentication cannot be disabled while a users file is in use: first restart the members without -users");
+    refuse_conflict(x, advice("authentication cannot be disabled while a users file is in use: first restart the "
+                              "members without -users"));
     return false;
 }
 

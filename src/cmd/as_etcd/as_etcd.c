@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "api_common/limits.h"
+#include "base/advice.h"
 #include "base/check.h"
 #include "base/logger.h"
 #include "base/text.h"
@@ -102,6 +103,7 @@ static int read_raftd_variables(struct options *o, struct why *why)
 
 int as_etcd_parse(struct as_etcd *e, char *const *words, struct options *o, struct why *why)
 {
+    advice_set_renamer(flags_rename_option);
     if (flags_read_environment(&e->flags, why) != 0 || flags_read_command_line(&e->flags, words, why) != 0)
         return ERR_INVALID;
     o->help = flags_get(&e->flags, "help") != NULL;

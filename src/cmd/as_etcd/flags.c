@@ -257,6 +257,9 @@ static int refuse_unknown(struct view name, struct why *why)
 
 int flags_read_command_line(struct flags *f, char *const *words, struct why *why)
 {
+    if (*words != NULL && (strcmp(*words, "grpc-proxy") == 0 || strcmp(*words, "gateway") == 0))
+        return why_set(why, ERR_INVALID, "\"etcd %s\" is not offered: use a load balancer; see raftd-recipes(7)",
+                       *words);
     while (*words != NULL) {
         const char *word = *words++;
         struct view value = view_of_text(strcmp(word, "-h") == 0 ? "-help" : word);

@@ -32,6 +32,9 @@ struct flag {
 
 extern const struct flag flags_table[]; /* ends with a row that has no name */
 
+/* The advice_renamer (base/advice.h) of a server that is started as etcd. */
+size_t flags_rename_option(const char *text, struct bytes *out);
+
 struct flags {
     /* The value of each flag in flags_table. NULL if the flag is omitted, empty or false, or has
      * its `neutral` value. */

@@ -248,7 +248,7 @@ static int complete_options(const struct as_etcd *e, struct options *o, struct w
 
     if (options_complete(o, &cause) == 0 || !has_addresses)
         return 0;
-    return why_set(why, ERR_INVALID, "%s (raftd-etcd(7) maps etcd's flags to these options)", cause.text);
+    return why_set(why, ERR_INVALID, "%s", cause.text);
 }
 
 int as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why)

@@ -312,6 +312,18 @@ static void environment_name(const struct option *o, char *out, size_t size)
         *c = *c == '-' ? '_' : (char)toupper((unsigned char)*c);
 }
 
+bool options_append_variable(struct view name, struct bytes *out)
+{
+    const struct option *o = find(PROFILE_RAFTD, name);
+    char variable[NAME_SIZE];
+
+    if (o == NULL)
+        return false;
+    environment_name(o, variable, sizeof variable);
+    bytes_printf(out, "%s%s", variable, o->kind == KIND_FLAG ? "=1" : "");
+    return true;
+}
+
 static bool contains(struct view text, const char *part)
 {
     return memmem(text.data, text.size, part, strlen(part)) != NULL;

@@ -3,6 +3,7 @@
 #ifndef CMD_OPTIONS_OPTIONS_H
 #define CMD_OPTIONS_OPTIONS_H
 
+#include "base/bytes.h"
 #include "base/err.h"
 #include "base/options.h"
 
@@ -25,6 +26,8 @@ void options_help(const struct options *o); /* prints the help for o->profile to
 int options_from_environment(struct options *out, struct why *why);
 /* Sets the option `name`, which must exist. Error messages refer to the option as `from`. */
 int options_set(struct options *out, const char *name, const char *from, const char *value, struct why *why);
+/* Appends the environment variable of the option `name`. Returns false for an unknown name. */
+bool options_append_variable(struct view name, struct bytes *out);
 /* Sets the numeric option `name` to `value`, or to its minimum or maximum if `value` is out of
  * range. */
 void options_set_nearest(struct options *out, const char *name, uint64_t value);

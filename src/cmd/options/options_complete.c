@@ -8,6 +8,7 @@
 #include <sys/param.h>
 
 #include "base/address.h"
+#include "base/advice.h"
 #include "base/err.h"
 #include "base/options.h"
 #include "base/profile.h"
@@ -42,8 +43,7 @@ static int check_host(const struct options *o, const char *option, const struct 
         why, ERR_INVALID,
         "%s is an address that only this machine can reach, but %s names %s: set %s to the name or address by "
         "which the others reach this server",
-        host, option, target->host,
-        o->etcd.names_etcd_flags ? "--initial-advertise-peer-urls" : host_options[o->profile]);
+        host, o->etcd.names_etcd_flags ? "--initial-cluster" : option, target->host, advice(host_options[o->profile]));
 }
 
 /* Commas, blanks or both separate the addresses of a list, and a comma may end it. */
@@ -192,7 +192,7 @@ static int check_peer_tls(const struct options *o, struct why *why)
     const struct peer_tls_options *p = &o->peer_tls;
 
     if (p->cert == NULL && (p->key != NULL || p->ca != NULL))
-        return why_set(why, ERR_INVALID, "%s needs -peer-cert", p->key != NULL ? "-peer-key" : "-peer-ca");
+        return why_set(why, ERR_INVALID, "%s needs -peer-cert", advice(p->key != NULL ? "-peer-key" : "-peer-ca"));
     if (p->cert != NULL && p->ca == NULL)
         return why_set(why, ERR_INVALID, "-peer-cert needs -peer-ca, the CAs that sign the members' certificates");
     if (p->cert != NULL && o->secret != NULL)
@@ -203,7 +203,7 @@ static int check_peer_tls(const struct options *o, struct why *why)
 /* The options that say which clients are admitted. */
 static int check_admission(const struct options *o, struct why *why)
 {
-    const char *option = o->users != NULL ? "-users" : "-tls-client-ca";
+    const char *option = advice(o->users != NULL ? "-users" : "-tls-client-ca");
 
     if (o->tls_key != NULL && o->tls_cert == NULL)
         return why_set(why, ERR_INVALID, "-tls-key needs -tls-cert");
@@ -267,11 +267,11 @@ static int take_origin(struct options *o, struct view typed, struct why *why)
     if (text_copy(text, sizeof text, typed) != 0)
         return why_set(why, ERR_INVALID, "-cors lists an origin that is too long: use commas between the origins");
     fold_case(text);
-    const char *advice = advice_for_origin(text);
+    const char *remedy = advice_for_origin(text);
     const uint16_t default_port = strncmp(text, "https:", strlen("https:")) == 0 ? HTTPS_PORT : HTTP_PORT;
 
-    if (advice != NULL)
-        return why_set(why, ERR_INVALID, "-cors \"%.99s\": %s, as in https://app.example.com", text, advice);
+    if (remedy != NULL)
+        return why_set(why, ERR_INVALID, "-cors \"%.99s\": %s, as in https://app.example.com", text, remedy);
     if (address_parse_url(text, default_port, &a) != 0)
         return why_set(why, ERR_INVALID, "-cors \"%.99s\": invalid host or port: use the page's location.origin", text);
     if (inet_pton(AF_INET6, a.host, &v6) == 1)

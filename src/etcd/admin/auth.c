@@ -4,6 +4,7 @@
 
 #include "auth/limits.h"
 #include "auth/users.h"
+#include "base/advice.h"
 #include "etcd/admin/auth_write.h"
 #include "etcd/rpc/rpc_errors.h"
 #include "etcd/rpc/rpc_fail.h"
@@ -96,9 +97,9 @@ void auth_handle_disable(struct rpc *r)
     if (!rpc_may(r, PERMISSION_ADMIN, NO_KEY, NO_KEY))
         return;
     if (users_have_file(r->api->users))
-        rpc_fail(
-            r, GRPC_PRECONDITION,
-            "authentication cannot be disabled while a users file is in use: first restart all members without -users");
+        rpc_fail(r, GRPC_PRECONDITION,
+                 advice("authentication cannot be disabled while a users file is in use: first restart all members "
+                        "without -users"));
     else
         auth_write(r, (struct auth_change){.kind = AUTH_DISABLE});
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/address.h"
+#include "base/advice.h"
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/log_limit.h"
@@ -354,8 +355,9 @@ static void serve_request(struct node *n, const struct pending_connection *c, co
                     c->from.address, why.text);
         set_response(&a, 403, why.text);
     } else if (!options_authenticate_by_peer_tls(&n->options) && !is_trusted(n, q, a.header)) {
-        set_response(&a, 401,
-                     "this cluster requires a cluster secret (-secret), which the joining server does not have");
+        set_response(
+            &a, 401,
+            advice("this cluster requires a cluster secret (-secret), which the joining server does not have"));
     } else {
         a.json = route(n, q, &result);
         respond_with_result(&a, &result, q->target);

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/advice.h"
 #include "base/clock.h"
 #include "server/service/long_read.h"
 #include "server/service/service_events.h"
@@ -165,7 +166,7 @@ bool service_ready(struct node *n, char *why, unsigned size)
     else if (!bootstrap_is_complete(s))
         snprintf(why, size, "%s", bootstrap_explain(s).text);
     else if (seeds_delay_keys(s))
-        snprintf(why, size, "it is checking whether the servers in -cluster or -join belong to other clusters");
+        snprintf(why, size, advice("it is checking whether the servers in -cluster or -join belong to other clusters"));
     else if (s->integrity.quarantined)
         snprintf(why, size, "the store is quarantined: %s", integrity_public_reason(s).text);
     else if (stall_is_noticed(s))

@@ -1,5 +1,6 @@
 #include "server/state/bootstrap.h"
 
+#include "base/advice.h"
 #include "server/state/shared.h"
 
 /* An operator can lower the quorum by removing members that will not return. */
@@ -62,7 +63,6 @@ struct why bootstrap_explain(const struct shared *s)
     why_set(&why, 0,
             "the new cluster serves no keys until all %u members in %s have joined and most have caught up (joined: "
             "%u); check the logs of the others, and start them again",
-            s->self.bootstrap_size, s->self.etcd.names_etcd_flags ? "--initial-cluster" : "-cluster",
-            s->membership.latest.count);
+            s->self.bootstrap_size, advice("-cluster"), s->membership.latest.count);
     return why;
 }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <sys/param.h>
 
+#include "base/advice.h"
 #include "base/check.h"
 #include "base/text.h"
 #include "server/state/shared.h"
@@ -28,7 +29,7 @@ bool conditions_raise(struct conditions *all, enum condition c, const char *form
     va_list args;
 
     va_start(args, format);
-    vsnprintf(message->text, sizeof message->text, format, args);
+    vsnprintf(message->text, sizeof message->text, advice(format), args);
     va_end(args);
     CHECK(condition_holds(all, c));
     make_one_line(message->text);
@@ -61,9 +62,9 @@ const char *conditions_quota_remedy(const struct shared *s)
         const uint64_t *theirs = options_of(s, m);
 
         if (theirs != NULL && theirs[ABOUT_MAX_DB_SIZE] > s->self.about.options[ABOUT_MAX_DB_SIZE])
-            return "raise this member's -max-db-size, which is lower than another member's";
+            return advice("raise this member's -max-db-size, which is lower than another member's");
     }
-    return "delete keys, or raise -max-db-size";
+    return advice("delete keys, or raise -max-db-size");
 }
 
 static unsigned long long mib_of(uint64_t bytes)
@@ -88,7 +89,7 @@ static void add_follower_space(const struct shared *s, struct conditions *out)
         conditions_raise(
             out, has_none ? CONDITION_NO_SPACE : CONDITION_LITTLE_SPACE,
             "%s space is left %s of this member; %s (the cluster accepts writes while a majority has space)",
-            has_none ? "no" : "little", is_quota ? "within the -max-db-size" : "on the disk",
+            has_none ? "no" : "little", is_quota ? advice("within the -max-db-size") : "on the disk",
             is_quota ? conditions_quota_remedy(s) : "free space on that disk");
 }
 
@@ -96,7 +97,7 @@ static void add_leader_space(const struct shared *s, struct conditions *out)
 {
     const bool lacks_quorum = !raft_quorum_has_space(s->raft);
     const struct space_budget b = space_budget(s);
-    const char *place = b.is_at_limit ? "within -max-db-size" : "on the disk";
+    const char *place = b.is_at_limit ? advice("within -max-db-size") : "on the disk";
     const char *remedy = b.is_at_limit ? conditions_quota_remedy(s) : "delete keys, or free disk space";
 
     if (b.is_exhausted)
@@ -167,7 +168,7 @@ static void append_differences(struct bytes *out, const uint64_t *theirs, const 
     for (enum about_option i = 0; i < ABOUT_OPTIONS; i++) {
         if (theirs[i] == own->options[i])
             continue;
-        bytes_printf(out, "%s%s ", out->size > 0 ? ", " : "", names[i]);
+        bytes_printf(out, "%s%s ", out->size > 0 ? ", " : "", advice(names[i]));
         append_value(out, i, theirs[i]);
         bytes_append_text(out, " (this leader: ");
         append_value(out, i, own->options[i]);
@@ -235,8 +236,7 @@ static void add_displaced(const struct shared *s, struct conditions *out)
             conditions_raise(out, CONDITION_OTHER_CLUSTER,
                              "a server of another cluster responded at %s, where member %s is expected to join; "
                              "correct the address, or start that server with an empty data directory and %s",
-                             m->peer, m->name,
-                             s->self.etcd.names_etcd_flags ? "--initial-cluster-state=existing" : "-join or -cluster");
+                             m->peer, m->name, advice("-join or -cluster"));
         else
             conditions_raise(out, CONDITION_OTHER_CLUSTER,
                              "a server of another cluster responded instead of member %s; empty its DATADIR, run "

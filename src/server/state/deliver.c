@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/advice.h"
 #include "base/check.h"
 #include "base/err.h"
 #include "base/logger.h"
@@ -318,10 +319,11 @@ static void log_refusal(const struct shared *s, raft_id from, const struct refus
     else if (r->reason != REFUSAL_CLUSTER && r->reason != REFUSAL_WRONG_ID)
         log_error("peer refused us: peer=%llu reason=\"%s\"", (unsigned long long)from, r->text);
     else if (m != NULL && member_is_expected(m))
-        log_error("another server responds at the address of an added member: address=%s reason=\"%s\" to-do=\"correct "
-                  "the address, or start the server there with a new data directory and -join or "
-                  "--initial-cluster-state=existing\"",
-                  m->peer, r->text);
+        log_error(
+            advice(
+                "another server responds at the address of an added member: address=%s reason=\"%s\" to-do=\"correct "
+                "the address, or start the server there with a new data directory and -join\""),
+            m->peer, r->text);
     else if (m != NULL)
         log_error("%s answers in the place of a member, which perhaps lost its DATADIR: member=%s address=%s "
                   "reason=\"%s\" to-do=\"raftctl members replace %s %s\"",
@@ -351,10 +353,11 @@ void deliver_refusal(struct shared *s, raft_id from, const struct refusal *r, en
     /* Two processes that vote as one member could elect two leaders in one term. The second is
      * refused by all members that hear the first, and ends. */
     if (r->reason == REFUSAL_DUPLICATE && lasts >= DUPLICATE_TIMEOUT_MS) {
-        snprintf(text, sizeof text,
-                 "%.140s: this is another process with the same identity; a copy of a DATADIR must never run beside "
-                 "its original: delete the copy, and start a new member with -join",
-                 r->text);
+        snprintf(
+            text, sizeof text,
+            advice("%.140s: this is another process with the same identity; a copy of a DATADIR must never run beside "
+                   "its original: delete the copy, and start a new member with -join"),
+            r->text);
         shared_fail(s, ERR_LOCKED, text);
     }
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "base/advice.h"
 #include "base/log_field.h"
 #include "server/state/limits.h"
 #include "server/state/shared.h"
@@ -62,12 +63,13 @@ static void add_shortening(const struct shared *s, uint64_t time_ms, struct cond
 
     if (why == SHORTENED_NOT || predates_members(s))
         return;
-    bytes_printf(&text, "history retention is %s instead of the %s set by -history-time, ",
+    bytes_printf(&text, advice("history retention is %s instead of the %s set by -history-time, "),
                  span_of(time_ms - MIN(s->store.metadata.compact_time_ms, time_ms)).text, span_of(r->time_ms).text);
     if (why == SHORTENED_FOR_SIZE)
-        bytes_append_text(&text, "because the history has reached -history-size; raise -history-size, or write less");
+        bytes_append_text(&text,
+                          advice("because the history has reached -history-size; raise -history-size, or write less"));
     else
-        bytes_printf(&text, "for lack of space on %s; free disk space, or raise -max-db-size",
+        bytes_printf(&text, advice("for lack of space on %s; free disk space, or raise -max-db-size"),
                      poorest != NULL ? poorest->name : "some member");
     append_top_writer(&text, &r->top_writer);
     conditions_raise(out, why == SHORTENED_FOR_SIZE ? CONDITION_HISTORY_CUT_FOR_SIZE : CONDITION_HISTORY_CUT_FOR_SPACE,

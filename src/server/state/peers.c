@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/advice.h"
 #include "base/check.h"
 #include "base/logger.h"
 #include "base/text.h"
@@ -65,9 +66,10 @@ void peer_record_about(struct shared *s, raft_id id, const struct about *about)
     if (p != NULL && p->moved && !about->keeps_peer)
         set_address(p, p->last_hello.peer);
     if (memcmp(about->users, s->self.about.users, sizeof about->users) != 0)
-        log_warn("a member has other users: peer=%llu to-do=\"give all members the same -users, and send SIGHUP; set "
-                 "-tls-client-ca on all members or on none\"",
-                 (unsigned long long)id);
+        log_warn(
+            advice("a member has other users: peer=%llu to-do=\"give all members the same -users, and send SIGHUP; set "
+                   "-tls-client-ca on all members or on none\""),
+            (unsigned long long)id);
 }
 
 /* A hello precedes the description, so it must not undo an update in between. */

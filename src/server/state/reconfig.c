@@ -5,6 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/advice.h"
 #include "base/text.h"
 #include "server/state/rejoin.h"
 
@@ -13,7 +14,7 @@ enum service_code reconfig_refuse(struct service_result *r, enum service_code co
     va_list args;
 
     va_start(args, format);
-    vsnprintf(r->text, sizeof r->text, format, args);
+    vsnprintf(r->text, sizeof r->text, advice(format), args);
     va_end(args);
     return code;
 }
@@ -86,12 +87,12 @@ static enum service_code check_reachable(const struct shared *s, const struct me
     if (member_is_local(wanted) && !member_is_local(other->peer))
         return reconfig_refuse(r, SERVICE_CONFLICT,
                                "%s is an address that only its own machine can reach, and member %s is elsewhere (%s): "
-                               "start the server with -host and the name or address by which others reach it",
+                               "start the server with -host naming an address by which others reach it",
                                wanted, other->name, other->peer);
     if (!member_is_local(wants->peer) && member_is_local(other->peer))
         return reconfig_refuse(r, SERVICE_CONFLICT,
                                "member %s has the address %s, which a server elsewhere (%s) cannot reach: restart that "
-                               "member with -host and the name or address by which others reach it",
+                               "member with -host naming an address by which others reach it",
                                other->name, other->peer, wants->peer);
     return SERVICE_OK;
 }
@@ -378,7 +379,7 @@ static enum service_code check_move(const struct shared *s, raft_time now, struc
         return SERVICE_OK;
     return reconfig_refuse(c->r, SERVICE_CONFLICT,
                            "member %s is running and advertises its own addresses (client %s, peer %s): to move it, "
-                           "restart it with -host, -port or -peer-port (as etcd: with new URLs); this request is for a "
+                           "restart it with -host, -port or -peer-port; this request is for a "
                            "member that is down",
                            m->name, known->client, known->peer);
 }
@@ -552,7 +553,8 @@ static void describe_preview(const struct reconfig *c, struct votes v, struct se
     used += (size_t)snprintf(r->text + used, sizeof r->text - used, ", can lose %u", o->can_lose);
     if (c->request->kind == RECONFIG_VACATE)
         snprintf(r->text + used, sizeof r->text - used,
-                 "; %s rejoins when it is started with an empty DATADIR, and -cluster or -join", c->request->name);
+                 advice("; %s rejoins when it is started with an empty DATADIR, and -join or -cluster"),
+                 c->request->name);
     if (c->request->kind != RECONFIG_ADD || !r->created || c->request->role == SERVICE_ROLE_LEARNER)
         return;
     if (c->request->replaces[0] != '\0')

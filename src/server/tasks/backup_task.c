@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/advice.h"
 #include "base/clock.h"
 #include "base/logger.h"
 #include "base/options.h"
@@ -302,10 +303,10 @@ static void wake_command(struct backup_schedule *b, raft_time now, const struct 
 static const char *remedy_for(int err)
 {
     if (err == ERR_NO_SPACE)
-        return "free space there, or move -backup-dir to a larger, separate disk";
+        return advice("free space there, or move -backup-dir to a larger, separate disk");
     if (err == ERR_CORRUPT)
         return "see raftd-recovery(7), DATA CORRUPTION";
-    return "check -backup-dir and its disk";
+    return advice("check -backup-dir and its disk");
 }
 
 static void note_failure(struct shared *s, raft_time now, const struct backup_task_job *j)

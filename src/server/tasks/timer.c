@@ -69,9 +69,9 @@ static void log_silence(struct shared *s, raft_time now)
     }
     s->leader.silence_logged = s->leader.heard_at;
     if (used > 0)
-        log_warn("no other member answers: tried=\"%s\" to-do=\"if they have moved, start this member again with -join "
+        log_warn("no other member answers: tried=\"%s\" to-do=\"if they have moved, start this member again with %s "
                  "and the new address of one of them\"",
-                 tried);
+                 tried, s->self.etcd.names_etcd_flags ? "--initial-cluster" : "-join");
 }
 
 static void timer_take(struct shared *s, raft_time now, void *job)

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/advice.h"
 #include "base/check.h"
 #include "base/err.h"
 #include "base/options.h"
@@ -55,7 +56,7 @@ enum auth_mode auth_mode_of_name(struct view name)
 const char *auth_mode_option(enum auth_mode mode)
 {
     CHECK(auth_mode_needs_credentials(mode));
-    return mode == AUTH_MODE_USERS ? "-users" : "-tls-client-ca";
+    return mode == AUTH_MODE_USERS ? advice("-users") : advice("-tls-client-ca");
 }
 
 /* Certificates alone do not replace users: each certificate would have all permissions. */

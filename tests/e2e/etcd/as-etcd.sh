@@ -42,6 +42,9 @@ matches "--version names both programs" $'^etcd Version: 3\\.5\\.[0-9]+\n.*raftd
 matches "raftd etcd -h lists the flags" '--cert-file +-tls-cert.*--snapshot-count' "$("$raftd" etcd -h)"
 matches "--client-cert-file is listed as supported" '--client-cert-file.*have no effect' "$("$raftd" etcd -h)"
 ETCD_PROXY=on refuses 'load balancer'
+for command in grpc-proxy gateway; do
+    matches "etcd $command is refused" "$command. is not offered" "$("$raftd" etcd $command start 2>&1)"
+done
 refuses 'did you mean --data-dir' --datadir x
 refuses 'requires a value' --name
 refuses 'unexpected argument "false"' --client-cert-auth false

@@ -259,8 +259,9 @@ def a_users_file_keeps_etcd_closed():
     with variable("RAFTD_USERS", HOME / "users"), raftd():
         etcdctl("--user=ops:token", "snapshot", "save", SNAPSHOT)
     restore_with_etcd()
-    assert "-users" in shell(f"timeout {TIMEOUT} raftd etcd --name one --data-dir {DATA} --listen-client-urls {URL} "
-                             f"--advertise-client-urls {URL} --listen-peer-urls {PEER_URL}", check=False)
+    assert "RAFTD_USERS" in shell(
+        f"timeout {TIMEOUT} raftd etcd --name one --data-dir {DATA} --listen-client-urls {URL} "
+        f"--advertise-client-urls {URL} --listen-peer-urls {PEER_URL}", check=False)
     restore_with_etcd()
     with etcd() as client:
         failure(client.range, key=b"a")
