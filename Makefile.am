@@ -82,6 +82,7 @@ EXTRA_DIST += \
 	.clang-tidy \
 	.shellcheckrc \
 	scripts/alerts/test.yml \
+	scripts/arm64.sh \
 	scripts/bench/etcd-clusters.sh \
 	scripts/bench/etcd-tables.awk \
 	scripts/bench/etcd.sh \

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # Compares tests/RUNS with the tree: each test has one line there, each line names a test, and every
-# test runs in "plain" or in "soak". Run by make check.
+# test runs in "plain", "soak" or "arm64". Run by make check.
 set -eu
 cd "${top_srcdir:-$(dirname "$0")/../..}"
 
-runs="quick plain asan tsan memcheck helgrind soak"
+runs="quick plain asan tsan arm64 memcheck helgrind soak"
 
 # tests_in_tree: programs without their ".c", and scripts. Two checks belong to lint instead.
 tests_in_tree() {
@@ -32,7 +32,7 @@ while read -r test its_runs; do
     for run in ${its_runs%long}; do
         [[ " $runs " == *" $run "* ]] || wrong "$test: there is no run $run (only: $runs)"
     done
-    [[ $its_runs =~ plain|soak ]] || wrong "$test is neither in plain nor in soak"
+    [[ $its_runs =~ plain|soak|arm64 ]] || wrong "$test is not in plain, soak or arm64"
     [[ $test != *.sh || ! -e $test || -x $test ]] || wrong "$test is not executable"
 done < <(grep -vE '^(#|$)' tests/RUNS | sed -E 's/\((plain|asan)\)/\1/g')
 

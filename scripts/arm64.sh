@@ -1,0 +1,33 @@
+# arm64.sh -- cross-builds raftd for the part "arm64" of scripts/test. Source it after lib.sh.
+# shellcheck shell=bash
+# shellcheck disable=SC2154 # variables of lib.sh
+
+arm64_tree=$build-arm64
+arm64_root=$arm64_tree/root
+
+# unpack_arm64_libraries: uses package lists of its own, so that the machine needs no multiarch.
+unpack_arm64_libraries() {
+    local state=$arm64_tree/apt package libraries
+    local apt=(apt-get -o APT::Architecture=arm64 -o APT::Architectures=arm64 -o "Dir::State=$state"
+        -o Dir::State::status=/dev/null -o "Dir::Cache=$state" -o Debug::NoLocking=true)
+    mapfile -t libraries < <(grep -oE 'lib[^ ]+|check' <<<"$packages_to_build")
+    rm -rf "$state" "$arm64_root.new"
+    mkdir -p "$state"/{lists,archives}/partial
+    quietly "apt-get update for arm64" "${apt[@]}" update
+    quietly "the download for arm64" "${apt[@]}" install --yes --download-only --no-install-recommends "${libraries[@]}"
+    for package in "$state"/archives/*.deb; do
+        dpkg-deb -x "$package" "$arm64_root.new"
+    done
+    [ -e "$arm64_root.new/lib" ] || ln -s usr/lib "$arm64_root.new/lib"
+    find "$arm64_root.new" -name '*.so' -lname '/*' -printf "$arm64_root%l\0%p\0" | xargs -0rn 2 ln -sf
+    mv "$arm64_root.new" "$arm64_root"
+    rm -r "$state"
+}
+
+build_for_arm64() {
+    local lib=lib/aarch64-linux-gnu
+    [ -d "$arm64_root" ] || unpack_arm64_libraries
+    PKG_CONFIG_SYSROOT_DIR=$arm64_root build_tree "$arm64_tree" --enable-werror --host=aarch64-linux-gnu \
+        CC="aarch64-linux-gnu-gcc --sysroot=$arm64_root" PKG_CONFIG_LIBDIR="$arm64_root/usr/$lib/pkgconfig" \
+        LDFLAGS="-Wl,-rpath-link,$arm64_root/$lib:$arm64_root/usr/$lib"
+}
