@@ -24,7 +24,7 @@ static const struct {
     [ERR_IN_TRANSIT - ERR_IO] = {"connection fault: data was altered in transit", {0}},
     [ERR_UNREACHABLE -
         ERR_IO] = {"unreachable", {ECONNREFUSED, EHOSTUNREACH, EHOSTDOWN, ENETUNREACH, ENETDOWN, EADDRNOTAVAIL}},
-    [ERR_RESOLVE - ERR_IO] = {"host name not found", {0}},
+    [ERR_RESOLVE - ERR_IO] = {"host name not found, or DNS is slow", {0}},
     [ERR_IN_USE - ERR_IO] = {"address in use", {EADDRINUSE}},
     /* EAGAIN has another meaning for locks and sockets; their callers check errno. */
     [ERR_NO_RESOURCES - ERR_IO] = {"out of system resources", {EAGAIN, EMFILE, ENFILE, ENOMEM, ENOBUFS}},

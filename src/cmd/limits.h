@@ -104,8 +104,9 @@ _Static_assert(STOP_DRAIN_MS + STOP_LAST_RESPONSES_MS < STOP_MS, "time is left t
 #define FILES_POLL_MS 250
 /* Interval at which the other members' host names are checked, and failed look-ups are retried. */
 #define PEER_NAMES_POLL_MS 1000
-/* A host name whose look-ups have not succeeded for this long is reported as a condition. */
-#define PEER_NAMES_OVERDUE_MS 3000
+/* A host name whose look-ups have not succeeded for this long is reported as a condition. It
+ * exceeds the 5 s that one lost packet costs. */
+#define PEER_NAMES_OVERDUE_MS 6000
 /* Minimum time for which changed files must stay unchanged before they are reloaded. This avoids
  * reading a half-written file, or a new certificate with its old key. */
 #define FILE_WATCH_SETTLE_MS 1000

@@ -41,6 +41,8 @@
 #define RESOLVER_REFRESH_MS 5000
 /* Duration of the effect of resolver_keep. It outlasts a pause of the process. */
 #define RESOLVER_KEEP_MS 600000
+/* Time after its last look-up for which any other name keeps its addresses. */
+#define RESOLVER_UNUSED_MS 60000
 /* Interval at which a thread that waits for a look-up checks whether it has been interrupted. */
 #define RESOLVER_INTERRUPT_MS 50
 /* Stack size of a look-up. It is generous, because getaddrinfo loads the system's NSS modules. */

@@ -147,6 +147,14 @@ static void send_expectation(struct link *l, struct socket_wait w)
     (void)send_greeting(l, FRAME_EXPECTATION, &out, w);
 }
 
+/* The last address of a name that no longer resolves may now belong to an unrelated server. */
+static bool is_address_current(const char *host)
+{
+    const struct resolver_status status = resolver_status(host);
+
+    return status.error == NULL && status.unresolved_ms < RESOLVER_REFRESH_MS;
+}
+
 int link_open(struct link *l, const struct address *to, const struct hello *hello, int timeout_ms,
               struct refusal *refusal)
 {
@@ -163,8 +171,7 @@ int link_open(struct link *l, const struct address *to, const struct hello *hell
         err = peer_tls_is_enabled() ? greet_over_tls(l, to->host, hello, w, refusal) : greet(l, hello, w, refusal);
     if (err == ERR_REFUSED && refusal->reason == REFUSAL_SECRET)
         l->keys_refused++;
-    /* The last address of a name that no longer resolves may have been assigned to a stranger. */
-    if (err == ERR_REFUSED && refusal->reason == REFUSAL_CLUSTER && resolver_status(to->host).error == NULL)
+    if (err == ERR_REFUSED && refusal->reason == REFUSAL_CLUSTER && is_address_current(to->host))
         send_expectation(l, w);
     return link_close_on_error(l, err);
 }

@@ -138,6 +138,8 @@ static void start_look_up(struct name *n, uint64_t now)
 
     if (n->is_pending)
         return;
+    if (now >= n->kept_until_ms && now >= n->started_ms + RESOLVER_UNUSED_MS)
+        n->addresses.count = 0;
     n->started_ms = now;
     if (n->unresolved_since_ms == 0)
         n->unresolved_since_ms = now;

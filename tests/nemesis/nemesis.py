@@ -75,7 +75,7 @@ import historians  # noqa: E402
 import jepsen  # noqa: E402
 from links import Links  # noqa: E402
 import logins  # noqa: E402
-from members import Cluster, PowerDisk  # noqa: E402
+from members import CLIENT_PORT, Cluster, PowerDisk  # noqa: E402
 import names  # noqa: E402
 import namespaces  # noqa: E402
 from operators import Operator  # noqa: E402
@@ -371,13 +371,18 @@ class Run:
 
         world.renumbered = set(inside)
         self.apply(world)
-        reported = time.monotonic() + 10  # by then, a member has refreshed all names, or warns
+        reported = time.monotonic() + 13  # by then, a member has refreshed all names, or warns
         self.until("changed addresses are not followed", lambda: writer.change("dns", "set"), world)
         self.until("look-ups still fail", lambda: time.monotonic() > reported and not warnings(), world)
         world.dns, world.down = names.SILENT, {self.cluster.leader(): signal.SIGKILL}
         self.apply(world)
         self.until("no write succeeds without DNS", lambda: writer.change("dns", "set"), world)
         self.until("silent DNS is no condition", warnings, world)
+        world.dns = names.UNKNOWN
+        self.apply(world)
+        status = [self.cluster.raftd[:-1] + "ctl", "-servers", ",".join(f"{m.real}:{CLIENT_PORT}" for m in inside)]
+        self.until("raftctl status omits the condition", lambda: self.has_secret or b"check DNS" in subprocess.run(
+            [*status, "status"], capture_output=True, check=False).stdout, world)
         self.until("not all members are ready with DNS", lambda: all(m.ready() for m in inside))
 
     def stop(self, clients):

@@ -130,6 +130,19 @@ static bool is_surveyed(const json_t *members, const char *address)
     return false;
 }
 
+/* If DNS fails here too, a member that reports it responds only at its address in -servers. */
+static void keep_dns_report(const json_t *members, json_t *status)
+{
+    json_auto_t *server = json_pack("{s:O?}", "status", status);
+
+    for (size_t i = 0; i < json_array_size(members) && status_has_condition(server, "dns_fails"); i++) {
+        json_t *member = json_array_get(members, i);
+
+        if (field_number(member, "id") == field_number(status, "id") && json_object_del(member, "error") == 0)
+            json_object_set(member, "status", status);
+    }
+}
+
 /* No member lists a server that has not joined, so only the server itself can report its
  * conditions. The caller owns the result. */
 static json_t *find_joining(struct client *client, const json_t *members)
@@ -143,6 +156,7 @@ static json_t *find_joining(struct client *client, const json_t *members)
         if (is_surveyed(members, address))
             continue;
         json_auto_t *status = ask_member(client, server, "/status", client_probe_ms(client));
+        keep_dns_report(members, status);
         if (strcmp(field_text(status, "role"), "joining") != 0)
             continue;
         json_object_set(server, "status", status);
