@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/advice.h"
 #include "base/clock.h"
 #include "base/logger.h"
 #include "base/thread.h"
@@ -17,8 +18,8 @@ static void *await_end(void *guard)
     if (TEMP_FAILURE_RETRY(sem_clockwait(&g->ended, CLOCK_MONOTONIC, &until)) == 0)
         return NULL;
     log_error("the stop is given up after %d s, and no acknowledged write is lost: check whether the disk of DATADIR "
-              "or of the backups hangs",
-              STOP_GIVE_UP_MS / 1000);
+              "or of %s hangs",
+              STOP_GIVE_UP_MS / 1000, advice("-backup-dir"));
     logger_stop();
     _exit(EXIT_FAILURE);
 }
