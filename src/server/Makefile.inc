@@ -58,6 +58,8 @@ libserver_a_SOURCES = \
 	src/server/service/service_undo.c \
 	src/server/start.c \
 	src/server/start.h \
+	src/server/state/availability.c \
+	src/server/state/availability.h \
 	src/server/state/backup_schedule.c \
 	src/server/state/backup_schedule.h \
 	src/server/state/bootstrap.c \

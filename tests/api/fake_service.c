@@ -1057,9 +1057,18 @@ struct service_events *service_events(struct node *n)
     return xcalloc(1, sizeof(struct service_events));
 }
 
-bool service_ready(struct node *n, char *why, unsigned size)
+bool service_is_leader(struct node *n, struct why *why)
+{
+    struct service_stamp stamp;
+
+    service_stamp(n, &stamp);
+    why_set(why, 0, "this member is not the leader");
+    return strcmp(stamp.leader, stamp.node) == 0;
+}
+
+bool service_ready(struct node *n, struct why *why)
 {
     if (n->fake.not_ready)
-        snprintf(why, size, "no leader is known");
+        why_set(why, 0, "no leader is known");
     return !n->fake.not_ready;
 }

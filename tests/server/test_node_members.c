@@ -165,15 +165,15 @@ END_TEST
 START_TEST(a_server_that_joined_is_ready_once_it_has_its_vote)
 {
     uint64_t until = clock_now_ms() + TIMEOUT_MS;
-    char why[300] = "";
+    struct why why = {""};
 
     begin_test();
     bootstrap(new_server(0));
     set_until_accepted(&servers[0], "k", "v");
     join(&servers[0], new_server(1));
-    while (!service_ready(servers[1].node, why, sizeof why) && clock_now_ms() < until)
+    while (!service_ready(servers[1].node, &why) && clock_now_ms() < until)
         sleep_ms(1);
-    ck_assert_msg(clock_now_ms() < until, "%s", why);
+    ck_assert_msg(clock_now_ms() < until, "%s", why.text);
     ck_assert_uint_eq(voters_of(&servers[1]), 2);
     for (unsigned i = 0; i < 2; i++)
         close_server(&servers[i]);

@@ -117,7 +117,27 @@ START_TEST(a_restored_member_can_be_joined_when_the_calls_end)
 }
 END_TEST
 
-TEST_MAIN("split brain", an_added_address_stops_a_restored_member_only_at_an_early_start,
+START_TEST(a_leader_that_has_yielded_attracts_no_writes)
+{
+    for (int is_restored = 0; is_restored < 2; is_restored++) {
+        const enum service_code code = is_restored ? SERVICE_RESTORED_APART : SERVICE_FENCED;
+
+        open_cluster_of(1);
+        m.s.self.is_restored = is_restored;
+        make_leader(&m);
+        run_all(&m);
+        ck_assert_int_eq(availability_for(&m.s, USE_LEADER), SERVICE_OK);
+        split_brain_record_call(&m.s, m.now, &call);
+        for (enum service_use use = USE_WRITE; use <= USE_CONNECTION; use++)
+            ck_assert_int_eq(availability_explain(&m.s, use, m.now, NULL),
+                             use <= USE_LOCAL_READ ? code : SERVICE_NOT_READY);
+        expect_after_call(code);
+    }
+}
+END_TEST
+
+TEST_MAIN("split brain", a_leader_that_has_yielded_attracts_no_writes,
+          an_added_address_stops_a_restored_member_only_at_an_early_start,
           a_cluster_is_established_by_age_members_or_a_move, a_late_call_must_expect_a_predecessor,
           a_call_without_an_expectation_counts_only_at_the_first_start,
           an_imported_cluster_yields_to_raftd_but_not_to_etcd, a_restored_member_can_be_joined_when_the_calls_end)

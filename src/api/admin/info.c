@@ -83,8 +83,9 @@ void api_info_status(struct exchange *x)
 {
     struct service_status s;
     struct service_stamp stamp;
-    char why[sizeof(struct why)] = "", hash[17];
-    bool ready = service_ready(x->api->node, why, sizeof why);
+    struct why why = {""};
+    char hash[17];
+    bool ready = service_ready(x->api->node, &why);
     json_t *object = json_object();
 
     service_status(x->api->node, &s);
@@ -119,7 +120,7 @@ void api_info_status(struct exchange *x)
     json_object_set_new(object, "conditions", conditions_of(x));
     json_object_set_new(object, "ready", json_boolean(ready));
     if (!ready)
-        json_object_set_new(object, "reason", json_string(why));
+        json_object_set_new(object, "reason", json_string(why.text));
     response_send_json(x->request, 200, object, &stamp);
 }
 
@@ -146,22 +147,21 @@ void api_info_livez(struct exchange *x)
 
 void api_info_readyz(struct exchange *x)
 {
-    char why[sizeof(struct why)] = "";
+    struct why why;
 
-    if (service_ready(x->api->node, why, sizeof why))
+    if (service_ready(x->api->node, &why))
         send_line(x, "ready\n");
     else
-        response_send_error(x->request, 503, "not_ready", "not ready: %s", why);
+        response_send_error(x->request, 503, "not_ready", "not ready: %s", why.text);
 }
 
 /* Load balancers use it to send writes to the leader only. */
 void api_info_leader(struct exchange *x)
 {
-    struct service_stamp stamp;
+    struct why why;
 
-    service_stamp(x->api->node, &stamp);
-    if (stamp_is_leader(&stamp))
+    if (service_is_leader(x->api->node, &why))
         send_line(x, "this member leads\n");
     else
-        response_send_error(x->request, 503, "not_leader", "this member is not the leader");
+        response_send_error(x->request, 503, "not_leader", "%s", why.text);
 }

@@ -23,18 +23,17 @@
 #include "server/service/limits.h"
 #include "wire/dump.h"
 
-#define NOT_READY_TEXT_SIZE 300
-#define NEVER_COMPACTED     (-1) /* as etcd's compact_revision */
+#define NEVER_COMPACTED (-1) /* as etcd's compact_revision */
 
 /* ---- Status ---- */
 
 static void respond_with_status(struct rpc *r)
 {
-    char why_not_ready[NOT_READY_TEXT_SIZE] = "";
+    struct why not_ready = {""};
     struct service_status s;
 
     service_status(r->api->node, &s);
-    (void)service_ready(r->api->node, why_not_ready, sizeof why_not_ready);
+    (void)service_ready(r->api->node, &not_ready);
     const uint64_t in_use = s.store_used + s.history_bytes + s.store_queued;
     rpc_respond(r, &(struct etcd_status_response){.version = view_of_text(ETCD_VERSION),
                                                   .dbSize = (int64_t)s.store_file,
@@ -42,7 +41,7 @@ static void respond_with_status(struct rpc *r)
                                                   .raftIndex = (int64_t)s.commit,
                                                   .raftTerm = (int64_t)s.term,
                                                   .raftAppliedIndex = (int64_t)s.applied,
-                                                  .errors = view_of_text(why_not_ready),
+                                                  .errors = view_of_text(not_ready.text),
                                                   .dbSizeInUse = (int64_t)in_use,
                                                   .isLearner = strcmp(s.role, "learner") == 0});
 }

@@ -47,20 +47,10 @@ void service_stamp(struct node *n, struct service_stamp *out)
     node_unlock(n, &s);
 }
 
-bool service_has_applied_join(const struct shared *s)
-{
-    return s->lifecycle.phase != PHASE_JOINING && raft_applied_index(s->raft) >= s->self.joined;
-}
-
-bool service_has_applied_own_term(const struct shared *s)
-{
-    return s->leader.applied_term == raft_current_term(s->raft);
-}
-
 static bool is_new_leader(struct node *n)
 {
     struct shared *s = node_lock(n);
-    const bool is_new = raft_is_leader(s->raft) && !service_has_applied_own_term(s) && !integrity_needs_salvage(s);
+    const bool is_new = raft_is_leader(s->raft) && !availability_has_applied_own_term(s) && !integrity_needs_salvage(s);
 
     node_unlock_unchanged(n, &s);
     return is_new;
@@ -77,25 +67,41 @@ bool service_permissions_are_outdated(const struct shared *s, uint64_t version)
     return version < s->leader.inherited_users;
 }
 
-enum service_code service_leads(const struct shared *s)
+enum service_code service_may_propose(const struct shared *s, enum service_use use)
 {
-    if (s->lifecycle.phase == PHASE_DRAINING || s->lifecycle.phase == PHASE_INVITED || shared_is_ending(s))
-        return SERVICE_STOPPING;
-    if (s->lifecycle.phase == PHASE_JOINING)
-        return SERVICE_NO_LEADER;
-    if (integrity_needs_salvage(s))
-        return SERVICE_QUARANTINED;
-    if (!raft_is_leader(s->raft))
-        return raft_leader(s->raft) != 0 ? SERVICE_NOT_LEADER : SERVICE_NO_LEADER;
-    if (integrity_is_quarantined(s))
-        return SERVICE_NO_LEADER; /* the timer hands over soon */
-    if (revision_bump_is_pending(s))
-        return SERVICE_NO_LEADER; /* for a moment */
-    if (raft_is_transferring(s->raft))
-        return SERVICE_NO_LEADER;
-    if (!service_has_applied_own_term(s)) /* its log may have a revocation that its store lacks */
-        return s->space.retry_apply_at != 0 ? SERVICE_NO_SPACE : SERVICE_NO_LEADER;
-    return service_permissions_are_outdated(s, service_vouched_version()) ? SERVICE_LOST : SERVICE_OK;
+    if (service_permissions_are_outdated(s, service_vouched_version()) &&
+        availability_for(s, USE_PROPOSAL) == SERVICE_OK)
+        return SERVICE_LOST;
+    return availability_for(s, use);
+}
+
+static bool is_available(struct node *n, enum service_use use, struct why *why)
+{
+    struct shared *s = node_lock(n);
+    const enum service_code code = availability_explain(s, use, clock_now_ms(), why);
+
+    node_unlock(n, &s);
+    return code == SERVICE_OK;
+}
+
+bool service_ready(struct node *n, struct why *why)
+{
+    return is_available(n, USE_READYZ, why);
+}
+
+bool service_is_leader(struct node *n, struct why *why)
+{
+    return is_available(n, USE_LEADER, why);
+}
+
+bool service_follows(struct node *n)
+{
+    return is_available(n, USE_WATCH, NULL);
+}
+
+bool service_is_outside_cluster(struct node *n)
+{
+    return !is_available(n, USE_CONNECTION, NULL);
 }
 
 bool service_needs_salvage(struct node *n, struct why *why)
@@ -107,29 +113,6 @@ bool service_needs_salvage(struct node *n, struct why *why)
         why_set(why, 0, "the store is quarantined (%s); %s", integrity_public_reason(s).text, integrity_advice(s));
     node_unlock_unchanged(n, &s);
     return is_needed;
-}
-
-/* A scan reads the published store, and a failed commit falls back to it. */
-bool service_serves_keys(const struct shared *s)
-{
-    if (integrity_is_quarantined(s))
-        return false;
-    return s->store.published_format >= FORMAT_WINDOW_MIN && service_has_applied_join(s);
-}
-
-enum service_code service_may_begin(const struct shared *s)
-{
-    enum service_code code = service_leads(s);
-
-    if (code == SERVICE_OK)
-        code = split_brain_check_keys(s);
-    if (code != SERVICE_OK)
-        return code;
-    if (s->lifecycle.is_transferring || seeds_delay_keys(s) || !bootstrap_is_complete(s))
-        return SERVICE_NO_LEADER;
-    if (!service_serves_keys(s))
-        return SERVICE_NO_LEADER; /* a leader upgrades the format at once */
-    return SERVICE_OK;
 }
 
 enum service_code service_request_code(const struct request *q)
@@ -179,7 +162,7 @@ struct shared *service_lock_with_space(struct node *n)
 enum service_code service_propose(struct node *n, struct entry *e, struct request *q, struct service_stamp *stamp)
 {
     struct shared *s = service_lock_with_space(n);
-    enum service_code code = service_leads(s);
+    enum service_code code = service_may_propose(s, USE_PROPOSAL);
     raft_index index = 0;
 
     if (code == SERVICE_OK && !space_allows(s, e->cost))

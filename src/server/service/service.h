@@ -316,14 +316,11 @@ struct feed_source service_feed(struct node *n);
  * until the store has published the entry e->needed. Returns false if the batch was not filled; a
  * later attempt may succeed. */
 bool service_read_catch_up(struct node *n, const atomic_bool *is_cancelled, struct catch_up_batch *e);
-/* Returns whether this member can apply new changes, which requires all of the following: it knows
- * a leader, none of its threads is stalled, it has not stopped serving in favour of another cluster
- * (state/split_brain.h), and its store is neither quarantined (found to be wrong) nor full. */
+/* These return three columns of state/availability.c: whether this member can apply new changes,
+ * whether clients should switch to another server, and whether load balancers may send writes. */
 bool service_follows(struct node *n);
-/* Returns whether clients should switch to another server, if they know one. That is the case if
- * this server has not joined a cluster yet. It is also the case if this server has stopped serving
- * in favour of another cluster, and that cluster can serve clients. */
 bool service_is_outside_cluster(struct node *n);
+bool service_is_leader(struct node *n, struct why *why);
 /* Returns whether this member's store is quarantined and the member is the only voter. No other
  * member can then replace the store, so only an operator can end the quarantine. In that case the
  * function sets *why to the cause and the remedy. Call it after SERVICE_QUARANTINED. */
@@ -693,6 +690,6 @@ struct service_load service_load(struct node *n);
 void service_record_iteration(struct node *n);
 /* Returns whether a load balancer should send clients to this member: there is a leader, and the
  * member keeps up with it. If not, it writes the reason to `why`. */
-bool service_ready(struct node *n, char *why, unsigned size);
+bool service_ready(struct node *n, struct why *why);
 
 #endif

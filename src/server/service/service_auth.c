@@ -30,7 +30,7 @@ void service_auth_follow(struct node *n, auth_follower *follow, void *context)
 bool service_auth_is_known(struct node *n)
 {
     struct shared *s = node_lock(n);
-    const bool has_joined = service_has_applied_join(s);
+    const bool has_joined = availability_has_applied_join(s);
 
     node_unlock_unchanged(n, &s);
     return has_joined && service_auth_status(n).is_known;
@@ -40,7 +40,7 @@ bool service_auth_may_lag(struct node *n)
 {
     struct shared *s = node_lock(n);
     const bool can_ask = raft_leader(s->raft) != 0 && !integrity_is_quarantined(s);
-    const bool may_lag = can_ask && !(raft_is_leader(s->raft) && service_has_applied_own_term(s));
+    const bool may_lag = can_ask && !(raft_is_leader(s->raft) && availability_has_applied_own_term(s));
 
     node_unlock_unchanged(n, &s);
     return may_lag;

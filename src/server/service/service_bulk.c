@@ -62,7 +62,7 @@ void service_bulk_open(struct node *n, struct origin origin, unsigned deadline_m
     do {
         struct shared *s = node_lock(n);
 
-        r->code = service_may_begin(s);
+        r->code = service_may_propose(s, USE_WRITE);
         if (r->code == SERVICE_OK)
             s->lifecycle.bulks++;
         service_fill_stamp(s, &r->stamp);

@@ -300,7 +300,7 @@ static enum service_code may_change_users(const struct shared *s, struct service
 /* Another try would not help a call whose permissions are outdated. */
 static enum service_code may_begin(const struct shared *s, struct service_call *c)
 {
-    const enum service_code code = service_may_begin(s);
+    const enum service_code code = service_may_propose(s, USE_WRITE);
 
     if (code != SERVICE_OK && code != SERVICE_LOST)
         return code;
@@ -336,14 +336,17 @@ static enum service_code begin_write(struct shared *s, struct service_call *c)
 /* A stale or serializable read. */
 static enum service_code begin_local_read(struct shared *s, struct service_call *c)
 {
-    if (!service_serves_keys(s)) {
+    const enum service_code code = availability_for(s, USE_LOCAL_READ);
+
+    if (code == SERVICE_NOT_READY) {
         /* It waits only for a format upgrade that is at hand. A new cluster's first member leads,
          * and opens its port, before it has applied anything. */
         c->may_pause = raft_is_leader(s->raft) || s->format_upgrade.format > s->store.published_format;
-        if (raft_leader(s->raft) != 0 && !service_has_applied_join(s)) /* so does a new member */
+        if (raft_leader(s->raft) != 0 && !availability_has_applied_join(s)) /* so does a new member */
             c->may_pause = true;
-        return SERVICE_NOT_READY;
     }
+    if (code != SERVICE_OK)
+        return code;
     if (c->consistency == SERVICE_STALE) {
         request_end(s, &c->request, REQUEST_DONE);
         return SERVICE_OK;
@@ -355,16 +358,12 @@ static enum service_code begin_local_read(struct shared *s, struct service_call 
 
 static enum service_code begin_linearizable_read(struct shared *s, struct service_call *c)
 {
-    if (seeds_delay_keys(s) || !bootstrap_is_complete(s))
-        return SERVICE_NO_QUORUM;
-    if (s->lifecycle.phase == PHASE_DRAINING || s->lifecycle.phase == PHASE_INVITED || s->lifecycle.failure != 0)
-        return SERVICE_STOPPING;
-    if (!service_serves_keys(s))
-        return raft_leader(s->raft) != 0 ? SERVICE_NOT_READY : SERVICE_NO_QUORUM;
+    const enum service_code code = availability_for(s, USE_READ);
+
+    if (code != SERVICE_OK)
+        return code;
     if (c->wait_until != 0) /* before the read, so that no change falls between the two */
         request_wait(s, &c->request, key_of(c));
-    if (s->lifecycle.phase != PHASE_SERVING)
-        return SERVICE_NO_QUORUM;
     return request_begin_read(s, &c->request) ? SERVICE_OK : SERVICE_NO_QUORUM;
 }
 
@@ -377,10 +376,6 @@ static enum service_code begin_read(struct shared *s, struct service_call *c)
         countdowns_renewal_begins(s, &c->renewal);
     if (c->kind == CALL_RENEW && may_begin(s, c) != SERVICE_OK) /* only a leader renews */
         return may_begin(s, c);
-    if (integrity_is_quarantined(s))
-        return SERVICE_QUARANTINED;
-    if (split_brain_check_keys(s) != SERVICE_OK)
-        return split_brain_check_keys(s);
     if (c->consistency == SERVICE_LINEARIZABLE)
         return begin_linearizable_read(s, c);
     return begin_local_read(s, c);
@@ -549,7 +544,7 @@ static void explain_closed_gate(struct node *n, struct service_result *r)
 {
     struct why why = {"its store has only just caught up: try again"};
 
-    (void)service_ready(n, why.text, sizeof why.text);
+    (void)service_ready(n, &why);
     snprintf(r->text, sizeof r->text, "this member is not ready: %s", why.text);
 }
 
@@ -706,7 +701,7 @@ static void begin_renewal_entry(struct node *n, struct service_call *c)
     struct shared *s = service_lock_with_space(n);
 
     e->cost = cost_sum(e->cost, cost_of_renewal(c));
-    c->code = countdowns_may_log_renewal(s, c->request.term) ? service_may_begin(s) : SERVICE_NO_QUORUM;
+    c->code = countdowns_may_log_renewal(s, c->request.term) ? service_may_propose(s, USE_WRITE) : SERVICE_NO_QUORUM;
     if (c->code == SERVICE_OK && !space_allows(s, e->cost))
         c->code = SERVICE_NO_SPACE;
     time_from_now(c, TIME_QUEUE);

@@ -63,7 +63,7 @@ static bool has_all_countdowns(const struct shared *s)
 {
     if (!raft_is_leader(s->raft))
         return false;
-    if (!service_serves_keys(s))
+    if (availability_for(s, USE_LOCAL_READ) != SERVICE_OK)
         return false;
     return s->countdowns.term == raft_current_term(s->raft) && s->countdowns.search_at == 0;
 }

@@ -68,7 +68,7 @@ void service_transfer(struct node *n, const char *name_or_id, unsigned deadline_
 
     service_await_own_term(n, until);
     s = node_lock(n);
-    *r = (struct service_result){.code = service_leads(s)};
+    *r = (struct service_result){.code = service_may_propose(s, USE_PROPOSAL)};
     if (r->code == SERVICE_OK)
         r->code = transfer(n, s, name_or_id, TIMELINE_REQUESTED, until, r);
     service_fill_stamp(s, &r->stamp);
@@ -132,24 +132,17 @@ static enum service_code check_format(const struct shared *s, struct reconfig *c
     return SERVICE_OK;
 }
 
-/* A second member would establish a cluster that must not serve (state/split_brain.h). */
-static enum service_code check_split_brain(const struct shared *s, struct service_result *r)
-{
-    if (split_brain_is_contested(s, clock_now_ms()))
-        return reconfig_refuse(r, split_brain_check_keys(s), "%s", split_brain_explain(s).text);
-    if (s->split_brain.listening != LISTENING_NO || seeds_delay_keys(s))
-        return SERVICE_BUSY;
-    return SERVICE_OK;
-}
-
 static enum service_code plan(struct attempt *a)
 {
     const struct shared *s = a->s;
     struct reconfig *c = &a->reconfig;
-    enum service_code code = service_leads(s);
+    enum service_code code = service_may_propose(s, USE_PROPOSAL);
+    struct why why = {""};
 
     if (code == SERVICE_OK)
-        code = check_split_brain(s, c->r);
+        code = availability_explain(s, USE_MEMBERSHIP, clock_now_ms(), &why);
+    if (code == SERVICE_FENCED || code == SERVICE_RESTORED_APART)
+        return reconfig_refuse(c->r, code, "%s", why.text);
     if (code == SERVICE_OK)
         code = check_format(s, c);
     if (code != SERVICE_OK)
@@ -210,7 +203,7 @@ static enum service_code try_reconfig(struct attempt *a)
         a->elsewhere = code == SERVICE_OK;
         if (code != SERVICE_CONFLICT)
             return code;
-        if (!c->request->force || service_leads(a->s) != SERVICE_OK)
+        if (!c->request->force || service_may_propose(a->s, USE_PROPOSAL) != SERVICE_OK)
             return SERVICE_CONFLICT;
     }
     if (c->r->preview.reconfigures) {
@@ -452,7 +445,7 @@ static enum service_code run(struct attempt *a, struct service_reconfig *c)
     enum service_code code = check_request(c, a->reconfig.r);
 
     if (code == SERVICE_OK)
-        code = service_leads(a->s);
+        code = service_may_propose(a->s, USE_PROPOSAL);
     if (code != SERVICE_OK)
         return code;
     if (c->kind != RECONFIG_ADD)

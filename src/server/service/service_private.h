@@ -6,11 +6,6 @@
 #include "server/service/service.h"
 
 void service_fill_stamp(const struct shared *s, struct service_stamp *out);
-/* service_has_applied_join returns whether this member has applied the entry that added it.
- * service_has_applied_own_term returns whether it has applied an entry of the current term, and
- * therefore everything that any earlier leader has acknowledged. */
-bool service_has_applied_join(const struct shared *s);
-bool service_has_applied_own_term(const struct shared *s);
 /* If this member is the leader, waits until it has applied an entry of the current term. */
 void service_await_own_term(struct node *n, raft_time until);
 /* The result of service_vouched_version for a thread that has recorded no version. */
@@ -23,22 +18,8 @@ uint64_t service_vouched_version(void);
  * user table against which they were checked. The result is true if an earlier leader has changed
  * the users after that version. */
 bool service_permissions_are_outdated(const struct shared *s, uint64_t version);
-/* Returns SERVICE_OK if this member is the leader and accepts proposals. Otherwise it returns the
- * error code for the client. */
-enum service_code service_leads(const struct shared *s);
-/* Returns SERVICE_OK if this member is the leader and accepts new writes of keys. Otherwise it
- * returns the error code for the client. During a leadership transfer, such writes wait for the
- * next leader. */
-enum service_code service_may_begin(const struct shared *s);
-/* Returns whether requests for keys may be served; every such request must pass this check. The
- * result is false in these cases:
- * - The store is empty, or is out of use (quarantined) because it is corrupt or has diverged.
- * - The store has a format older than the upgrade window.
- * - The store has not yet applied the entry that added this member. Such a store may be too old to
- *   show that authentication has been enabled.
- * Code that serves clients may therefore assume that there is a history, and that commands carry
- * their time and user (the envelope). */
-bool service_serves_keys(const struct shared *s);
+/* Like availability_for, but a leader returns SERVICE_LOST if this thread's check is outdated. */
+enum service_code service_may_propose(const struct shared *s, enum service_use use);
 /* Decides whether to retry a write that has failed with `code`. If the code is NO_LEADER or LOST,
  * it pauses briefly and returns true. It returns false instead if `until` has passed, or if this
  * server is not serving clients. */

@@ -162,7 +162,7 @@ bool service_mask_hash(struct node *n, struct content_hash *hash)
 enum service_code service_time_left(struct node *n, const struct record *found, uint64_t *ms)
 {
     struct shared *s = node_lock(n);
-    enum service_code code = service_leads(s);
+    enum service_code code = service_may_propose(s, USE_PROPOSAL);
 
     if (code == SERVICE_OK)
         *ms = countdowns_left_ms(s, clock_now_ms(), found);
@@ -226,23 +226,4 @@ bool service_read_catch_up(struct node *n, const atomic_bool *is_cancelled, stru
     if (long_read_open(&l, n, (struct read_need){.index = e->needed}, &budget, &result))
         end_read(&l, kv_catch_up_read(l.txn, &budget, e), &result);
     return result.code == SERVICE_OK;
-}
-
-bool service_follows(struct node *n)
-{
-    struct shared *s = node_lock(n);
-    bool follows = raft_leader(s->raft) != 0 && !integrity_is_quarantined(s) && s->space.retry_apply_at == 0 &&
-                   !stall_is_noticed(s) && split_brain_check_keys(s) == SERVICE_OK;
-
-    node_unlock(n, &s);
-    return follows;
-}
-
-bool service_is_outside_cluster(struct node *n)
-{
-    struct shared *s = node_lock(n);
-    const bool is_outside = s->lifecycle.phase == PHASE_JOINING || split_brain_is_contested(s, clock_now_ms());
-
-    node_unlock_unchanged(n, &s);
-    return is_outside;
 }

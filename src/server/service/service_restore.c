@@ -59,7 +59,7 @@ static bool claim(struct node *n, struct service_result *r)
 {
     struct shared *s = node_lock(n);
 
-    r->code = service_may_begin(s);
+    r->code = service_may_propose(s, USE_WRITE);
     if (r->code == SERVICE_OK && s->store.client_restores) {
         r->code = SERVICE_CONFLICT;
         snprintf(r->text, sizeof r->text, "another restore is in progress");

@@ -4,12 +4,10 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "base/advice.h"
 #include "base/clock.h"
 #include "server/service/long_read.h"
 #include "server/service/service_events.h"
 #include "server/service/service_private.h"
-#include "server/state/deliver.h"
 #include "store/datadir.h"
 #include "store/kv/kv_store.h"
 #include "store/log/log_store.h"
@@ -127,75 +125,7 @@ unsigned service_peers(struct node *n, struct service_peer out[RAFT_MEMBERS_MAX]
     return count;
 }
 
-/* Whether this member waits for its vote, which it gets shortly after it has caught up. If another
- * member were removed in exchange for it before that, fewer voters would be left. */
-static bool awaits_vote(const struct shared *s)
-{
-    const struct member *self = membership_find(&s->membership, s->self.id);
-    const struct raft_config *committed = raft_config_committed(s->raft);
-
-    for (unsigned i = 0; i < committed->count; i++)
-        if (committed->members[i].id == s->self.id && committed->members[i].role == RAFT_VOTER)
-            return false;
-    return self == NULL || !self->stays_learner;
-}
-
 void service_record_iteration(struct node *n)
 {
     atomic_store_explicit(&n->shared.stall.loop_has_run, true, memory_order_relaxed);
-}
-
-bool service_ready(struct node *n, char *why, unsigned size)
-{
-    struct shared *s = node_lock(n);
-    const struct snapshot_in *snapshot = &s->snapshot.incoming;
-    struct raft_status status = raft_status(s->raft);
-    bool ready = false;
-
-    if (s->lifecycle.failure != 0)
-        snprintf(why, size, "%s", s->lifecycle.failure_why.text);
-    else if (condition_holds(&s->conditions, CONDITION_TAKEOVER_WAITING))
-        snprintf(why, size, "%s", s->conditions.messages[CONDITION_TAKEOVER_WAITING].text);
-    else if (s->lifecycle.phase == PHASE_JOINING)
-        snprintf(why, size, "not yet a member of a cluster");
-    else if (s->lifecycle.phase == PHASE_DRAINING || s->lifecycle.phase == PHASE_INVITED ||
-             s->lifecycle.is_transferring)
-        snprintf(why, size, "stopping");
-    else if (split_brain_check_keys(s) != SERVICE_OK)
-        snprintf(why, size, "%s", split_brain_explain(s).text);
-    else if (!bootstrap_is_complete(s))
-        snprintf(why, size, "%s", bootstrap_explain(s).text);
-    else if (seeds_delay_keys(s))
-        snprintf(why, size, advice("it is checking whether the servers in -cluster or -join belong to other clusters"));
-    else if (s->integrity.quarantined)
-        snprintf(why, size, "the store is quarantined: %s", integrity_public_reason(s).text);
-    else if (stall_is_noticed(s))
-        snprintf(why, size, "stalled: %s", s->stall.reason);
-    else if (space_budget(s).is_exhausted)
-        snprintf(why, size, "no space on the disk or in the store");
-    else if (retention_waits_for_space(s, clock_now_ms()))
-        snprintf(why, size,
-                 "no space on the disk: it is waiting for space, and does not count towards fault tolerance");
-    else if (status.leader == 0 && format_upgrade_has_old_store(s))
-        snprintf(why, size,
-                 "no leader is known, and the store has format %u, on which no keys are served: start a majority of "
-                 "the members with this version to upgrade the format",
-                 s->store.published_format);
-    else if (status.leader == 0)
-        snprintf(why, size, "no leader is known");
-    else if (snapshot->state != SNAPSHOT_IDLE && snapshot_replaces_store(s, &status))
-        snprintf(why, size, "it has received %llu of %llu bytes of the snapshot that it needs",
-                 (unsigned long long)snapshot->have, (unsigned long long)snapshot->id.size);
-    else if (!deliver_caught_up(s) || !service_has_applied_join(s))
-        snprintf(why, size, "committed entries are still to be applied: applied=%llu",
-                 (unsigned long long)status.applied);
-    else if (!service_serves_keys(s))
-        snprintf(why, size, "the store has format %u, and a format upgrade is about to start",
-                 s->store.published_format);
-    else if (awaits_vote(s))
-        snprintf(why, size, "it has caught up and is waiting for promotion to voter");
-    else
-        ready = true;
-    node_unlock(n, &s);
-    return ready;
 }

@@ -30,7 +30,7 @@ static bool leads(struct node *n, struct service_result *r)
     do {
         struct shared *s = node_lock(n);
 
-        r->code = service_may_begin(s);
+        r->code = service_may_propose(s, USE_WRITE);
         service_fill_stamp(s, &r->stamp);
         node_unlock(n, &s);
     } while (service_try_again(n, r->code, until));

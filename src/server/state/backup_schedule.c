@@ -2,7 +2,6 @@
 
 #include <sys/param.h>
 
-#include "server/state/deliver.h"
 #include "server/state/limits.h"
 #include "server/state/shared.h"
 
@@ -40,28 +39,6 @@ void backup_schedule_failed(const struct backup_schedule *b, raft_time now, stru
     attempts->next_at = now + attempts->pause_ms;
 }
 
-/* Its backups would displace good ones, and their times would promise what they do not have. */
-const char *backup_schedule_obstacle(const struct shared *s)
-{
-    if (s->lifecycle.phase != PHASE_SERVING)
-        return "this server is not a member of a cluster yet";
-    if (s->split_brain.listening != LISTENING_NO || !bootstrap_is_complete(s))
-        return "the cluster is not serving yet";
-    if (split_brain_check_keys(s) == SERVICE_FENCED)
-        return "this server is fenced";
-    if (split_brain_check_keys(s) != SERVICE_OK)
-        return "this member was restored while another cluster is running";
-    if (s->integrity.quarantined)
-        return "the store is quarantined";
-    if (raft_leader(s->raft) == 0)
-        return "no leader is known";
-    if (!deliver_caught_up(s) || s->store.published_format < FORMAT_WINDOW_MIN)
-        return "this member is behind its leader";
-    if (s->space.retry_apply_at != 0 || s->space.retry_write_at != 0)
-        return "this member has no space to follow its leader";
-    return NULL;
-}
-
 static uint64_t age_ms(struct backup_age age, raft_time now)
 {
     return age.ms + (now - MIN(now, age.as_of));
@@ -86,16 +63,15 @@ struct service_backups backup_schedule_status(const struct backup_schedule *b, r
 void backup_schedule_add_condition(const struct shared *s, raft_time now, struct conditions *out)
 {
     const struct backup_schedule *b = &s->backups;
-    const char *obstacle = NULL;
+    struct why obstacle;
 
     if (b->every_ms == 0 || condition_holds(out, CONDITION_BACKUP_FAILS))
         return;
     if (now <= b->owed_from + MAX(b->every_ms, BACKUP_OVERDUE_MIN_MS))
         return;
-    obstacle = backup_schedule_obstacle(s);
-    if (obstacle != NULL)
+    if (availability_explain(s, USE_BACKUP, now, &obstacle) != SERVICE_OK)
         conditions_raise(out, CONDITION_BACKUP_OVERDUE,
-                         "a backup is overdue, because %s; it will be written once that is resolved", obstacle);
+                         "a backup is overdue, because %s; it will be written once that is resolved", obstacle.text);
     else
         conditions_raise(out, CONDITION_BACKUP_OVERDUE,
                          "a backup takes longer than -backup-every, and the store may grow meanwhile; check whether "

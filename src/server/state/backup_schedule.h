@@ -53,10 +53,6 @@ void backup_schedule_resume(struct backup_schedule *b, raft_time now, uint64_t a
 void backup_schedule_met(struct backup_schedule *b, raft_time began);
 void backup_schedule_failed(const struct backup_schedule *b, raft_time now, struct backup_attempts *attempts);
 
-/* Returns the reason why a backup of this member's store would not reflect the cluster's current
- * state, or NULL if it would. */
-const char *backup_schedule_obstacle(const struct shared *s);
-
 struct service_backups backup_schedule_status(const struct backup_schedule *b, raft_time now);
 void backup_schedule_add_condition(const struct shared *s, raft_time now, struct conditions *out);
 

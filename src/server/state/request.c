@@ -439,22 +439,17 @@ static bool is_proposed_write(const struct request *r)
     return r->queued && !r->is_local && !is_in_batch(r) && r->ticket == 0;
 }
 
-static bool member_works(const struct shared *s)
-{
-    if (s->lifecycle.phase != PHASE_SERVING || shared_is_ending(s))
-        return false;
-    return !stall_is_noticed(s) && !space_budget(s).is_exhausted && !integrity_is_quarantined(s);
-}
-
 bool request_awaits_applier(const struct shared *s, const struct request *r)
 {
-    return is_proposed_write(r) && r->index <= raft_commit_index(s->raft) && member_works(s);
+    return is_proposed_write(r) && r->index <= raft_commit_index(s->raft) &&
+           availability_for(s, USE_OVERTIME) == SERVICE_OK;
 }
 
 /* A leader without a majority steps down. */
 bool request_is_in_transit(const struct shared *s, const struct request *r, raft_time now)
 {
-    return is_proposed_write(r) && now < r->arrives_by && raft_is_leader(s->raft) && member_works(s);
+    return is_proposed_write(r) && now < r->arrives_by && raft_is_leader(s->raft) &&
+           availability_for(s, USE_OVERTIME) == SERVICE_OK;
 }
 
 void request_abandon(struct shared *s, struct request *r)

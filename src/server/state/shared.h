@@ -17,6 +17,7 @@
 #include "net/secret.h"
 #include "raft/raft.h"
 #include "server/service/service.h"
+#include "server/state/availability.h"
 #include "server/state/backup_schedule.h"
 #include "server/state/bootstrap.h"
 #include "server/state/change_lists.h"

@@ -90,7 +90,7 @@ static enum backup_task_step choose_step(const struct shared *s, raft_time now, 
     /* The one that has waited longer, so that neither keeps the other from its turn. */
     if (s->backups.sending.next_at <= MIN(now, s->backups.writing.next_at))
         return BACKUP_TASK_SEND;
-    return backup_schedule_obstacle(s) == NULL ? BACKUP_TASK_WRITE : BACKUP_TASK_WAIT;
+    return availability_for(s, USE_BACKUP) == SERVICE_OK ? BACKUP_TASK_WRITE : BACKUP_TASK_WAIT;
 }
 
 static void backup_task_take(struct shared *s, raft_time now, void *job)

@@ -1,0 +1,37 @@
+/* availability.h -- decides whether this member serves a kind of request. availability.c has the
+ * ordered list of reasons not to, and what each forbids. Space, permissions and the format of a
+ * single command are checked later.
+ *
+ * Code behind this gate may assume that the store has a history, that commands carry their time and
+ * user, and that the store is recent enough to show whether authentication is enabled. */
+#ifndef SERVER_STATE_AVAILABILITY_H
+#define SERVER_STATE_AVAILABILITY_H
+
+#include "server/service/service.h"
+
+struct shared;
+
+enum service_use {
+    USE_PROPOSAL,   /* continuing a write that has begun, or transferring leadership */
+    USE_WRITE,      /* beginning a write, or renewing a TTL */
+    USE_MEMBERSHIP, /* changing the members */
+    USE_READ,       /* a linearizable read */
+    USE_LOCAL_READ, /* a stale or serializable read */
+    USE_WATCH,      /* keeping watches open */
+    USE_BACKUP,     /* a scheduled backup, which must not displace a better one */
+    USE_READYZ,     /* GET /readyz */
+    USE_LEADER,     /* GET /leader, by which load balancers route writes */
+    USE_CONNECTION, /* keeping gRPC clients, which may know a better server */
+    USE_OVERTIME    /* letting a proposed write exceed its deadline */
+};
+
+/* Returns SERVICE_OK, or the code of the first reason that forbids `use`. `why` may be NULL. */
+enum service_code availability_explain(const struct shared *s, enum service_use use, raft_time now, struct why *why);
+/* The same, except for the membership, /readyz and connections, which depend on the time. */
+enum service_code availability_for(const struct shared *s, enum service_use use);
+
+bool availability_has_applied_join(const struct shared *s); /* the entry that added this member */
+/* If true, this member has applied everything that any earlier leader has acknowledged. */
+bool availability_has_applied_own_term(const struct shared *s);
+
+#endif
