@@ -1,5 +1,6 @@
 #include "cmd/run.h"
 
+#include <inttypes.h>
 #include <malloc.h>
 #include <signal.h>
 #include <stdio.h>
@@ -580,22 +581,16 @@ static int reopen_member(struct run *r, struct why *why)
 
 /* A node cannot change its id or its quota, so it is reopened. Its log is still empty. One write
  * saves the whole identity, so that after a crash the join is either complete or is repeated. */
-static int adopt_identity(struct run *r, const struct joined *joined, struct why *why)
+static int adopt_identity(struct run *r, const struct identity *joined, struct why *why)
 {
-    struct identity identity = *datadir_identity(r->datadir);
-
-    identity.id = joined->id;
-    identity.cluster = joined->cluster;
-    identity.joined = joined->index;
-    identity.has_etcd_data = joined->has_etcd_data;
     close_member(r, clock_now_ms() + STOP_DRAIN_MS);
-    const int err = datadir_save(r->datadir, &identity, why);
+    const int err = datadir_record_join(r->datadir, joined, why);
     return err == 0 ? reopen_member(r, why) : err;
 }
 
 static int join_cluster(struct run *r, struct why *why)
 {
-    struct joined joined = {.cluster = 0};
+    struct identity joined = {.cluster = 0};
     int err = join_run(&r->join, &joined, why);
 
     if (err == 0 && !r->options->ignore_backup_auth)
@@ -603,12 +598,12 @@ static int join_cluster(struct run *r, struct why *why)
     if (err != 0)
         return err;
     if (joined.id == r->join.id && !joined.has_etcd_data)
-        err = node_joined(r->node, joined.cluster, joined.index, why);
+        err = node_joined(r->node, joined.cluster, joined.joined, why);
     else
         err = adopt_identity(r, &joined, why);
     if (err == 0)
         log_info("joined: cluster=%llu index=%llu", (unsigned long long)joined.cluster,
-                 (unsigned long long)joined.index);
+                 (unsigned long long)joined.joined);
     return err;
 }
 
@@ -646,27 +641,22 @@ static enum node_news serve(struct run *r, struct why *why)
 
 static void record_removal(struct run *r)
 {
-    struct identity identity = *datadir_identity(r->datadir);
     struct why why = {""};
 
     log_info("I've been removed from the cluster! Shutting down.");
     if (r->options->etcd.logs_for_scripts)
         log_warn(ETCD_REMOVED_TEXT);
-    identity.removed = true;
-    if (datadir_save(r->datadir, &identity, &why) != 0)
+    if (datadir_record_removal(r->datadir, &why) != 0)
         log_error("removal not recorded: error=\"%s\"", why.text);
 }
 
 /* The next start refuses this DATADIR, or empties it for -rejoin. */
 static int record_old_copy(struct run *r, struct why *why)
 {
-    struct identity identity = *datadir_identity(r->datadir);
+    const struct identity *i = datadir_identity(r->datadir);
 
-    log_error("DATADIR is an older copy, so this member leaves the cluster: name=%s id=%llu", identity.name,
-              (unsigned long long)identity.id);
-    identity.removed = true;
-    identity.is_old_copy = true;
-    return datadir_save(r->datadir, &identity, why);
+    log_error("DATADIR is an older copy, so this member leaves the cluster: name=%s id=%" PRIu64, i->name, i->id);
+    return datadir_record_old_copy(r->datadir, why);
 }
 
 static enum node_news run_member(struct run *r, struct why *why)

@@ -301,24 +301,23 @@ void node_await_own_leadership(struct node *n, unsigned timeout_ms)
 /* Records a fence, and the end of a bootstrap. After a failure the next call tries again. */
 static void update_identity(struct node *n)
 {
-    const struct identity *saved = datadir_identity(n->datadir);
-    struct identity identity = *saved;
+    const enum identity_standing saved = identity_standing(datadir_identity(n->datadir));
     struct shared *s = node_lock(n);
+    const bool is_usable = s->lifecycle.failure == 0 && !s->lifecycle.removed, is_fenced = s->split_brain.is_fenced;
     struct why why = {""};
+    int err = 0;
 
     if (bootstrap_is_complete(s) && raft_applied_index(s->raft) >= s->membership.latest_index) {
         s->self.bootstrap_size = 0;
         s->self.is_taking_over = false;
     }
-    identity.bootstrap_size = s->self.bootstrap_size;
-    identity.is_taking_over = s->self.is_taking_over;
-    identity.is_fenced = s->split_brain.is_fenced;
-    const bool is_usable = s->lifecycle.failure == 0 && !s->lifecycle.removed;
+    const bool is_forming = s->self.bootstrap_size != 0 || s->self.is_taking_over;
     node_unlock_unchanged(n, &s);
-    if (identity.bootstrap_size == saved->bootstrap_size && identity.is_taking_over == saved->is_taking_over &&
-        identity.is_fenced == saved->is_fenced)
-        return;
-    if (is_usable && datadir_save(n->datadir, &identity, &why) != 0)
+    if (is_usable && is_fenced && saved != STANDING_FENCED)
+        err = datadir_record_fence(n->datadir, &why);
+    else if (is_usable && !is_forming && saved == STANDING_FORMING)
+        err = datadir_record_formed(n->datadir, &why);
+    if (err != 0)
         log_limited(LOG_LEVEL_WARN, "failed writes of the identity", "the identity cannot be saved: error=\"%s\"",
                     why.text);
 }
@@ -494,14 +493,13 @@ static struct entry *first_configuration(const struct options *o, const struct i
 
 int node_bootstrap(const struct options *o, struct datadir *d, struct why *why)
 {
-    struct identity identity = *datadir_identity(d);
     struct log_store *log = NULL;
     struct entry *first[BOOTSTRAP_ENTRIES];
     int err = log_store_open(datadir_path(d, DATADIR_LOG), LOG_MAX_SIZE, &log, why);
 
     if (err != 0)
         return err;
-    first[0] = first_configuration(o, &identity);
+    first[0] = first_configuration(o, datadir_identity(d));
     first[1] = command_entry(&(struct command){
         .op = COMMAND_FORMAT, .format = KV_STORE_FORMAT, .hash_key = {clock_random(), clock_random()}});
     entry_stamp(first[0], (struct raft_pos){1, 1});
@@ -512,27 +510,17 @@ int node_bootstrap(const struct options *o, struct datadir *d, struct why *why)
     log_store_close(log);
     if (err != 0)
         return why_set(why, err, "the first entry of the log cannot be written: %s", err_text(err));
-    /* Below 2^53, so that every JSON reader can hold it. */
-    identity.cluster = clock_random_id();
-    identity.joined = 1;
-    if (o->forming != NULL && o->cluster_size > 1)
-        identity.bootstrap_size = (unsigned)o->cluster_size;
-    return datadir_save(d, &identity, why);
+    return datadir_record_bootstrap(d, o->forming != NULL ? (unsigned)o->cluster_size : 0, why);
 }
 
 int node_joined(struct node *n, uint64_t cluster, raft_index index, struct why *why)
 {
-    struct identity identity = *datadir_identity(n->datadir);
-    struct shared *s = NULL;
-    int err = 0;
+    const struct identity given = {.cluster = cluster, .id = datadir_identity(n->datadir)->id, .joined = index};
+    const int err = datadir_record_join(n->datadir, &given, why);
 
-    identity.cluster = cluster;
-    identity.joined = index;
-    identity.removed = false;
-    err = datadir_save(n->datadir, &identity, why);
     if (err != 0)
         return err;
-    s = node_lock(n);
+    struct shared *s = node_lock(n);
     s->self.cluster = cluster;
     s->self.joined = index;
     if (s->lifecycle.phase == PHASE_JOINING)

@@ -54,7 +54,7 @@ struct identity {
     /* True if DATADIR is an outdated copy, which lacks data that the member has acknowledged.
      * `removed` is set as well, because earlier releases check only that field. */
     bool is_old_copy;
-    bool is_restored; /* true if raftd restore founded the cluster with this member */
+    bool is_restored; /* true if a restore or an import founded the cluster with this member */
     /* The authentication mode of the backup from which the cluster was restored. The member refuses
      * to start with options that require weaker credentials. The field is AUTH_MODE_NONE once that
      * requirement has been dropped. */
@@ -72,6 +72,28 @@ struct identity {
      * join inherit the flag. */
     bool has_etcd_data;
 };
+
+/* The states that these fields encode. Each transition is the function datadir_record_NAME.
+ *
+ *              bootstrap of a list              formed
+ *     BLANK ------------------------> FORMING ---------> MEMBER <--- recovery, from any state
+ *       |                                                 ^
+ *       +--- bootstrap alone, join -----------------------+
+ *
+ *     FORMING, MEMBER          --- fence ---> FENCED
+ *     FORMING, MEMBER, FENCED  --- removal ---> REMOVED,   --- old_copy ---> OLD_COPY
+ *
+ * datadir_wipe leads back to BLANK. A restore or an import creates a directory as MEMBER, or as
+ * FORMING if other members of etcd's cluster have yet to receive the data. */
+enum identity_standing {
+    STANDING_BLANK,
+    STANDING_FORMING,
+    STANDING_MEMBER,
+    STANDING_FENCED,
+    STANDING_REMOVED,
+    STANDING_OLD_COPY
+};
+enum identity_standing identity_standing(const struct identity *i);
 
 struct datadir;
 
@@ -137,6 +159,15 @@ int datadir_check_files(struct datadir *d, bool store_is_replaced, struct why *w
 /* Replaces the identity atomically and durably: a crash leaves the old one or the new one. A
  * change that only sets `removed` creates no file, and succeeds if the identity was deleted. */
 int datadir_save(struct datadir *d, const struct identity *identity, struct why *why);
+/* The transitions of enum identity_standing. Each is one datadir_save. */
+int datadir_record_bootstrap(struct datadir *d, unsigned list_size, struct why *why);
+/* Takes `cluster`, `id`, `joined` and `has_etcd_data` from `given`. */
+int datadir_record_join(struct datadir *d, const struct identity *given, struct why *why);
+int datadir_record_formed(struct datadir *d, struct why *why);
+int datadir_record_fence(struct datadir *d, struct why *why);
+int datadir_record_removal(struct datadir *d, struct why *why);
+int datadir_record_old_copy(struct datadir *d, struct why *why);
+int datadir_record_recovery(struct datadir *d, raft_index joined, struct why *why);
 /* Copies the identity and the log durably to a new directory DATADIR/recover-TIME, and writes that
  * path to `out`. Nothing may change the identity or the log meanwhile. Returns 0, ERR_NO_SPACE or
  * ERR_IO. */

@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/checksum.h"
+#include "base/clock.h"
 #include "base/err.h"
 #include "base/failpoint.h"
 #include "store/datadir.h"
@@ -186,4 +187,96 @@ int datadir_save(struct datadir *d, const struct identity *identity, struct why 
     if (changes_only_removed(d, identity))
         return save_removal(d, identity, why);
     return datadir_write_identity(d, identity, DATA_STAYS, why);
+}
+
+/* ---- states ---- */
+
+enum identity_standing identity_standing(const struct identity *i)
+{
+    if (i->removed)
+        return i->is_old_copy ? STANDING_OLD_COPY : STANDING_REMOVED;
+    if (i->joined == 0)
+        return STANDING_BLANK;
+    if (i->is_fenced)
+        return STANDING_FENCED;
+    return i->bootstrap_size != 0 || i->is_taking_over ? STANDING_FORMING : STANDING_MEMBER;
+}
+
+/* Asserts the valid combinations of every state but BLANK. */
+static int save_member(struct datadir *d, const struct identity *i, struct why *why)
+{
+    CHECK(i->cluster != 0);
+    CHECK(i->joined != 0);
+    CHECK(i->removed || !i->is_old_copy);
+    CHECK(i->is_restored || !i->is_taking_over);
+    CHECK(!i->is_restored || !i->is_fenced); /* it yields only until its next start */
+    CHECK(!i->is_restored || i->bootstrap_size == 0);
+    return datadir_save(d, i, why);
+}
+
+int datadir_record_bootstrap(struct datadir *d, unsigned list_size, struct why *why)
+{
+    struct identity next = d->identity;
+
+    CHECK(identity_standing(&next) == STANDING_BLANK);
+    next.cluster = clock_random_id();
+    next.joined = 1;
+    next.bootstrap_size = list_size > 1 ? list_size : 0;
+    return save_member(d, &next, why);
+}
+
+int datadir_record_join(struct datadir *d, const struct identity *given, struct why *why)
+{
+    struct identity next = d->identity;
+
+    CHECK(identity_standing(&next) == STANDING_BLANK);
+    next.cluster = given->cluster;
+    next.id = given->id;
+    next.joined = given->joined;
+    next.has_etcd_data = given->has_etcd_data;
+    return save_member(d, &next, why);
+}
+
+int datadir_record_formed(struct datadir *d, struct why *why)
+{
+    struct identity next = d->identity;
+
+    next.bootstrap_size = 0;
+    next.is_taking_over = false;
+    return save_member(d, &next, why);
+}
+
+int datadir_record_fence(struct datadir *d, struct why *why)
+{
+    struct identity next = d->identity;
+
+    next.is_fenced = true;
+    return save_member(d, &next, why);
+}
+
+int datadir_record_removal(struct datadir *d, struct why *why)
+{
+    struct identity next = d->identity;
+
+    next.removed = true;
+    return save_member(d, &next, why);
+}
+
+int datadir_record_old_copy(struct datadir *d, struct why *why)
+{
+    struct identity next = d->identity;
+
+    next.removed = true;
+    next.is_old_copy = true;
+    return save_member(d, &next, why);
+}
+
+int datadir_record_recovery(struct datadir *d, raft_index joined, struct why *why)
+{
+    struct identity next = {.cluster = clock_random_id(), .id = d->identity.id, .joined = joined};
+
+    memcpy(next.name, d->identity.name, sizeof next.name);
+    next.backup_auth = d->identity.backup_auth;
+    next.has_etcd_data = d->identity.has_etcd_data;
+    return save_member(d, &next, why);
 }

@@ -79,7 +79,7 @@ END_TEST
 START_TEST(a_server_joins_through_any_member)
 {
     struct join_request request = {.id = 103, .name = "s2", .timeout_ms = TIMEOUT_MS, .profile = PROFILE_BALSA};
-    struct joined joined = {.cluster = 0};
+    struct identity joined = {.cluster = 0};
     char targets[2 * ADDRESS_MAX];
     struct why why = {""};
 
@@ -96,7 +96,7 @@ START_TEST(a_server_joins_through_any_member)
     request.client = servers[2].options.client;
     request.peer = servers[2].options.peer;
     ck_assert_msg(join_run(&request, &joined, &why) == 0, "%s", why.text);
-    ck_assert_int_eq(node_joined(servers[2].node, joined.cluster, joined.index, &why), 0);
+    ck_assert_int_eq(node_joined(servers[2].node, joined.cluster, joined.joined, &why), 0);
     ck_assert_value(&servers[2], "k", "v");
     for (unsigned i = 0; i < 3; i++)
         close_server(&servers[i]);
@@ -192,7 +192,7 @@ START_TEST(a_join_ends)
 {
     struct join_request request = {
         .targets = "127.0.0.1:1", .id = 9, .name = "n", .client = "a:1", .peer = "a:2", .timeout_ms = 250};
-    struct joined joined = {.cluster = 0};
+    struct identity joined = {.cluster = 0};
     struct why why = {""};
 
     begin_test();
@@ -214,7 +214,7 @@ START_TEST(an_attempt_that_is_cut_short_does_not_hide_an_earlier_error)
     char targets[64];
     struct join_request request = {
         .targets = targets, .id = 9, .name = "n", .client = "a:1", .peer = "a:2", .timeout_ms = 300};
-    struct joined joined = {.cluster = 0};
+    struct identity joined = {.cluster = 0};
     struct why why = {""};
 
     begin_test();

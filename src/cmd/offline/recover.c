@@ -494,7 +494,6 @@ static int restart_log(struct recovery *r, struct why *why)
  * would leave a second leader in the old cluster. */
 static int force_new_cluster(struct recovery *r, raft_index above, struct why *why)
 {
-    struct identity identity = *datadir_identity(r->datadir);
     const char *copy = r->copy;
     raft_index last = 0;
     int err = 0;
@@ -509,8 +508,8 @@ static int force_new_cluster(struct recovery *r, raft_index above, struct why *w
     if (r->position.applied.index < r->state.base.index)
         return why_set(why, ERR_INVALID, "the store is missing, and the log cannot rebuild it: recover another member");
     const raft_term term = MAX(r->state.hard.term, log_term(&r->state, r->state.last)) + 1;
-    keep_only_self(r, &identity);
-    r->was_fenced = identity.is_fenced;
+    keep_only_self(r, datadir_identity(r->datadir));
+    r->was_fenced = datadir_identity(r->datadir)->is_fenced;
     r->has_store_copy = true;
     err = check_before(r, why);
     if (err == 0)
@@ -523,21 +522,13 @@ static int force_new_cluster(struct recovery *r, raft_index above, struct why *w
         err = skipped_entries_save(r->log, r->before, r->state.last, copy, why);
     if (err != 0)
         return err;
-    identity.cluster = clock_random_id();
-    identity.joined = new_cluster_first_index(last, above);
-    identity.removed = false;
-    identity.is_old_copy = false;
-    identity.is_restored = false;
-    identity.is_fenced = false;
-    identity.bootstrap_size = 0;
-    identity.is_taking_over = false;
-    err = datadir_save(r->datadir, &identity, why);
+    err = datadir_record_recovery(r->datadir, new_cluster_first_index(last, above), why);
     if (err == 0)
         err = apply_log(r, why);
     if (err == 0 && r->has_corrupt_log)
         err = replace_log(r, copy, why);
     if (err == 0)
-        err = bump(r, identity.joined, term, why);
+        err = bump(r, datadir_identity(r->datadir)->joined, term, why);
     if (err != 0)
         return err;
     err = r->salvages ? kv_store_end_quarantine(r->kv) : 0;

@@ -205,7 +205,7 @@ static json_t *call_to_join(const struct join_request *j, struct http_call *c, i
 }
 
 /* ERR_NOT_FOUND: the leader has no place for this server yet. */
-static int attempt(const struct join_request *j, struct address to, raft_time until, struct joined *out,
+static int attempt(const struct join_request *j, struct address to, raft_time until, struct identity *out,
                    struct why *why)
 {
     struct http_call c = {"POST", "", to, &j->secret, until};
@@ -213,11 +213,14 @@ static int attempt(const struct join_request *j, struct address to, raft_time un
     int status = 0;
     json_auto_t *response = call_to_join(j, &c, &status, why);
 
-    *out = (struct joined){json_number(response, "cluster"), json_number(response, "index"), backup_auth_of(response),
-                           json_number(response, "id"), json_is_true(json_object_get(response, "etcd_data"))};
+    *out = (struct identity){.cluster = json_number(response, "cluster"),
+                             .id = json_number(response, "id"),
+                             .joined = json_number(response, "index"),
+                             .backup_auth = backup_auth_of(response),
+                             .has_etcd_data = json_is_true(json_object_get(response, "etcd_data"))};
     if (out->id == 0 || out->id >= MEMBER_ID_LIMIT)
         out->id = j->id;
-    if (out->cluster != 0 && out->index != 0) /* check_cluster may have had no response */
+    if (out->cluster != 0 && out->joined != 0) /* check_cluster may have had no response */
         return auth_mode_check(out->backup_auth, j->options, why);
     if (status < 0)
         return status;
@@ -270,7 +273,7 @@ static void log_wait(const struct join_request *j, const struct why *reason, str
     *told = *reason;
 }
 
-int join_run(const struct join_request *j, struct joined *out, struct why *why)
+int join_run(const struct join_request *j, struct identity *out, struct why *why)
 {
     const raft_time backoff_max =
         j->waits || j->claims || j->claims_first ? JOIN_BACKOFF_WAITING_MS : JOIN_BACKOFF_MAX_MS;

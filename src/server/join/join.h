@@ -7,6 +7,7 @@
 #include "base/address.h"
 #include "net/secret.h"
 #include "server/service/service.h"
+#include "store/datadir.h"
 #include "wire/members.h"
 
 /* The parameters of a join. Here and in the functions below, `secret` is the cluster secret, for
@@ -65,22 +66,13 @@ int join_poll_others(const struct join_request *j, bool *taken, struct why *why)
  * ERR_STOPPED or ERR_TIMEOUT. Call it without the mutex. */
 int join_await_member(const struct join_request *j, uint64_t cluster);
 
-struct joined {
-    uint64_t cluster;
-    raft_index index;
-    /* The kind of client credentials that the cluster must require because it was restored from a
-     * backup. The caller saves the value in the data directory. */
-    enum auth_mode backup_auth;
-    /* This server's ID; after a claim it differs from the ID in the request. */
-    raft_id id;
-    bool has_etcd_data; /* true if the cluster's data was imported from etcd */
-};
 /* Asks each target in turn to add this server to the cluster, until a leader has committed the
  * addition. It backs off between attempts, and logs each attempt. Returns ERR_INVALID if the
  * targets are malformed, ERR_REFUSED if the cluster has rejected this server permanently,
  * ERR_TIMEOUT or ERR_STOPPED; *why is then a message for the operator. If j->rejoins is set, the
- * timeout restarts whenever a leader tells this server to wait. Call it without the mutex. */
-int join_run(const struct join_request *j, struct joined *out, struct why *why);
+ * timeout restarts whenever a leader tells this server to wait. Call it without the mutex. *out has
+ * `backup_auth` and the fields for datadir_record_join; a claim gives the server another ID. */
+int join_run(const struct join_request *j, struct identity *out, struct why *why);
 
 /* The identity of another server, as join_identify obtains it. If the identity is unknown, `id` is
  * 0, and join_identify reports the reason in its argument `why`. `name` and `peer` may be "", and
