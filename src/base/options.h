@@ -115,8 +115,6 @@ struct options {
     const char *backup_dir, *backup_command; /* NULL: no scheduled backups, or no command */
     uint64_t backup_every_ms, backup_keep, backup_keep_daily, backup_keep_weekly;
     const char *secret, *users; /* paths of the files; NULL: none */
-    /* A hash of the users file as it was last read, and of tls_client_ca. */
-    uint8_t users_hash[32];
     /* File paths. If `tls_cert` is NULL, TLS is off. If `tls_key` is NULL, the key is in the file
      * `tls_cert`. If `tls_ca` is NULL, the system's CAs are used. */
     const char *tls_cert, *tls_key, *tls_ca;
@@ -147,13 +145,8 @@ struct options {
     /* Only cmd/as_etcd sets the fields from here to `tls_policy`. When the server is started as
      * etcd, `cluster` and `join` list peer addresses. */
     struct etcd_conventions etcd;
-    /* True if the server has existing data, so --initial-cluster was ignored. It must then never
-     * bootstrap a new cluster. */
-    bool expects_data;
-    bool is_imported;                 /* true if the data came from etcd's own directory */
     const char *etcd_dir;             /* --data-dir */
     bool has_force_flag;              /* true if --force-new-cluster is set */
-    bool forces_new_cluster;          /* true if --force-new-cluster takes effect at this start */
     const char *initial_peers;        /* from --initial-cluster: HOST:PORT[,...] */
     const struct endpoint *endpoints; /* the addresses to listen on, instead of `port` */
     unsigned endpoint_count;
@@ -176,9 +169,7 @@ struct options {
     /* The following fields are derived from the other options. */
     char client[ADDRESS_MAX], peer[ADDRESS_MAX]; /* the addresses that others use */
     const char *listen;                          /* `bind`, or its default */
-    /* True if this member joins again as a new member after it has been removed. */
-    bool joins_after_removal;
-    const char *forming; /* the -cluster list; NULL if the server emulates another API */
+    const char *forming;                         /* the -cluster list; NULL if the server emulates another API */
     /* The time for which a newly created cluster of one member waits at startup before it serves
      * clients. The wait gives an older cluster time to connect, if that cluster still has a member
      * at this address (server/state/split_brain.h). */

@@ -79,7 +79,11 @@ raftd_SOURCES = \
 	src/cmd/run.h \
 	src/cmd/security_files.c \
 	src/cmd/security_files.h \
-	src/cmd/start_check.c \
+	src/cmd/start/check.c \
+	src/cmd/start/plan.c \
+	src/cmd/start/plan.h \
+	src/cmd/start/survey.c \
+	src/cmd/start/survey.h \
 	src/cmd/stop_guard.c \
 	src/cmd/stop_guard.h \
 	src/cmd/subcommand.c \

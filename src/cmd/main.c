@@ -113,6 +113,8 @@ static int end_with(int status, const char *why)
 /* `etcd` is NULL unless the program is started as etcd. Returns the exit status. */
 static int run(struct options *o, struct as_etcd *etcd)
 {
+    static struct start_survey own;
+    struct start_survey *survey = etcd != NULL ? &etcd->survey : &own;
     struct why why = {""};
 
     if (start_check_outside_datadir(o, etcd != NULL ? etcd->etcd_dir : o->datadir, &why) != 0)
@@ -124,11 +126,13 @@ static int run(struct options *o, struct as_etcd *etcd)
     if (!o->check && logger_start() != 0)
         return end_with(EXIT_FAILURE, "no thread can be started: see ulimit -u");
     announce(o);
+    if (etcd == NULL && o->check) /* a start reads the identity under the lock */
+        start_survey_read(survey, o);
     const int err = etcd != NULL ? as_etcd_prepare(etcd, o, &why) : 0;
     if (o->check)
-        return err == 0 ? start_check(o) : end_with(EXIT_FAILURE, why.text);
+        return err == 0 ? start_check(survey, o) : end_with(EXIT_FAILURE, why.text);
     start_check_backups(o);
-    const bool succeeded = err == 0 ? run_server(o, &why) : err == ERR_STOPPED;
+    const bool succeeded = err == 0 ? run_server(survey, o, &why) : err == ERR_STOPPED;
     if (!succeeded && why.text[0] != '\0' && o->log_outputs != NULL)
         log_error("stopped: error=\"%s\"", why.text);
     logger_stop();

@@ -40,8 +40,9 @@
 #include "wire/members.h"
 
 struct run {
-    struct options *options;
-    struct join_request join; /* targets NULL: do not join */
+    const struct options *options;
+    struct start_survey *survey;
+    struct join_request join;
     struct service_invitation invitation;
     bool new_cluster; /* this run has created the cluster, and does not listen yet */
     struct security_files files;
@@ -70,6 +71,7 @@ static int initialise_member(struct run *r, raft_id id, struct why *why)
     snprintf(identity.name, sizeof identity.name, "%s", name);
     if (name[0] == '\0')
         member_name_generate(clock_random(), identity.name);
+    r->join.id = identity.id;
     return datadir_wipe(r->datadir, &identity, why);
 }
 
@@ -91,30 +93,6 @@ static int replace_old_copy(struct run *r, struct why *why)
     return initialise_member(r, 0, why);
 }
 
-static int load_identity(struct run *r, struct why *why)
-{
-    const struct identity *identity = datadir_identity(r->datadir);
-
-    if (start_check_identity(r->options, identity, why) != 0)
-        return ERR_INVALID;
-    if (identity->is_old_copy)
-        return replace_old_copy(r, why);
-    /* A join that was interrupted goes on with the id that the cluster may know already. */
-    if (identity->joined == 0 && r->join.targets != NULL)
-        return initialise_member(r, identity->id, why);
-    if (identity->joined == 0 || identity->removed)
-        return initialise_member(r, 0, why);
-    if (r->options->name != NULL && strcmp(r->options->name, identity->name) != 0)
-        log_warn("-name ignored, a member keeps its name: name=%s", identity->name);
-    if (r->join.targets != NULL && !r->options->etcd.names_etcd_flags &&
-        (r->options->joins_after_removal || !r->join.waits))
-        log_info("-%s ignored, already a member, unless no member answers where it was: cluster=%llu id=%llu",
-                 r->options->cluster != NULL ? "cluster" : "join", (unsigned long long)identity->cluster,
-                 (unsigned long long)identity->id);
-    r->join.targets = NULL;
-    return 0;
-}
-
 bool run_is_stop_requested(void)
 {
     sigset_t pending;
@@ -123,34 +101,61 @@ bool run_is_stop_requested(void)
     return sigismember(&pending, SIGTERM) == 1 || sigismember(&pending, SIGINT) == 1;
 }
 
-/* Writes the first entry of a new cluster, unless this server is to join one. In the profile raftd
- * the first member of -cluster listens before it asks the others (await_list). */
+static bool is_blank(const struct run *r)
+{
+    return identity_standing(datadir_identity(r->datadir)) == STANDING_BLANK;
+}
+
 static int bootstrap(struct run *r, struct why *why)
 {
-    const struct options *o = r->options;
-    bool taken = false;
-    int err = 0;
+    const struct identity *i = datadir_identity(r->datadir);
+    const int err = node_bootstrap(r->options, r->datadir, why);
 
-    if (o->expects_data && r->join.targets == NULL)
+    r->new_cluster = err == 0;
+    if (err == 0)
+        log_info("Initializing new cluster: id=%" PRIu64 " member=%" PRIu64, i->cluster, i->id);
+    return err;
+}
+
+static void log_ignored_options(const struct options *o, const struct identity *i)
+{
+    if (o->name != NULL && strcmp(o->name, i->name) != 0)
+        log_warn("-name ignored, a member keeps its name: name=%s", i->name);
+    if (o->join != NULL && o->etcd_dir == NULL && (o->joins || o->profile != PROFILE_RAFTEXAMPLE))
+        log_info("-%s ignored, already a member, unless no member answers where it was: cluster=%" PRIu64
+                 " id=%" PRIu64,
+                 o->cluster != NULL ? "cluster" : "join", i->cluster, i->id);
+}
+
+/* Begins step 3 of the plan: refuses, or erases what the action replaces. */
+static int begin_action(struct run *r, enum start_action *action, struct why *why)
+{
+    const struct options *o = r->options;
+    const struct identity *i = datadir_identity(r->datadir);
+    struct why text;
+
+    start_survey_update(r->survey, r->datadir);
+    if (start_survey_explain(r->survey, o, &text) != 0)
+        return why_set(why, ERR_INVALID, "%s", text.text);
+    const struct start_plan plan = start_survey_plan(r->survey, o);
+
+    *action = plan.action;
+    r->join.targets = o->join;
+    if (plan.action == START_CLAIM || plan.action == START_JOIN_TAKEOVER)
+        r->join.mode = JOIN_CLAIM;
+    else
+        r->join.mode = o->etcd_dir != NULL && !o->rejoin ? JOIN_CLAIM_OR_ADD : JOIN_ADD;
+    if (!plan.erases) {
+        log_ignored_options(o, i);
+        return 0;
+    }
+    if (r->survey->expects_data && o->join == NULL)
         return why_set(why, ERR_INVALID,
                        "the data directory is incomplete: restore a backup to %s, or empty --data-dir", o->datadir);
-    if (o->joins && r->join.targets == NULL)
-        return why_set(why, ERR_INVALID, "--join needs --cluster, too, with the URLs of the existing members");
-    if (r->join.bootstraps && r->join.forming == NULL) {
-        sd_notify_send(advice("READY=1\nSTATUS=waiting for the other members of -cluster"));
-        err = join_poll_others(&r->join, &taken, why);
-        if (!taken)
-            r->join.targets = NULL; /* no cluster of these members exists, so this one makes it */
-    }
-    if (err != 0 || r->join.targets != NULL)
-        return err;
-    err = node_bootstrap(o, r->datadir, why);
-    if (err != 0)
-        return err;
-    r->new_cluster = true;
-    log_info("Initializing new cluster: id=%llu member=%llu", (unsigned long long)datadir_identity(r->datadir)->cluster,
-             (unsigned long long)datadir_identity(r->datadir)->id);
-    return 0;
+    if (i->is_old_copy)
+        return replace_old_copy(r, why);
+    /* A join that was interrupted goes on with the id that the cluster may know already. */
+    return initialise_member(r, is_blank(r) && plan.action != START_BOOTSTRAP ? i->id : 0, why);
 }
 
 static const char *client_bind_of(const struct options *o)
@@ -277,7 +282,7 @@ static void follow_peer_url(struct run *r)
 
     if (o->etcd_dir == NULL)
         return;
-    if (!o->expects_data && r->saved_peer[0] == '\0') /* it may be updated as soon as it joins */
+    if (!r->survey->expects_data && r->saved_peer[0] == '\0') /* it may be updated as it joins */
         save_peer(r, o->peer);
     if (!node_get_recorded_peer(r->node, recorded))
         return;
@@ -367,44 +372,44 @@ static int serve_clients(struct run *r, struct why *why)
     return apis_start(&apis, r->node, &r->apis, why);
 }
 
-static int open_member(struct run *r, struct why *why)
+static int open_datadir(struct run *r, struct why *why)
 {
     const struct options *o = r->options;
-    struct service_status status;
-    bool first_start = false;
     int err = security_files_load(&r->files, why);
 
     if (err == 0)
         err = datadir_open(o->datadir, o->client, &r->datadir, why);
-    if (err == 0)
-        err = load_identity(r, why);
-    if (err != 0)
-        return err;
-    if (datadir_identity(r->datadir)->has_etcd_data)
-        r->options->max_db_size = MAX(o->max_db_size, o->imported_max_db_size);
-    if (o->etcd_dir != NULL)
+    if (err == 0 && o->etcd_dir != NULL)
         datadir_require_marker(r->datadir, member_dir_required_marker(o->etcd_dir, o->datadir).text);
-    logger_configure(o->log_level, o->log_format, datadir_identity(r->datadir)->name);
     r->join.secret = r->files.secret;
+    return err;
+}
+
+static int open_member(struct run *r, enum start_action action, struct why *why)
+{
+    const struct options *o = r->options;
+    struct node_setup setup = {.secret = r->files.secret, .is_imported = r->survey->is_imported};
+    struct service_status status;
+
+    memcpy(setup.users_hash, r->files.users_hash, sizeof setup.users_hash);
     r->join.id = datadir_identity(r->datadir)->id;
     r->join.name = datadir_identity(r->datadir)->name;
-    first_start = datadir_identity(r->datadir)->joined == 0;
-    log_info("%s: %s", first_start ? "Initializing Raft Server" : "Recovered from log", o->datadir);
+    logger_configure(o->log_level, o->log_format, r->join.name);
+    log_info("%s: %s", action == START_RESUME ? "Recovered from log" : "Initializing Raft Server", o->datadir);
     mallopt(M_MMAP_THRESHOLD, MMAP_THRESHOLD_BYTES); /* the member may have been open before */
-    if (first_start)
-        err = bootstrap(r, why);
+    int err = action == START_BOOTSTRAP ? bootstrap(r, why) : 0;
+
     if (err == 0)
-        err = node_open(o, r->datadir, &r->join.secret, &r->node, why);
+        err = node_open(o, r->datadir, &setup, &r->node, why);
     if (err != 0)
         return err;
     r->join.node = r->node;
     mallopt(M_MMAP_THRESHOLD, MMAP_OPEN_BYTES);
     mallopt(M_TRIM_THRESHOLD, HEAP_KEPT_FREE_BYTES);
-    if (!first_start && o->profile == PROFILE_RAFTEXAMPLE) { /* its lines for an existing log */
+    if (action == START_RESUME && o->profile == PROFILE_RAFTEXAMPLE) { /* its lines for a log */
         service_status(r->node, &status);
-        log_info("replaying WAL of member %llu", (unsigned long long)o->id);
-        log_info("loading WAL at term %llu and index %llu", (unsigned long long)status.term,
-                 (unsigned long long)status.log_last);
+        log_info("replaying WAL of member %" PRIu64, o->id);
+        log_info("loading WAL at term %" PRIu64 " and index %" PRIu64, status.term, status.log_last);
     }
     security_files_report(&r->files, r->node);
     report_takeover(r);
@@ -570,13 +575,12 @@ static void close_member(struct run *r, uint64_t until)
     r->join.node = NULL;
 }
 
-/* Opens a member that has been closed, and no longer needs to join. */
-static int reopen_member(struct run *r, struct why *why)
+/* The closed HTTP server has taken its TLS context with it. */
+static int reopen_member(struct run *r, enum start_action action, struct why *why)
 {
-    datadir_close(r->datadir);
-    r->datadir = NULL;
-    r->join.targets = NULL;
-    return open_member(r, why);
+    const int err = security_files_load(&r->files, why);
+
+    return err == 0 ? open_member(r, action, why) : err;
 }
 
 /* A node cannot change its id or its quota, so it is reopened. Its log is still empty. One write
@@ -585,7 +589,7 @@ static int adopt_identity(struct run *r, const struct identity *joined, struct w
 {
     close_member(r, clock_now_ms() + STOP_DRAIN_MS);
     const int err = datadir_record_join(r->datadir, joined, why);
-    return err == 0 ? reopen_member(r, why) : err;
+    return err == 0 ? reopen_member(r, START_RESUME, why) : err;
 }
 
 static int join_cluster(struct run *r, struct why *why)
@@ -607,30 +611,39 @@ static int join_cluster(struct run *r, struct why *why)
     return err;
 }
 
-/* Waits for the other members of -cluster, with open ports, so that /livez is answered. If none of
- * them has a cluster, the first of the list starts again, without targets, and so creates it. */
-static int await_list(struct run *r, struct why *why)
+/* Waits for the other members of -cluster, and leaves the member open. If none of them has a
+ * cluster, the first of the list bootstraps it. Servers wait with open ports, so that /livez is
+ * answered, except for the first of raftexample's; its others simply try to join. */
+static int form_cluster(struct run *r, struct why *why)
 {
-    bool taken = false;
-    int err = 0;
+    const bool is_raftexample = r->options->profile == PROFILE_RAFTEXAMPLE;
+    bool taken = is_raftexample && r->options->id != 1;
+    int err = is_raftexample ? 0 : open_member(r, START_FORM, why);
 
-    sd_notify_send(advice("STATUS=waiting for the other members of -cluster"));
-    err = join_poll_others(&r->join, &taken, why);
+    if (err == 0 && !taken) {
+        sd_notify_send(advice("%sSTATUS=waiting for the other members of -cluster"), is_raftexample ? "READY=1\n" : "");
+        err = join_poll_others(&r->join, &taken, why);
+    }
+    if (err == 0 && is_raftexample)
+        return open_member(r, taken ? START_FORM : START_BOOTSTRAP, why);
     if (err != 0 || taken)
         return err;
-    CHECK(r->join.bootstraps);
     close_member(r, clock_now_ms() + STOP_DRAIN_MS);
-    return reopen_member(r, why);
+    err = initialise_member(r, 0, why);
+    return err == 0 ? reopen_member(r, START_BOOTSTRAP, why) : err;
 }
 
 /* Starts the member, and returns why it has to stop. NODE_NOTHING: a signal asks for that. */
 static enum node_news serve(struct run *r, struct why *why)
 {
-    int err = open_member(r, why);
+    enum start_action action = START_JOIN;
+    int err = open_datadir(r, why);
 
-    if (err == 0 && r->join.targets != NULL && r->join.forming != NULL)
-        err = await_list(r, why);
-    if (err == 0 && r->join.targets != NULL)
+    if (err == 0 && (r->join.mode != JOIN_INVITED || !is_blank(r)))
+        err = begin_action(r, &action, why);
+    if (err == 0)
+        err = action == START_FORM ? form_cluster(r, why) : open_member(r, action, why);
+    if (err == 0 && is_blank(r))
         err = join_cluster(r, why);
     if (err == ERR_STOPPED)
         return NODE_NOTHING;
@@ -669,18 +682,13 @@ static enum node_news run_member(struct run *r, struct why *why)
         record_removal(r);
     if (ending == NODE_OLD_COPY && record_old_copy(r, why) != 0)
         ending = NODE_FAILED;
-    if (ending == NODE_OLD_COPY) {
-        r->join.targets = r->options->join;
-        r->join.is_invited = false;
-    } else if (ending == NODE_INVITED) {
+    if (ending == NODE_INVITED) {
         r->join.targets = r->invitation.leader;
-        r->join.is_invited = true;
-        r->join.claims = false;
-        r->join.claims_first = false;
+        r->join.mode = JOIN_INVITED;
         r->join.learner = r->join.learner || r->invitation.learner;
         r->join.replaces = r->invitation.replaces;
         nanosleep(&(struct timespec){.tv_nsec = START_INVITED_MS * 1000000L}, NULL);
-    } else {
+    } else if (ending != NODE_OLD_COPY) {
         sd_notify_send("STOPPING=1");
     }
     until = clock_now_ms() + STOP_DRAIN_MS;
@@ -698,28 +706,10 @@ static enum node_news run_member(struct run *r, struct why *why)
     return ending;
 }
 
-bool run_server(struct options *o, struct why *why)
+bool run_server(struct start_survey *s, const struct options *o, struct why *why)
 {
-    const struct join_request join = {
-        .targets = o->join,
-        .lists_peer_ports = options_list_peer_ports(o),
-        .client = o->client,
-        .peer = o->peer,
-        .profile = o->profile,
-        .learner = o->learner,
-        .waits = o->profile == PROFILE_RAFTEXAMPLE,
-        /* Otherwise a removed member would return when its supervisor restarts it without data. */
-        .claims = o->etcd.requires_member_add && o->join != NULL && o->cluster == NULL && !o->rejoin,
-        .claims_first = o->etcd.requires_member_add && o->cluster != NULL && !o->rejoin,
-        .rejoins = o->rejoin,
-        .options = o,
-        .timeout_ms = o->join_timeout_ms,
-        .forming = o->forming,
-        .cluster_token = o->cluster_token,
-        .bootstraps = !o->joins && o->id == 1 && o->cluster_size > 1,
-        .stop = run_is_stop_requested,
-    };
-    struct run r = {.options = o, .join = join};
+    struct run r = {
+        .options = o, .survey = s, .join = {.options = o, .learner = o->learner, .stop = run_is_stop_requested}};
     enum node_news ending = NODE_INVITED;
 
     /* First, since the error of some file would not tell how many descriptors are needed. */
@@ -741,7 +731,8 @@ bool run_server(struct options *o, struct why *why)
 int run_unjoined(const struct options *given, const char *datadir, run_work *work, void *context, struct why *why)
 {
     struct options *o = xmalloc(sizeof *o);
-    struct run r = {.options = o, .join.targets = ""}; /* with targets, it does not bootstrap */
+    static struct start_survey survey = {.is_imported = true};
+    struct run r = {.options = o, .survey = &survey};
     int err = 0;
 
     *o = *given;
@@ -755,7 +746,11 @@ int run_unjoined(const struct options *given, const char *datadir, run_work *wor
     if (err == 0)
         err = http_clients_max((unsigned)o->threads, &(unsigned){0}, why);
     if (err == 0)
-        err = open_member(&r, why);
+        err = open_datadir(&r, why);
+    if (err == 0)
+        err = initialise_member(&r, 0, why);
+    if (err == 0)
+        err = open_member(&r, START_TAKE_OVER, why);
     if (err == 0)
         err = work(context, r.node, why);
     close_member(&r, clock_now_ms());

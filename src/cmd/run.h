@@ -4,13 +4,13 @@
 
 #include "auth/users.h"
 #include "cmd/options/options.h"
+#include "cmd/start/survey.h"
 #include "net/tls.h"
-#include "store/datadir.h"
 #include "store/verify.h"
 
 /* Runs a server, from opening DATADIR until the member stops or is removed. Returns false on
  * failure, and *why then gives the cause unless it has already been logged. */
-bool run_server(struct options *o, struct why *why);
+bool run_server(struct start_survey *s, const struct options *o, struct why *why);
 /* Starts a server in the empty directory `datadir`, calls `work`, and stops the server again. The
  * server belongs to no cluster: it responds to probes and status requests, and rejects all others.
  * Returns the error of the start, or the result of `work`. */
@@ -22,14 +22,11 @@ bool run_is_stop_requested(void);
 
 /* Runs raftd -check, which changes nothing. Prints a line to stderr for each error, or a line to
  * stdout that says what a start would do. Returns the exit status. */
-int start_check(struct options *o);
+int start_check(const struct start_survey *s, const struct options *o);
 /* Performs the part of start_check that opens neither DATADIR nor a port: it checks the
  * certificates and the other files that the options name.
  * Returns the result of security_files_check. */
-struct why start_check_files(struct options *o, struct verify *v);
-/* Returns ERR_INVALID if the data directory's identity `i` shows that the member was removed from
- * its cluster, and the options do not make it join again. */
-int start_check_identity(const struct options *o, const struct identity *i, struct why *why);
+struct why start_check_files(const struct options *o, struct verify *v);
 /* Logs a warning if the -tls-cert certificate does not name -host. This is not an error, because
  * clients may connect through a proxy or use another name. */
 void start_check_certificate(const struct options *o, const struct tls_context *tls);

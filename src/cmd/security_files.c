@@ -126,10 +126,10 @@ static int load_secret(struct security_files *f, struct why *why)
 static int load_users(struct security_files *f, struct why *why)
 {
     file_watch_record_read(&f->users_file);
-    return users_load(f->users, f->options->users, f->options->users_hash, why);
+    return users_load(f->users, f->options->users, f->users_hash, why);
 }
 
-int security_files_init(struct security_files *f, struct options *o, struct why *why)
+int security_files_init(struct security_files *f, const struct options *o, struct why *why)
 {
     const struct peer_tls_options *peer = &o->peer_tls;
 
@@ -146,7 +146,7 @@ int security_files_init(struct security_files *f, struct options *o, struct why 
                  .options = o->etcd.names_etcd_flags ? "--peer-*" : "-peer-*"},
     };
     if (o->tls_client_ca != NULL && !o->tls_policy.ignores_common_name)
-        users_take_certificates(f->users, o->users_hash);
+        users_take_certificates(f->users, f->users_hash);
     if (o->tls_policy.trusts_plain_clients)
         users_trust_plain_clients(f->users);
     return o->users != NULL ? load_users(f, why) : 0;
@@ -170,7 +170,7 @@ int security_files_load(struct security_files *f, struct why *why)
     return err == 0 ? load_tls(f, why) : err;
 }
 
-struct why security_files_check(struct options *o, struct verify *v)
+struct why security_files_check(const struct options *o, struct verify *v)
 {
     struct security_files f;
     struct tls_context *trust = NULL;
@@ -282,7 +282,7 @@ static void reload_users(struct security_files *f, struct node *n)
         log_error("the users stay as they were: %s", why.text);
         return;
     }
-    node_set_users(n, f->options->users_hash);
+    node_set_users(n, f->users_hash);
     log_info("the users were read again: file=%s", f->options->users);
 }
 

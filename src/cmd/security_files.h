@@ -27,7 +27,9 @@ struct certificate_files {
 };
 
 struct security_files {
-    struct options *options;
+    const struct options *options;
+    /* A hash of the users file as it was last read, and of tls_client_ca. */
+    uint8_t users_hash[32];
     struct secret secret;
     struct users *users;
     /* Why the last reload of the users file failed, or "". It is stored here, outside the node, so
@@ -45,7 +47,7 @@ struct security_files {
 };
 
 /* Reads the users file. Call security_files_clear even after an error. */
-int security_files_init(struct security_files *f, struct options *o, struct why *why);
+int security_files_init(struct security_files *f, const struct options *o, struct why *why);
 void security_files_clear(struct security_files *f);
 /* Reads the secret and the certificates. Call it before each node is opened. A certificate is
  * accepted even if it has expired or is not valid yet, because the member may be needed for a
@@ -53,7 +55,7 @@ void security_files_clear(struct security_files *f);
 int security_files_load(struct security_files *f, struct why *why);
 /* For raftd -check: loads every file as a start would, and adds each error to the report `v`.
  * Returns the text that `peer_unsuitable` would have. */
-struct why security_files_check(struct options *o, struct verify *v);
+struct why security_files_check(const struct options *o, struct verify *v);
 /* Raises the conditions that concern these files, such as an expiring certificate, on a node that
  * has just been opened. */
 void security_files_report(struct security_files *f, struct node *n);

@@ -174,7 +174,7 @@ static int choose_certificate(SSL *connection, void *unused)
 }
 
 /* Checks the files, which choose_certificate reads again for each connection to etcd. */
-static int offer_certificate_to_etcd(SSL_CTX *ssl, struct peer_tls_options *o, struct why *why)
+static int offer_certificate_to_etcd(SSL_CTX *ssl, const struct peer_tls_options *o, struct why *why)
 {
     const struct tls_files files = {
         .certificate = o->cert_for_etcd, .key = o->key_for_etcd, .allows_exposed_key = true};
@@ -182,7 +182,7 @@ static int offer_certificate_to_etcd(SSL_CTX *ssl, struct peer_tls_options *o, s
     const int err = tls_load_pair(trial, &files, "key (--peer-client-key-file)", why);
 
     SSL_CTX_free(trial);
-    CHECK_ALLOC(SSL_CTX_set_app_data(ssl, o) == 1);
+    CHECK_ALLOC(SSL_CTX_set_app_data(ssl, (void *)(uintptr_t)o) == 1);
     SSL_CTX_set_cert_cb(ssl, choose_certificate, NULL);
     return err;
 }
@@ -198,9 +198,9 @@ static SSL_CTX *new_context(void)
     return ssl;
 }
 
-int peer_tls_load(struct options *o, struct tls_context **out, struct why *why)
+int peer_tls_load(const struct options *o, struct tls_context **out, struct why *why)
 {
-    struct peer_tls_options *p = &o->peer_tls;
+    const struct peer_tls_options *p = &o->peer_tls;
     const struct tls_ca_option ca_option = {advice("CA file (-peer-ca)"), "rotate the CA to revoke a certificate"};
     const struct tls_files files = {
         .certificate = p->cert, .key = p->key, .allows_exposed_key = o->etcd.tolerates_weak_tls};

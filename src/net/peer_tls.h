@@ -18,7 +18,7 @@
 
 /* Loads the files that o->peer_tls names into a new context, *out. *o must outlive all connections.
  * On failure, sets *why and returns ERR_INVALID or ERR_PERMISSION. */
-int peer_tls_load(struct options *o, struct tls_context **out, struct why *why);
+int peer_tls_load(const struct options *o, struct tls_context **out, struct why *why);
 /* Returns an error if other members with the same settings would reject the certificate of `c` for
  * o->peer: ERR_REFUSED if it is revoked, and otherwise ERR_INVALID. The validity period is not
  * checked. Instead, *dates receives the period in which the whole chain is valid, including the CA

@@ -239,7 +239,7 @@ static void begin_listening(struct node *n, struct shared *s)
     n->listen_until = clock_now_ms() + n->options.listen_ms;
 }
 
-int node_open(const struct options *o, struct datadir *d, const struct secret *secret, struct node **out,
+int node_open(const struct options *o, struct datadir *d, const struct node_setup *setup, struct node **out,
               struct why *why)
 {
     struct node *n = xcalloc(1, sizeof *n);
@@ -247,22 +247,27 @@ int node_open(const struct options *o, struct datadir *d, const struct secret *s
     int err = 0;
 
     n->options = *o;
+    if (datadir_identity(d)->has_etcd_data)
+        n->options.max_db_size = MAX(o->max_db_size, o->imported_max_db_size);
     n->datadir = d;
     n->main_thread = pthread_self();
     n->started_ms = clock_now_ms();
     pthread_mutex_init(&n->mutex, NULL);
     pthread_mutex_init(&n->accept_mutex, NULL);
-    err = open_descriptors(n, secret, why);
+    err = open_descriptors(n, &setup->secret, why);
     if (err == 0)
         err = open_stores_with_ballast(n, why);
     if (err == 0)
         set_up_disk_space(n);
     if (err == 0)
-        err = shared_recover(s, o, datadir_identity(d), clock_random(), n->log, n->kv, clock_now_ms(), why);
+        err = shared_recover(s, &n->options, datadir_identity(d), clock_random(), n->log, n->kv, clock_now_ms(), why);
     /* An older release, which knows no ballast, may still get such a directory back. */
     if (err == 0 && !format_upgrade_has_old_store(s))
         ballast_make(n->ballast);
-    s->self.secret = *secret;
+    s->self.secret = setup->secret;
+    memcpy(s->self.about.users, setup->users_hash, sizeof s->self.about.users);
+    s->self.is_imported = setup->is_imported;
+    s->self.etcd_renews_until = setup->is_imported ? clock_now_ms() + 2 * o->election_ms : 0;
     s->timeline.started_at = n->started_ms; /* uptime includes the opening of the stores */
     s->envelopes.wall_ms = read_wall_ms;
     s->format_upgrade.hash_key = (struct hash_key){clock_random(), clock_random()};

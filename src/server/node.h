@@ -157,12 +157,17 @@ struct node {
  * sent when this member has failed, has been removed, or has accepted an invitation. */
 #define NODE_SIGNAL SIGUSR1
 
+/* What a start has read from files outside the data directory. */
+struct node_setup {
+    struct secret secret; /* its count is 0 if there is none */
+    uint8_t users_hash[32];
+    bool is_imported; /* true if the data comes from etcd's own directory */
+};
 /* Opens the log and the store in the data directory `d`, recovers the member's state, listens for
  * peers and starts the threads. `d` must already record the member's ID and name. If `d` belongs to
  * no cluster yet, the member rejects peers and clients until it has joined one (PHASE_JOINING). The
- * strings in *o must remain valid until node_close. `secret` is the cluster secret; secret->count
- * is 0 if there is none. Sets *why on failure. */
-int node_open(const struct options *o, struct datadir *d, const struct secret *secret, struct node **out,
+ * strings in *o must remain valid until node_close. Sets *why on failure. */
+int node_open(const struct options *o, struct datadir *d, const struct node_setup *setup, struct node **out,
               struct why *why);
 /* If this member is the only voter, waits for up to `timeout_ms` until it is the leader and serves
  * clients. Otherwise it returns immediately, because an election needs other members. */

@@ -193,7 +193,6 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
                     [ABOUT_HISTORY_SIZE] = o->history_size,
                     [ABOUT_MAX_DB_SIZE] = o->max_db_size},
     };
-    memcpy(s->self.about.users, o->users_hash, sizeof s->self.about.users);
     if (o->full_name != NULL && !member_name_valid(o->full_name)) /* may be too long */
         (void)text_copy(s->self.about.full_name, sizeof s->self.about.full_name, view_of_text(o->full_name));
     s->self.has_peer_tls = options_use_peer_tls(o);
@@ -206,8 +205,6 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
     s->self.is_taking_over = self->is_taking_over;
     s->self.etcd = o->etcd;
     s->self.has_etcd_data = self->has_etcd_data;
-    s->self.is_imported = o->is_imported;
-    s->self.etcd_renews_until = o->is_imported ? now + 2 * o->election_ms : 0;
     s->join_policy.initial_peers = o->initial_peers;
     s->join_policy.options_need_credentials = auth_mode_of_options(o) != AUTH_MODE_NONE;
     s->split_brain.is_fenced = self->is_fenced;

@@ -8,3 +8,6 @@ tests_cmd_test_options_LDADD = libwire.a libraft.a libbase.a $(XXHASH_LIBS) $(CH
 check_PROGRAMS += tests/cmd/test_takeover_rules
 tests_cmd_test_takeover_rules_SOURCES = tests/cmd/test_takeover_rules.c src/cmd/as_etcd/takeover_rules.c
 tests_cmd_test_takeover_rules_LDADD = libbase.a $(XXHASH_LIBS) $(CHECK_LIBS)
+check_PROGRAMS += tests/cmd/test_start_plan
+tests_cmd_test_start_plan_SOURCES = tests/cmd/test_start_plan.c src/cmd/start/plan.c
+tests_cmd_test_start_plan_LDADD = libbase.a $(XXHASH_LIBS) $(CHECK_LIBS)

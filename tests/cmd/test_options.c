@@ -346,11 +346,9 @@ START_TEST(rejoin_needs_a_name_a_secret_and_other_members)
     ck_assert_wrong("-rejoin needs other members", "-rejoin", "-name=a", "-secret=s", "dir");
     ck_assert_wrong("-rejoin needs other members", "-rejoin", "-name=a", "-secret=s", "-cluster=localhost", "dir");
     ck_assert_int_eq(PARSE("-rejoin", "-name=a", "-secret=s", "-join=:1", "dir"), 0);
-    ck_assert(!o.joins_after_removal);
     ck_assert_uint_eq(o.rejoin_after_ms, 30000);
     ck_assert_int_eq(PARSE("-join=:1", "dir"), 0);
     ck_assert(!o.rejoin);
-    ck_assert(o.joins_after_removal);
 }
 END_TEST
 

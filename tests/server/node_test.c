@@ -80,7 +80,8 @@ void open_node(struct server *s)
 {
     struct why why = {""};
 
-    ck_assert_msg(node_open(&s->options, s->datadir, &s->secret, &s->node, &why) == 0, "%s", why.text);
+    ck_assert_msg(node_open(&s->options, s->datadir, &(struct node_setup){.secret = s->secret}, &s->node, &why) == 0,
+                  "%s", why.text);
 }
 
 struct server *new_server(unsigned i)

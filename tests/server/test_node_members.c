@@ -78,7 +78,7 @@ END_TEST
 /* The port for members of a follower redirects to the leader. */
 START_TEST(a_server_joins_through_any_member)
 {
-    struct join_request request = {.id = 103, .name = "s2", .timeout_ms = TIMEOUT_MS, .profile = PROFILE_BALSA};
+    struct join_request request = {.id = 103, .name = "s2", .options = &servers[2].options};
     struct identity joined = {.cluster = 0};
     char targets[2 * ADDRESS_MAX];
     struct why why = {""};
@@ -93,8 +93,8 @@ START_TEST(a_server_joins_through_any_member)
     /* the first address does not respond */
     snprintf(targets, sizeof targets, "127.0.0.1:1,%s", servers[1].options.peer);
     request.targets = targets;
-    request.client = servers[2].options.client;
-    request.peer = servers[2].options.peer;
+    servers[2].options.join_timeout_ms = TIMEOUT_MS;
+    servers[2].options.profile = PROFILE_BALSA;
     ck_assert_msg(join_run(&request, &joined, &why) == 0, "%s", why.text);
     ck_assert_int_eq(node_joined(servers[2].node, joined.cluster, joined.joined, &why), 0);
     ck_assert_value(&servers[2], "k", "v");
@@ -190,15 +190,15 @@ static bool stop_at_once(void)
 
 START_TEST(a_join_ends)
 {
-    struct join_request request = {
-        .targets = "127.0.0.1:1", .id = 9, .name = "n", .client = "a:1", .peer = "a:2", .timeout_ms = 250};
+    static struct options o = {.client = "a:1", .peer = "a:2", .join_timeout_ms = 250};
+    struct join_request request = {.targets = "127.0.0.1:1", .id = 9, .name = "n", .options = &o};
     struct identity joined = {.cluster = 0};
     struct why why = {""};
 
     begin_test();
     ck_assert_int_eq(join_run(&request, &joined, &why), ERR_TIMEOUT);
     ck_assert_ptr_nonnull(strstr(why.text, "127.0.0.1:1"));
-    request.timeout_ms = 30000;
+    o.join_timeout_ms = 30000;
     request.stop = stop_at_once;
     ck_assert_int_eq(join_run(&request, &joined, &why), ERR_STOPPED);
     request.targets = "nonsense";
@@ -212,8 +212,8 @@ START_TEST(an_attempt_that_is_cut_short_does_not_hide_an_earlier_error)
     struct address closed, silent;
     int ended = loopback_listen(&closed), listener = loopback_listen(&silent);
     char targets[64];
-    struct join_request request = {
-        .targets = targets, .id = 9, .name = "n", .client = "a:1", .peer = "a:2", .timeout_ms = 300};
+    static struct options o = {.client = "a:1", .peer = "a:2", .join_timeout_ms = 300};
+    struct join_request request = {.targets = targets, .id = 9, .name = "n", .options = &o};
     struct identity joined = {.cluster = 0};
     struct why why = {""};
 

@@ -188,41 +188,28 @@ static int record_force_flag(const struct options *o, struct why *why)
     return err;
 }
 
-static struct etcd_takeover takeover_of(struct as_etcd *e, struct options *o)
-{
-    return (struct etcd_takeover){.etcd_dir = e->etcd_dir,
-                                  .wal_dir = flags_get(&e->flags, "wal-dir"),
-                                  .datadir = o->datadir,
-                                  .options = o,
-                                  .join = e->takeover_peers,
-                                  .history_size = o->has_force_flag ? 0 : o->history_size,
-                                  .ignores_members = o->has_force_flag};
-}
-
-/* start_check reports all other errors. */
-static int check_directory(struct as_etcd *e, struct options *o, struct why *why)
-{
-    struct etcd_takeover takeover = takeover_of(e, o);
-
-    takeover.datadir = e->dir.source.text;
-    return e->dir_err == 0 && takeover.datadir[0] != '\0' ? etcd_takeover_check(&takeover, why) : 0;
-}
-
 static int prepare_directory(struct as_etcd *e, struct options *o, struct why *why)
 {
-    const struct etcd_takeover takeover = takeover_of(e, o);
-    int err = e->dir_err;
+    const struct member_dir *dir = &e->survey.dir;
+    const struct start_plan plan = start_survey_plan(&e->survey, o);
+    const struct etcd_takeover takeover = {.wal_dir = flags_get(&e->flags, "wal-dir"),
+                                           .datadir = o->check ? dir->source.text : o->datadir,
+                                           .options = o,
+                                           .join = e->takeover_peers};
 
-    if (err != 0)
-        return why_set(why, err, "%s", e->dir_why.text);
-    err = member_dir_arrange(&e->dir, why);
+    if (o->check) /* start_check reports all other errors */
+        return dir->err == 0 && dir->disk.has_identity ? etcd_takeover_check(&takeover, why) : 0;
+    if (dir->err != 0 || plan.action <= START_REFUSE_EMPTY_MEMBER)
+        return start_survey_explain(&e->survey, o, why);
+    int err = member_dir_arrange(dir, plan, why);
+
     if (err == 0)
         err = auto_tls_generate(&e->auto_tls, o, why);
     if (err == 0)
-        err = etcd_takeover(&takeover, why);
+        err = etcd_takeover(&takeover, plan.action, why);
     if (err == 0)
-        err = member_dir_mark(&e->dir, why);
-    if (err == 0 && o->forces_new_cluster)
+        err = member_dir_mark(dir, why);
+    if (err == 0 && plan.forces)
         err = recover_force_new_cluster(o->datadir, why);
     return err != 0 ? err : record_force_flag(o, why);
 }
@@ -233,7 +220,7 @@ int as_etcd_prepare(struct as_etcd *e, struct options *o, struct why *why)
     log_names("etcd flags without effect", &e->ignored);
     log_names("unknown etcd settings ignored", &e->flags.unknown);
     report_warnings(e, o);
-    return o->check ? check_directory(e, o, why) : prepare_directory(e, o, why);
+    return prepare_directory(e, o, why);
 }
 
 struct path as_etcd_find_datadir(const char *path)

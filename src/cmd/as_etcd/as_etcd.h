@@ -11,7 +11,7 @@
 #include "base/options.h"
 #include "cmd/as_etcd/auto_tls.h"
 #include "cmd/as_etcd/flags.h"
-#include "cmd/as_etcd/member_dir.h"
+#include "cmd/start/survey.h"
 #include "store/disk/file.h"
 #include "wire/limits.h"
 
@@ -20,10 +20,7 @@
 struct as_etcd {
     struct flags flags;
     char etcd_dir[PATH_MAX];
-    struct member_dir dir;
-    /* 0, or the error from examining --data-dir, which dir_why explains. */
-    int dir_err;
-    struct why dir_why;
+    struct start_survey survey;
     struct endpoint endpoints[OPTIONS_ENDPOINTS_MAX];
     struct address client, peer, peer_listen;
     struct address peer_listeners[OPTIONS_ENDPOINTS_MAX];
@@ -32,11 +29,7 @@ struct as_etcd {
     char members[OPTIONS_JOIN_MAX], takeover_peers[OPTIONS_JOIN_MAX];
     bool has_http_peer_url, has_https_peer_url;
     struct auto_tls auto_tls;
-    struct why warning; /* flags.warnings, as the message of a condition */
-    /* True if release 0.5.0 has served the data. That release refused some clients whom etcd
-     * admits, and an upgrade must not let them in. */
-    bool keeps_old_restrictions;
-    bool is_restored;     /* true if raftd restore created the member's data */
+    struct why warning;   /* flags.warnings, as the message of a condition */
     struct bytes ignored; /* the flags that have no effect, each preceded by a space */
 };
 
@@ -49,16 +42,8 @@ void as_etcd_free(struct as_etcd *e);
 int as_etcd_parse(struct as_etcd *e, char *const *words, struct options *o, struct why *why);
 void as_etcd_print_help(void);
 void as_etcd_print_version(void);
-/* Logs the settings that have no effect, and then prepares --data-dir for the start:
- * - If the member has been reset, it moves raftd's old data aside (member_dir.h).
- * - It generates the certificate of --auto-tls.
- * - It takes over etcd's own data, if there is any (etcd_takeover.h). This may change *o, and
- *   returns ERR_STOPPED if a signal ends the wait for other members.
- * - It creates the file by which later starts detect a reset.
- * - It carries out --force-new-cluster.
- *
- * If o->check is set, it changes nothing, and only verifies that etcd's files do not conflict with
- * raftd's data. */
+/* Logs the settings that have no effect, and carries out steps 1 and 2 of the plan and any takeover
+ * (etcd_takeover.h). With o->check, it only verifies that etcd's files match raftd's data. */
 int as_etcd_prepare(struct as_etcd *e, struct options *o, struct why *why);
 
 /* Helpers of as_etcd_parse, which translate the parsed flags into *o. as_etcd_translate calls

@@ -152,7 +152,7 @@ static bool has_working_gateway(const struct as_etcd *e, const struct options *o
  * with credentials are served, as in release 0.5.0. */
 static bool serves_keys(const struct as_etcd *e, const struct options *o, const struct endpoint *http_url)
 {
-    const bool plain_needs_user = e->keeps_old_restrictions && !o->tls_policy.ignores_common_name;
+    const bool plain_needs_user = e->survey.predates_marker && !o->tls_policy.ignores_common_name;
 
     if (flags_is_false(&e->flags, "enable-grpc-gateway"))
         return false;
@@ -174,7 +174,7 @@ static void judge_plain_urls(struct as_etcd *e, struct options *o)
     const struct endpoint *remote = find_remote_plain_url(o);
     const bool names_users = !o->tls_policy.ignores_common_name;
 
-    o->tls_policy.trusts_plain_clients = remote == NULL && !e->keeps_old_restrictions;
+    o->tls_policy.trusts_plain_clients = remote == NULL && !e->survey.predates_marker;
     for (struct endpoint *each = e->endpoints; each < e->endpoints + o->endpoint_count; each++)
         each->is_local_only = names_users && o->tls_policy.trusts_plain_clients && !each->is_metrics;
     if (remote == NULL)

@@ -14,7 +14,6 @@
 #include "cmd/as_etcd/takeover_election.h"
 #include "etcd_files/etcd_dir.h"
 #include "etcd_files/redo.h"
-#include "store/datadir.h"
 
 /* ---- the first start ---- */
 
@@ -25,7 +24,7 @@ static bool is_only_member(const struct etcd_dir *etcd)
 
 static int make_draft(const struct etcd_takeover *t, const struct etcd_dir *etcd, struct why *why)
 {
-    if (t->ignores_members)
+    if (t->options->has_force_flag)
         return takeover_draft_import(t, etcd, why);
     if (etcd->members.is_self_removed)
         return why_set(why, ERR_REFUSED,
@@ -67,7 +66,7 @@ static int check_unchanged(const struct etcd_takeover *t, const struct etcd_dir 
         return why_set(why, ERR_NOT_FOUND,
                        "etcd's WAL is missing from %.150s: set --wal-dir as at the import, or move %.150s away",
                        etcd->wal_path.text, etcd->db_path.text);
-    const struct path marker = member_dir_required_marker(t->etcd_dir, t->datadir);
+    const struct path marker = member_dir_required_marker(t->options->etcd_dir, t->datadir);
     const bool has_marker = marker.text[0] != '\0';
     return why_set(why, ERR_EXISTS,
                    "%s; to keep raftd's data, move %s away; to import etcd's data without raftd's writes, %s %s %s",
@@ -77,22 +76,11 @@ static int check_unchanged(const struct etcd_takeover *t, const struct etcd_dir 
                    has_marker ? "(raftd then sets its data aside)" : "away");
 }
 
-/* The server reports a directory that cannot be read. */
-static bool has_yet_to_join(const char *datadir)
-{
-    struct datadir *d = NULL;
-    struct why ignored;
-    const bool is_unjoined = datadir_open_read_only(datadir, &d, &ignored) == 0 && datadir_identity(d)->joined == 0;
-
-    datadir_close(d);
-    return is_unjoined;
-}
-
-static int resume(const struct etcd_takeover *t, struct etcd_dir *etcd, struct why *why)
+static int resume(const struct etcd_takeover *t, enum start_action action, struct etcd_dir *etcd, struct why *why)
 {
     int err = check_unchanged(t, etcd, why);
 
-    if (err != 0 || t->options->rejoin || !has_yet_to_join(t->datadir))
+    if (err != 0 || action != START_JOIN_TAKEOVER)
         return err;
     err = etcd_dir_read(etcd, why);
     if (err == 0)
@@ -100,7 +88,8 @@ static int resume(const struct etcd_takeover *t, struct etcd_dir *etcd, struct w
     return err;
 }
 
-static int take_over(const struct etcd_takeover *t, struct etcd_dir *etcd, struct why *why)
+/* Another raftd may have imported since the survey, so the identity file is checked again. */
+static int take_over(const struct etcd_takeover *t, enum start_action action, struct etcd_dir *etcd, struct why *why)
 {
     const bool has_own_data = access(path_add(t->datadir, "/raftd").text, F_OK) == 0;
     int err = 0;
@@ -111,7 +100,7 @@ static int take_over(const struct etcd_takeover *t, struct etcd_dir *etcd, struc
                        strerror(errno));
     if (etcd->db_fd < 0 && (has_own_data || etcd->segment_count == 0))
         return 0;
-    err = has_own_data ? resume(t, etcd, why) : create_datadir(t, etcd, why);
+    err = has_own_data ? resume(t, action, etcd, why) : create_datadir(t, etcd, why);
     if (err != 0)
         return err;
     log_warn("etcd's files are no longer updated: going back to etcd loses all writes since the import; when you no "
@@ -121,17 +110,17 @@ static int take_over(const struct etcd_takeover *t, struct etcd_dir *etcd, struc
     return 0;
 }
 
-int etcd_takeover(const struct etcd_takeover *t, struct why *why)
+int etcd_takeover(const struct etcd_takeover *t, enum start_action action, struct why *why)
 {
     struct etcd_dir *etcd = xmalloc(sizeof *etcd);
-    int err = etcd_dir_open(etcd, t->etcd_dir, t->wal_dir, why);
+    int err = etcd_dir_open(etcd, t->options->etcd_dir, t->wal_dir, why);
     /* The database's lock is shared, so it does not keep another raftd from removing the draft. */
     const int lock = open(etcd->member_path.text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
     if (err == 0 && lock >= 0 && flock(lock, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
         err = why_set(why, ERR_LOCKED, "another raftd is importing %.200s", etcd->member_path.text);
     if (err == 0)
-        err = take_over(t, etcd, why);
+        err = take_over(t, action, etcd, why);
     if (lock >= 0)
         close(lock);
     etcd_dir_close(etcd);
@@ -141,10 +130,8 @@ int etcd_takeover(const struct etcd_takeover *t, struct why *why)
 
 int etcd_takeover_check(const struct etcd_takeover *t, struct why *why)
 {
-    if (access(path_add(t->datadir, "/raftd").text, F_OK) != 0)
-        return 0;
     struct etcd_dir *etcd = xmalloc(sizeof *etcd);
-    int err = etcd_dir_open(etcd, t->etcd_dir, t->wal_dir, why);
+    int err = etcd_dir_open(etcd, t->options->etcd_dir, t->wal_dir, why);
 
     if (err == 0 && etcd->db_fd >= 0)
         err = check_unchanged(t, etcd, why);

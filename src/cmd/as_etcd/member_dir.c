@@ -31,14 +31,6 @@
     "raftd has this member's data, outside the directory \"member\".\n"                                                \
     "Deleting this marker or that directory resets the member;\n" MANUAL ".\n"
 
-/* It has many callers, and inlined copies of its path would exceed the limit on stack frames. */
-__attribute__((noinline)) static bool contains(const char *directory, const char *name)
-{
-    struct stat status;
-
-    return lstat(path_add(directory, name).text, &status) == 0;
-}
-
 static struct path old_path(const struct member_dir *m, uint64_t id)
 {
     char name[sizeof OLD_PREFIX + ID_DIGITS];
@@ -49,7 +41,7 @@ static struct path old_path(const struct member_dir *m, uint64_t id)
 
 static bool has_old(const struct member_dir *m, uint64_t id)
 {
-    return id != 0 && contains(old_path(m, id).text, "");
+    return id != 0 && dir_contains(old_path(m, id).text, "");
 }
 
 static bool is_in_top(const struct member_dir *m)
@@ -63,7 +55,7 @@ static bool is_partly_moved(const struct member_dir *m)
 {
     if (!is_in_top(m) || !has_old(m, m->data_id))
         return false;
-    return !contains(m->top.text, "/raftd") || !contains(old_path(m, m->data_id).text, "/raftd");
+    return !dir_contains(m->top.text, "/raftd") || !dir_contains(old_path(m, m->data_id).text, "/raftd");
 }
 
 /* ---- IDs ---- */
@@ -103,13 +95,19 @@ static int write_id(const char *directory, const char *name, uint64_t id, struct
 /* A restore into the directory may have been interrupted before it wrote the identity. */
 static bool has_files(const char *directory)
 {
-    return contains(directory, "/raftd") || contains(directory, "/kv") || contains(directory, ID_FILE);
+    return dir_contains(directory, "/raftd") || dir_contains(directory, "/kv") || dir_contains(directory, ID_FILE);
 }
 
-/* A start after a reset may have been interrupted before it created the new marker. */
-static bool is_blank(const struct member_dir *m)
+static enum start_data classify_data(const struct member_dir *m)
 {
-    return m->data_id == 0 && !is_in_top(m) && !contains(m->current.text, "/kv") && !contains(m->current.text, "/log");
+    const char *current = m->current.text;
+
+    if (m->data_id != 0)
+        return m->data_id != m->marker_id || is_partly_moved(m) ? DATA_STALE : DATA_CURRENT;
+    if (!has_files(current))
+        return DATA_NONE;
+    /* A start after a reset may have been interrupted before it created the new marker. */
+    return is_in_top(m) || dir_contains(current, "/kv") || dir_contains(current, "/log") ? DATA_CURRENT : DATA_BEGUN;
 }
 
 /* Returns `err`. */
@@ -121,61 +119,51 @@ static int explain_lost_marker(const struct member_dir *m, int err, const char *
                    cause, m->current.text, m->top.text);
 }
 
-/* An unmounted volume, or a copy of `member` alone, must not turn into an empty cluster without
- * authentication. If the guard is left, the operator has deleted the visible files. */
-static int check_without_data(const struct member_dir *m, struct why *why)
+int member_dir_refuse(const struct member_dir *m, enum start_action refusal, struct why *why)
 {
     const char *top = m->top.text;
-    const bool has_db = access(path_add(top, "/member/snap/db").text, F_OK) == 0;
-    const char *to_reset = has_db ? MARKER_FILE " to import etcd's files" : "/member to start with an empty store";
+    const char *to_reset =
+        m->disk.etcd == ETCD_DATABASE ? MARKER_FILE " to import etcd's files" : "/member to start with an empty store";
     struct why cause = {""};
 
-    if (!has_db && errno != ENOENT && contains(top, "/member"))
-        return file_failed(why, "access", path_add(top, "/member/snap/db").text);
-    if (m->marker_id != 0 && !m->is_stale)
-        return why_set(why, ERR_NOT_FOUND,
-                       "%.100s/member has raftd's marker, but its data in raftd-data is missing: mount or restore that "
-                       "directory, or delete %.100s%s",
-                       top, top, to_reset);
-    if (m->marker_id != 0)
+    if (refusal == START_REFUSE_MISSING_DATA)
+        why_set(&cause, 0,
+                "%.100s/member has raftd's marker, but its data in raftd-data is missing: mount or restore that "
+                "directory, or delete %.100s%s",
+                top, top, to_reset);
+    else if (refusal == START_REFUSE_FOREIGN_MARKER)
         why_set(&cause, 0, "the marker in member belongs to other data: delete %.60s%s", top, to_reset);
-    else if (!has_db && contains(top, "/member") && !contains(top, MEMBER_DIR_GUARD))
+    else
         why_set(&cause, 0,
                 "%.80s/member exists, but contains no etcd database or marker: mount or restore it, or remove it to "
                 "start with an empty store",
                 top);
-    else
-        return 0;
-    if (m->is_stale)
+    if (m->disk.data == DATA_STALE)
         return explain_lost_marker(m, ERR_NOT_FOUND, cause.text, why);
     return why_set(why, ERR_NOT_FOUND, "%s", cause.text);
 }
 
-int member_dir_inspect(struct member_dir *m, const char *top, struct why *why)
+void member_dir_inspect(struct member_dir *m, const char *top)
 {
     const struct path inner = path_add(top, MEMBER_DIR_DATA);
-    int err = 0;
+    struct start_disk *disk = &m->disk;
 
     memset(m, 0, sizeof *m);
     m->top = path_add(top, "");
-    m->current = has_files(top) && !contains(inner.text, "/raftd") ? m->top : inner;
-    m->datadir = m->current;
-    m->source = m->current;
-    err = read_id(m->current.text, ID_FILE, &m->data_id, why);
-    if (err == 0)
-        err = read_id(top, MARKER_FILE, &m->marker_id, why);
-    if (err != 0)
-        return err;
-    m->is_stale = m->data_id != 0 && (m->data_id != m->marker_id || is_partly_moved(m));
-    m->brings_back = has_old(m, m->marker_id) && (m->is_stale || is_blank(m));
-    if (!m->is_stale && !m->brings_back && has_files(m->current.text))
-        return 0;
-    m->datadir = inner;
-    m->source.text[0] = '\0';
-    if (!m->brings_back)
-        return check_without_data(m, why);
-    m->source = old_path(m, m->marker_id);
-    return 0;
+    m->current = has_files(top) && !dir_contains(inner.text, "/raftd") ? m->top : inner;
+    m->err = read_id(m->current.text, ID_FILE, &m->data_id, &m->why);
+    if (m->err == 0)
+        m->err = read_id(top, MARKER_FILE, &m->marker_id, &m->why);
+    disk->data = m->err == 0 ? classify_data(m) : DATA_CURRENT;
+    if (m->marker_id != 0)
+        disk->marker = has_old(m, m->marker_id) ? MARKER_OF_DATA_SET_ASIDE : MARKER_PRESENT;
+    if (access(path_add(top, "/member/snap/db").text, F_OK) == 0)
+        disk->etcd = ETCD_DATABASE;
+    else if (dir_contains(top, "/member") && !dir_contains(top, MEMBER_DIR_GUARD))
+        disk->etcd = ETCD_EMPTY;
+    m->datadir = disk->data == DATA_CURRENT ? m->current : inner;
+    if (start_has_data(disk))
+        m->source = start_brings_back(disk) ? old_path(m, m->marker_id) : m->current;
 }
 
 static bool is_data_of(const char *path, const char *top)
@@ -201,12 +189,12 @@ struct path member_dir_find_data(const char *path, struct why *warning)
 {
     struct member_dir m;
 
-    (void)member_dir_inspect(&m, top_of(path).text, NULL);
+    member_dir_inspect(&m, top_of(path).text);
     const bool is_top = strcmp(m.top.text, path) == 0;
-    const struct path *found = is_top && m.brings_back ? &m.source : &m.current;
-    if (!contains(found->text, "/raftd"))
+    const struct path *found = is_top && start_brings_back(&m.disk) ? &m.source : &m.current;
+    if (!dir_contains(found->text, "/raftd"))
         return path_add(path, "");
-    if (m.is_stale && found == &m.current)
+    if (m.disk.data == DATA_STALE && found == &m.current)
         explain_lost_marker(&m, 0, "the directory member was deleted or replaced, so a start does not serve this data",
                             warning);
     return path_add(is_top ? found->text : path, "");
@@ -313,7 +301,7 @@ static int bring_back(const struct member_dir *m, struct why *why)
     static const char *const blank_files[] = {"/lock", "/raftd", "/raftd.new", (ID_FILE ".new")};
     int err = 0;
 
-    if (contains(m->datadir.text, "/kv")) /* another raftd has started meanwhile */
+    if (dir_contains(m->datadir.text, "/kv")) /* another raftd has started meanwhile */
         return why_set(why, ERR_LOCKED, "%.200s is in use by another process", m->datadir.text);
     for (size_t i = 0; i < sizeof blank_files / sizeof blank_files[0]; i++)
         (void)file_remove(path_add(m->datadir.text, blank_files[i]).text);
@@ -323,11 +311,11 @@ static int bring_back(const struct member_dir *m, struct why *why)
     return err;
 }
 
-int member_dir_arrange(const struct member_dir *m, struct why *why)
+int member_dir_arrange(const struct member_dir *m, struct start_plan plan, struct why *why)
 {
-    const int err = m->is_stale ? set_aside_unless_running(m, why) : 0;
+    const int err = plan.sets_aside ? set_aside_unless_running(m, why) : 0;
 
-    return err == 0 && m->brings_back ? bring_back(m, why) : err;
+    return err == 0 && plan.brings_back ? bring_back(m, why) : err;
 }
 
 /* ---- marking ---- */
@@ -351,16 +339,9 @@ static bool is_unused(const struct datadir *d)
     return is_empty;
 }
 
-bool member_dir_predates_marker(const struct member_dir *m)
+bool member_dir_predates_marker(const struct member_dir *m, const struct datadir *d)
 {
-    struct datadir *d = NULL;
-    struct why ignored;
-
-    if (m->source.text[0] == '\0' || m->marker_id != 0 || m->data_id != 0)
-        return false;
-    const bool is_served = datadir_open_read_only(m->source.text, &d, &ignored) == 0 && !is_unused(d);
-    datadir_close(d);
-    return is_served;
+    return m->marker_id == 0 && m->data_id == 0 && !is_unused(d);
 }
 
 static int write_ids(const struct member_dir *m, struct why *why)
@@ -405,17 +386,17 @@ int member_dir_guard(const char *top, struct why *why)
 
 int member_dir_mark(const struct member_dir *m, struct why *why)
 {
-    const int err = contains(m->datadir.text, ID_FILE) ? 0 : tie_to_marker(m, why);
+    const int err = dir_contains(m->datadir.text, ID_FILE) ? 0 : tie_to_marker(m, why);
     struct why cause = {""};
 
-    if (err == 0 && contains(m->top.text, MARKER_FILE) && member_dir_guard(m->top.text, &cause) != 0)
+    if (err == 0 && dir_contains(m->top.text, MARKER_FILE) && member_dir_guard(m->top.text, &cause) != 0)
         log_warn("etcd is not kept from starting on this directory: error=\"%s\"", cause.text);
     return err;
 }
 
 struct path member_dir_required_marker(const char *top, const char *datadir)
 {
-    return contains(datadir, ID_FILE) ? path_add(top, MARKER_FILE) : path_add("", "");
+    return dir_contains(datadir, ID_FILE) ? path_add(top, MARKER_FILE) : path_add("", "");
 }
 
 /* ---- reporting ---- */

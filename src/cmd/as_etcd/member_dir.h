@@ -22,6 +22,7 @@
 
 #include <stdbool.h>
 
+#include "cmd/start/plan.h"
 #include "store/disk/file.h"
 
 #define MEMBER_DIR_DATA  "/raftd-data"
@@ -31,7 +32,7 @@
  * is set aside. */
 #define MEMBER_DIR_FORCED "/etcd-forced"
 
-/* The state of a --data-dir, and what a start does with it. */
+/* The state of a --data-dir. */
 struct member_dir {
     struct path top;     /* etcd's --data-dir */
     struct path current; /* the location of raftd's files before the start */
@@ -40,19 +41,20 @@ struct member_dir {
      * there is no such data. */
     struct path source;
     uint64_t marker_id, data_id; /* the IDs in the marker and with the data; 0 if missing */
-    bool is_stale;               /* true if the data in `current` has lost its marker */
-    /* True if `source` was set aside earlier, and is served again because its marker is back. */
-    bool brings_back;
+    struct start_disk disk;
+    int err; /* 0, or the error from reading an ID, which `why` explains */
+    struct why why;
 };
 
-/* Examines the --data-dir `top`, and describes it in *m. Changes no files. After an error, raftd
- * must not start, but *m is still filled in. */
-int member_dir_inspect(struct member_dir *m, const char *top, struct why *why);
+/* Describes the --data-dir `top` in *m, as far as step 1 of a plan needs it. Changes no files. */
+void member_dir_inspect(struct member_dir *m, const char *top);
+/* Explains a refusal of that step, and returns ERR_NOT_FOUND. */
+int member_dir_refuse(const struct member_dir *m, enum start_action refusal, struct why *why);
 /* Returns whether the data has been served without a marker, as by release 0.5.0. */
-bool member_dir_predates_marker(const struct member_dir *m);
+bool member_dir_predates_marker(const struct member_dir *m, const struct datadir *d);
 /* Sets stale data aside, and moves `source` to `datadir`. Returns ERR_LOCKED if a member is running
  * on the stale data. If a crash interrupts the function, the next start completes its work. */
-int member_dir_arrange(const struct member_dir *m, struct why *why);
+int member_dir_arrange(const struct member_dir *m, struct start_plan plan, struct why *why);
 /* Ties raftd's data to the marker, by storing the marker's ID with the data. Data that already has
  * an ID keeps it. A missing marker is created only if no member has served the data yet. If the
  * marker exists, the guard is created too.

@@ -198,6 +198,7 @@ static int translate_cluster(struct as_etcd *e, struct options *o, struct why *w
  * list may be outdated or invalid. */
 static void list_seeds(struct as_etcd *e, struct options *o)
 {
+    const bool is_restored = e->survey.identity.is_restored && !e->survey.is_imported;
     struct listing all = {.count = 0};
 
     for (struct view list = urls_of(e, "initial-cluster", ""); urls_has_more(list);)
@@ -205,7 +206,9 @@ static void list_seeds(struct as_etcd *e, struct options *o)
     for (unsigned i = 0; i < all.count; i++)
         if (!view_equal(all.names[i], view_of_text(o->full_name)) && !urls_are_same(&all.peers[i], &e->peer))
             add_member(e, &all.peers[i]);
-    o->join = (e->is_restored || o->forces_new_cluster || o->rejoin) && e->members[0] != '\0' ? e->members : NULL;
+    o->join = (is_restored || start_survey_plan(&e->survey, o).forces || o->rejoin) && e->members[0] != '\0'
+                  ? e->members
+                  : NULL;
     o->rejoin = o->rejoin && o->join != NULL;
     o->learner = o->learner && o->join != NULL;
 }
@@ -235,8 +238,9 @@ static void follow_member_update(struct as_etcd *e, struct options *o)
     struct address recorded = {.tls = false};
 
     o->flag_peer = address_format(&e->peer, e->flag_peer, sizeof e->flag_peer);
-    o->is_flag_peer_new = o->expects_data;
-    if (!o->expects_data || !peer_file_load(e->dir.source.text, &file) || address_parse(file.recorded, &recorded) != 0)
+    o->is_flag_peer_new = e->survey.expects_data;
+    if (!e->survey.expects_data || !peer_file_load(e->survey.dir.source.text, &file) ||
+        address_parse(file.recorded, &recorded) != 0)
         return;
     if (has_dropped_flag(e, o, &file))
         memcpy(e->flag_peer, file.recorded, sizeof e->flag_peer);
@@ -284,11 +288,11 @@ int as_etcd_translate_peer_urls(struct as_etcd *e, struct options *o, struct why
     member_name_shorten(view_of_text(o->full_name), e->name);
     o->name = e->name;
     o->initial_cluster = flags_get(&e->flags, "initial-cluster");
-    if (err == 0 && !o->expects_data)
+    if (err == 0 && !e->survey.expects_data)
         err = flags_collect(&e->flags, translate_cluster(e, o, why), why);
     if (err != 0)
         return err;
-    if (o->expects_data)
+    if (e->survey.expects_data)
         list_seeds(e, o);
     set_addresses(e, o);
     o->initial_peers = e->members;

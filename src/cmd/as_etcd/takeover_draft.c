@@ -73,7 +73,7 @@ static void list_members(const struct etcd_takeover *t, const struct etcd_dir *e
     snprintf(self->name, sizeof self->name, "%s", t->options->name);
     memcpy(self->client, t->options->client, sizeof self->client);
     memcpy(self->peer, t->options->peer, sizeof self->peer);
-    if (t->ignores_members)
+    if (t->options->has_force_flag)
         return;
     for (const struct etcd_listed_member *m = etcd->members.list; m < etcd->members.list + etcd->members.count; m++)
         if (m->role != ETCD_ROLE_NONE && m->id != etcd->wal.member)
@@ -101,10 +101,12 @@ static int import_into(struct datadir *datadir, const struct etcd_takeover *t, c
     const struct redo_source source = {
         .db = etcd->db, .wal = &etcd->wal, .applied = etcd->applied, .hash = password_hash_now};
     uint64_t excesses = 0;
+    /* A forced member may lack writes that clients have seen, so their watches must be cancelled. */
+    const uint64_t history_size = t->options->has_force_flag ? 0 : t->options->history_size;
     struct import *import = import_new(&(struct import_options){.fd = etcd->db_fd,
                                                                 .size = etcd->db.size,
                                                                 .redo = &source,
-                                                                .history_size = t->history_size,
+                                                                .history_size = history_size,
                                                                 .scratch = datadir_path(datadir, DATADIR_SCRATCH),
                                                                 .on_over_limit = log_excess,
                                                                 .context = &excesses});

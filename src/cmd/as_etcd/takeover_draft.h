@@ -16,7 +16,7 @@ raft_id takeover_draft_member_id(const struct etcd_dir *etcd, uint64_t id);
 uint64_t takeover_draft_cluster_id(const struct etcd_dir *etcd);
 
 /* Makes a draft with etcd's data, as a new cluster in which this member is the only voter. Unless
- * t->ignores_members is set, etcd's other members are listed as unstarted. */
+ * t->options->has_force_flag is set, etcd's other members are listed as unstarted. */
 int takeover_draft_import(const struct etcd_takeover *t, const struct etcd_dir *etcd, struct why *why);
 /* Makes a draft without data, for a member that will join a cluster. */
 int takeover_draft_empty(const struct etcd_takeover *t, struct why *why);

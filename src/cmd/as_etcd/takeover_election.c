@@ -284,7 +284,7 @@ static int vote(struct election *e, struct takeover_log candidate, struct why *w
     int err = etcd_dir_sync(e->etcd, why);
 
     if (err == 0)
-        err = takeover_fence_save(e->t->etcd_dir, &fence, why);
+        err = takeover_fence_save(e->t->options->etcd_dir, &fence, why);
     if (err != 0)
         return err;
     if (candidate.member != e->view.self.vote.member)
@@ -356,7 +356,7 @@ static int elect(void *election, struct node *node, struct why *why)
 static int recover_vote(struct election *e, struct why *why)
 {
     struct takeover_fence fence;
-    const int err = takeover_fence_load(e->t->etcd_dir, &fence, why);
+    const int err = takeover_fence_load(e->t->options->etcd_dir, &fence, why);
 
     if (err != 0 || fence.vote.member == 0 || fence.checksum != e->etcd->checksum)
         return err;

@@ -4,18 +4,14 @@
 #include <string.h>
 #include <strings.h>
 #include <sys/param.h>
-#include <unistd.h>
 
 #include "auth/limits.h"
 #include "base/checksum.h"
 #include "base/text.h"
 #include "cmd/as_etcd/as_etcd.h"
-#include "cmd/as_etcd/etcd_takeover.h"
 #include "cmd/as_etcd/token_ttl.h"
 #include "cmd/limits.h"
-#include "cmd/offline/recover.h"
 #include "cmd/options/options.h"
-#include "store/datadir.h"
 #include "store/disk/file.h"
 
 #define DIGITS    "0123456789"
@@ -55,12 +51,12 @@ static int translate_row(struct as_etcd *e, const struct flag *flag, struct opti
     return 0;
 }
 
-static int translate_discovery(struct as_etcd *e, const struct options *o, struct why *why)
+static int translate_discovery(struct as_etcd *e, struct why *why)
 {
     for (const struct flag *flag = flags_table; flag->name != NULL; flag++) {
         if (flag->use != FLAG_DISCOVERY || flags_get(&e->flags, flag->name) == NULL)
             continue;
-        if (!o->expects_data)
+        if (!e->survey.expects_data)
             return why_set(why, ERR_INVALID, "--%s is not supported for a new member: %s", flag->name, flag->text);
         bytes_printf(&e->ignored, " %s", flag->name);
     }
@@ -186,39 +182,10 @@ static void translate_log_outputs(const struct as_etcd *e, struct options *o)
         o->log_format = LOG_FORMAT_ETCD_JSON;
 }
 
-static bool contains(const char *directory, const char *file)
-{
-    return directory[0] != '\0' && access(path_add(directory, file).text, F_OK) == 0;
-}
-
-/* A directory that cannot be read counts as having data, and the start reports the error. */
-static bool has_data(struct as_etcd *e, const struct options *o)
-{
-    struct datadir *d = NULL;
-    struct why ignored;
-
-    if (e->dir.source.text[0] == '\0')
-        return false;
-    const int err = datadir_open_read_only(e->dir.source.text, &d, &ignored);
-    const bool is_member = err == 0 ? datadir_identity(d)->joined != 0 : err != ERR_NOT_FOUND;
-    e->is_restored = err == 0 && datadir_identity(d)->is_restored && !o->is_imported;
-    datadir_close(d);
-    return is_member;
-}
-
-/* Forcing a restored member that is alone would only remove its split-brain protection. */
-static bool obeys_force_flag(const struct member_dir *m)
-{
-    if (m->brings_back || contains(m->source.text, MEMBER_DIR_FORCED))
-        return false;
-    return !recover_is_restored_alone(m->source.text);
-}
-
 static int translate_directory(struct as_etcd *e, struct options *o, struct why *why)
 {
     const char *given = flags_get(&e->flags, "data-dir");
     const char *name = flags_get(&e->flags, "name");
-    const char *source = e->dir.source.text;
 
     if (given != NULL)
         snprintf(e->etcd_dir, sizeof e->etcd_dir, "%s", given);
@@ -226,17 +193,10 @@ static int translate_directory(struct as_etcd *e, struct options *o, struct why 
         snprintf(e->etcd_dir, sizeof e->etcd_dir, "%s.etcd", name != NULL ? name : o->name);
     if (strlen(e->etcd_dir) + sizeof MEMBER_DIR_DATA > PATH_MAX)
         return why_set(why, ERR_INVALID, "--data-dir is too long");
-    e->dir_err = member_dir_inspect(&e->dir, e->etcd_dir, &e->dir_why);
     o->etcd_dir = e->etcd_dir;
-    o->datadir = e->dir.datadir.text;
-    const bool has_etcd_data = contains(e->etcd_dir, "/member/snap/db");
-    o->is_imported = has_etcd_data || contains(source, ETCD_TAKEOVER_FILE);
-    const bool is_member = has_data(e, o);
-    o->expects_data = has_etcd_data || is_member || e->dir_err != 0;
     o->has_force_flag = flags_get(&e->flags, "force-new-cluster") != NULL;
-    o->forces_new_cluster = o->has_force_flag && is_member && obeys_force_flag(&e->dir);
-    e->is_restored = e->is_restored && !o->forces_new_cluster;
-    e->keeps_old_restrictions = member_dir_predates_marker(&e->dir);
+    start_survey_read(&e->survey, o);
+    o->datadir = e->survey.dir.datadir.text;
     return 0;
 }
 
@@ -272,7 +232,7 @@ int as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why)
     o->election_ms = ETCD_ELECTION_MS;
     options_set_nearest(o, "join-timeout", UINT64_MAX); /* etcd waits indefinitely */
     err = translate_directory(e, o, why);
-    if (e->keeps_old_restrictions)
+    if (e->survey.predates_marker)
         flags_apply_misplaced(&e->flags);
     else
         flags_ignore_misplaced(&e->flags);
@@ -293,7 +253,7 @@ int as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why)
     if (err == 0)
         err = flags_collect(f, as_etcd_translate_token_ttl(e, o, why), why);
     if (err == 0)
-        err = flags_collect(f, translate_discovery(e, o, why), why);
+        err = flags_collect(f, translate_discovery(e, why), why);
     if (err == 0)
         err = as_etcd_translate_client_urls(e, o, why);
     if (err == 0)
@@ -310,6 +270,5 @@ int as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why)
     o->etcd.admits_monitors = o->users == NULL && (o->tls_client_ca == NULL || o->tls_policy.needs_certificate);
     translate_log_outputs(e, o);
     o->listen_ms = o->election_ms;
-    o->joins_after_removal = false; /* as in etcd, a removed member needs an empty directory */
     return flags_collect(f, translate_log_level(e, o, why), why);
 }

@@ -582,17 +582,16 @@ static int read_without_changes(struct recovery *r, struct why *why)
     return err != 0 ? err : read_members(r, why);
 }
 
-bool recover_is_restored_alone(const char *datadir)
+bool recover_is_alone(struct datadir *d)
 {
     struct recovery *r = xcalloc(1, sizeof *r);
     struct why ignored;
-    bool is_alone = false;
 
-    if (datadir_open_read_only(datadir, &r->datadir, &ignored) == 0 && datadir_identity(r->datadir)->is_restored)
-        is_alone = read_without_changes(r, &ignored) == 0 && r->members.count == 1 && r->members.removed_count == 0;
+    r->datadir = d;
+    const bool is_alone =
+        read_without_changes(r, &ignored) == 0 && r->members.count == 1 && r->members.removed_count == 0;
     kv_salvage_close(r->corrupt);
     log_store_close(r->log);
-    datadir_close(r->datadir);
     free(r);
     return is_alone;
 }

@@ -4,13 +4,12 @@
 
 #include <stdbool.h>
 
-#include "base/err.h"
+#include "store/datadir.h"
 
 /* Makes a stopped member the only member of a new cluster, like "raftd recover -force-new-cluster
  * DATADIR", but logs the result instead of printing it. The call can be repeated after a crash. */
 int recover_force_new_cluster(const char *datadir, struct why *why);
-/* Returns whether a restore created this stopped member, and no other member has ever been added.
- * Returns false if the files cannot be read. Changes nothing. */
-bool recover_is_restored_alone(const char *datadir);
+/* Returns whether the files show that no other member has ever been added. Changes nothing. */
+bool recover_is_alone(struct datadir *d);
 
 #endif

@@ -523,7 +523,6 @@ int options_complete(struct options *o, struct why *why)
     o->bind = numeric_address(o->bind);
     o->listen = address_to_listen(o);
     o->client_bind = numeric_address(o->client_bind);
-    o->joins_after_removal = o->joins || (o->join != NULL && o->cluster == NULL && !o->rejoin);
     o->forming = o->profile == PROFILE_RAFTD ? o->cluster : NULL;
     o->listen_ms = START_LISTEN_MS;
     o->log_level = level_of(o);

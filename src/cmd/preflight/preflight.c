@@ -100,12 +100,17 @@ static void check_directory(struct preflight *p)
 {
     const struct as_etcd *e = p->etcd;
     struct stat status;
+    struct why action;
 
-    if (e->dir_err != 0)
-        report_refusal(p, e->dir_why.text);
-    else if (e->dir.source.text[0] != '\0' && access(path_add(e->dir.source.text, "/raftd").text, F_OK) == 0)
+    if (start_survey_explain(&e->survey, &p->options, &action) != 0)
+        report_refusal(p, action.text);
+    else if (e->survey.dir.disk.has_identity)
         preflight_report(p, FINDING_REFUSED, "raftd already has data in %s, so a start would not import etcd's",
-                         e->dir.source.text);
+                         e->survey.dir.source.text);
+    else
+        preflight_report(p, FINDING_NOTE, "a start %s%s",
+                         start_survey_plan(&e->survey, &p->options).sets_aside ? "sets raftd's data aside, and " : "",
+                         action.text);
     if (stat(e->etcd_dir, &status) != 0)
         return; /* preflight_check_members reports it */
     if (faccessat(AT_FDCWD, e->etcd_dir, W_OK | X_OK, AT_EACCESS) != 0)

@@ -92,7 +92,12 @@ static json_t *call(struct http_call *c, json_t *request, int *status, struct wh
 
 static enum join_port port_of_targets(const struct join_request *j)
 {
-    return j->is_invited || j->lists_peer_ports ? JOIN_PEER_PORT : JOIN_ANY_PORT;
+    return j->mode == JOIN_INVITED || options_list_peer_ports(j->options) ? JOIN_PEER_PORT : JOIN_ANY_PORT;
+}
+
+static bool waits(const struct join_request *j)
+{
+    return j->options->profile == PROFILE_RAFTEXAMPLE;
 }
 
 static json_t *request_to_join(const struct join_request *j)
@@ -101,10 +106,10 @@ static json_t *request_to_join(const struct join_request *j)
     json_t *replaces = j->replaces != 0 ? json_sprintf("%llu", (unsigned long long)j->replaces) : NULL;
     json_t *request =
         json_pack("{s:s, s:I, s:s, s:s, s:s, s:s*, s:o*, s:o*, s:o*, s:i, s:o*}", "name", j->name, "id",
-                  (json_int_t)j->id, "client", j->client, "peer", j->peer, "profile", profile_name(j->profile), "role",
-                  j->learner ? "learner" : NULL, "waits", j->waits ? json_true() : NULL, "rejoin",
-                  j->rejoins ? json_true() : NULL, "replaces", replaces, "protocol", PROTOCOL_VERSION_MAX, "takes_id",
-                  j->is_invited ? NULL : json_true());
+                  (json_int_t)j->id, "client", j->options->client, "peer", j->options->peer, "profile",
+                  profile_name(j->options->profile), "role", j->learner ? "learner" : NULL, "waits",
+                  waits(j) ? json_true() : NULL, "rejoin", j->options->rejoin ? json_true() : NULL, "replaces",
+                  replaces, "protocol", PROTOCOL_VERSION_MAX, "takes_id", j->mode == JOIN_INVITED ? NULL : json_true());
 
     CHECK(request != NULL);
     return request;
@@ -195,11 +200,11 @@ static json_t *call_to_join(const struct join_request *j, struct http_call *c, i
 {
     json_t *response = NULL;
 
-    snprintf(c->target, sizeof c->target, "/cluster/%s", j->claims ? "claim" : "members");
-    if (j->claims_first)
+    snprintf(c->target, sizeof c->target, "/cluster/%s", j->mode == JOIN_CLAIM ? "claim" : "members");
+    if (j->mode == JOIN_CLAIM_OR_ADD)
         return claim_or_add(j, c, status, why);
     response = call(c, request_to_join(j), status, why);
-    if (*status == 401 && j->secret.count == 0 && !j->claims)
+    if (*status == 401 && j->secret.count == 0 && j->mode != JOIN_CLAIM)
         return claim_at_peer_port(j, c, status, why);
     return response;
 }
@@ -226,14 +231,14 @@ static int attempt(const struct join_request *j, struct address to, raft_time un
         return status;
     if (json_is_true(json_object_get(response, "waits")))
         return why_set(why, ERR_NOT_FOUND, "%s", json_text(response, "message"));
-    if (status == 404 && j->waits)
+    if (status == 404 && waits(j))
         return ERR_NOT_FOUND;
-    if (status == 404 && j->claims)
+    if (status == 404 && j->mode == JOIN_CLAIM)
         return why_set(why, ERR_REFUSED,
                        "%s accepts no added members: --initial-cluster must list peer URLs, not client URLs, and all "
                        "members must run raftd 0.5.0 or later",
                        address_format(&to, at, sizeof at));
-    if (status == 401 && j->profile == PROFILE_RAFTD) /* that response is written for clients */
+    if (status == 401 && j->options->profile == PROFILE_RAFTD) /* that response is written for clients */
         return refuse_secret(j, c.to, why);
     /* Any other 4xx is final, except 429 and a proxy's 408. */
     if (status / 100 == 4 && status != 429 && status != 408)
@@ -262,23 +267,24 @@ static bool pause_or_stop(const struct join_request *j, raft_time until)
 /* A server that waits for its place logs each new reason, and nothing else above DEBUG. */
 static void log_wait(const struct join_request *j, const struct why *reason, struct why *told)
 {
-    const bool begins_to_wait = !j->rejoins && told->text[0] == '\0';
+    const bool begins_to_wait = !j->options->rejoin && told->text[0] == '\0';
 
-    if (j->rejoins && strcmp(reason->text, told->text) != 0)
+    if (j->options->rejoin && strcmp(reason->text, told->text) != 0)
         log_info("waiting to rejoin the cluster: reason=\"%s\"", reason->text);
-    if (begins_to_wait && !j->waits)
+    if (begins_to_wait && !waits(j))
         log_warn("waiting to be added to the cluster: reason=\"%s\"", reason->text);
     else if (begins_to_wait)
-        log_info("waiting to be added to the cluster: name=%s peer=%s", j->name, j->peer);
+        log_info("waiting to be added to the cluster: name=%s peer=%s", j->name, j->options->peer);
     *told = *reason;
 }
 
 int join_run(const struct join_request *j, struct identity *out, struct why *why)
 {
-    const raft_time backoff_max =
-        j->waits || j->claims || j->claims_first ? JOIN_BACKOFF_WAITING_MS : JOIN_BACKOFF_MAX_MS;
+    const raft_time backoff_max = waits(j) || j->mode == JOIN_CLAIM || j->mode == JOIN_CLAIM_OR_ADD
+                                      ? JOIN_BACKOFF_WAITING_MS
+                                      : JOIN_BACKOFF_MAX_MS;
     struct why last = {""}, told = {""};
-    raft_time until = clock_now_ms() + j->timeout_ms, backoff = JOIN_BACKOFF_FIRST_MS;
+    raft_time until = clock_now_ms() + j->options->join_timeout_ms, backoff = JOIN_BACKOFF_FIRST_MS;
     struct view rest = {NULL, 0};
     struct address target;
     char at[ADDRESS_MAX];
@@ -303,7 +309,7 @@ int join_run(const struct join_request *j, struct identity *out, struct why *why
             return err;
         if (err == ERR_NOT_FOUND) {
             log_wait(j, why, &told);
-            until = clock_now_ms() + backoff + j->timeout_ms;
+            until = clock_now_ms() + backoff + j->options->join_timeout_ms;
         }
         log_at(told.text[0] != '\0' ? LOG_LEVEL_DEBUG : LOG_LEVEL_WARN,
                "join failed: target=%s attempt=%u error=\"%s\"", at, tries, why->text);
@@ -320,7 +326,7 @@ int join_run(const struct join_request *j, struct identity *out, struct why *why
     }
     return why_set(why, ERR_TIMEOUT,
                    "could not join a cluster through %s within %llu ms (-join-timeout); the last error: %.260s",
-                   j->targets, (unsigned long long)j->timeout_ms, last.text);
+                   j->targets, (unsigned long long)j->options->join_timeout_ms, last.text);
 }
 
 /* With peer TLS, the response of a client port is trusted only to locate the peer port. */
@@ -376,7 +382,7 @@ void join_identify(struct address to, enum join_port port, raft_time until, cons
 
 int join_await_member(const struct join_request *j, uint64_t cluster)
 {
-    const raft_time until = clock_now_ms() + j->timeout_ms;
+    const raft_time until = clock_now_ms() + j->options->join_timeout_ms;
 
     do {
         for (struct view rest = view_of_text(j->targets); rest.size > 0;) {
@@ -487,12 +493,12 @@ static void ask_one(const struct join_request *j, struct address target, struct 
 {
     char at[ADDRESS_MAX];
 
-    join_identify(target, port_of_targets(j), clock_now_ms() + JOIN_QUERY_MS, j->forming, one, why);
+    join_identify(target, port_of_targets(j), clock_now_ms() + JOIN_QUERY_MS, j->options->forming, one, why);
     report_etcd(j, one);
     if (one->failed_peer_tls)
         log_limited(LOG_LEVEL_WARN, "failed peer authentications", "peer authentication failed: reason=\"%s\"",
                     why->text);
-    if (one->id != 0 && one->cluster_token != j->cluster_token) {
+    if (one->id != 0 && one->cluster_token != j->options->cluster_token) {
         *one = (struct join_self){.free = false};
         why_set(why, 0, "%s has a different --initial-cluster-token", address_format(&target, at, sizeof at));
         log_limited(LOG_LEVEL_WARN, "servers with a different token", "cluster token mismatch: error=\"%s\"",
@@ -522,14 +528,14 @@ static void ask_one(const struct join_request *j, struct address target, struct 
  * members to be up. */
 int join_poll_others(const struct join_request *j, bool *taken, struct why *why)
 {
-    const raft_time until = clock_now_ms() + j->timeout_ms;
+    const raft_time until = clock_now_ms() + j->options->join_timeout_ms;
     struct why missing = {"the first member of the list has not bootstrapped it"}, told = {""};
 
     do {
         struct roll roll = {.count = 0};
         bool all_free = true;
 
-        roll_add(&roll, j->id, j->peer);
+        roll_add(&roll, j->id, j->options->peer);
         *taken = false;
         for (struct view rest = view_of_text(j->targets); rest.size > 0 && !*taken;) {
             struct join_self one = {.free = false};
@@ -544,9 +550,9 @@ int join_poll_others(const struct join_request *j, bool *taken, struct why *why)
             }
             *taken = one.cluster != 0;
         }
-        if (*taken || (all_free && j->bootstraps))
+        if (*taken || (all_free && j->options->id == 1))
             return 0;
-        if (j->bootstraps && strcmp(missing.text, told.text) != 0)
+        if (j->options->id == 1 && strcmp(missing.text, told.text) != 0)
             log_info("waiting for all members to form the cluster: missing=\"%s\"", missing.text);
         told = missing;
         if (pause_or_stop(j, clock_now_ms() + JOIN_QUERY_PAUSE_MS))
@@ -555,5 +561,5 @@ int join_poll_others(const struct join_request *j, bool *taken, struct why *why)
     return why_set(why, ERR_TIMEOUT,
                    "no cluster was formed within %llu ms (-join-timeout): all listed members must be running for the "
                    "first start; %.200s",
-                   (unsigned long long)j->timeout_ms, missing.text);
+                   (unsigned long long)j->options->join_timeout_ms, missing.text);
 }

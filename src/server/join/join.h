@@ -15,49 +15,27 @@
  * peer ports use TLS, all requests go to them. A client port is then contacted only to learn the
  * server's peer address. */
 struct join_request {
-    /* This server's options. A cluster that was restored from a backup requires the same kind of
-     * client credentials as the original cluster. The join fails unless these options require such
-     * credentials too. */
     const struct options *options;
     /* This server's node (server/node.h), or NULL if it is not open yet. If one of `targets` turns
      * out to run etcd, a condition is raised on this node. */
     struct node *node;
     struct secret secret;
-    const char *targets;   /* HOST:PORT[,...]: client ports or peer ports of any members */
-    bool lists_peer_ports; /* true if `targets` is known to contain no client port */
+    const char *targets; /* HOST:PORT[,...]: client ports or peer ports of any members */
     raft_id id;
-    const char *name, *client, *peer;
-    enum profile profile;
+    const char *name;
+    enum join_mode {
+        JOIN_ADD,         /* the server adds itself; raftexample's waits until its name is added */
+        JOIN_INVITED,     /* it keeps its ID, for which the inviting leader is waiting */
+        JOIN_CLAIM,       /* it waits until a member with its peer address has been added */
+        JOIN_CLAIM_OR_ADD /* without such a member, it adds itself if the leader permits that */
+    } mode;
     bool learner;
-    /* True if this server must wait until someone has added a member with its name to the cluster.
-     * The join request is then retried after any error except SERVICE_CONFLICT. */
-    bool waits;
-    /* True if a leader has invited this server to join. The server then keeps its ID, because that
-     * leader is waiting for a server with that ID. */
-    bool is_invited;
-    /* True if the server may only "claim" a member: it waits until a member with its peer address
-     * has been added, and then joins as that member. `targets` are then peer ports. */
-    bool claims;
-    /* True if the server first tries to claim a member. If there is none, it adds itself, provided
-     * that the leader permits that. */
-    bool claims_first;
-    /* True if the server asks to replace the member that has the same name (-rejoin). */
-    bool rejoins;
-    raft_id replaces; /* the member that this server replaces, or 0 */
-    raft_time timeout_ms;
-    /* A checksum of etcd's --initial-cluster-token, or 0. join_poll_others ignores targets that
-     * have a different checksum. */
-    uint32_t cluster_token;
-    /* The -cluster list that this server expects of the other servers that form the cluster. A
-     * target that is in no cluster yet must have been started with this list. NULL accepts any
-     * list. */
-    const char *forming;
-    bool bootstraps;    /* true if this server is the first in the -cluster list */
+    raft_id replaces;   /* the member that this server replaces, or 0 */
     bool (*stop)(void); /* called between attempts; a true result ends the call with ERR_STOPPED */
 };
 /* Finds out whether the cluster already exists, when servers with the same -cluster list start for
  * the first time. It polls the targets, and returns 0 with *taken set to true as soon as one of
- * them is a member of a cluster. If j->bootstraps is set, it also returns 0 once every target has
+ * them is a member of a cluster. For the first member, it also returns 0 once every target has
  * reported that it is in no cluster. Fails with ERR_STOPPED, or with ERR_TIMEOUT, in which case
  * *why names a missing member. Call it without the mutex. */
 int join_poll_others(const struct join_request *j, bool *taken, struct why *why);
@@ -69,7 +47,7 @@ int join_await_member(const struct join_request *j, uint64_t cluster);
 /* Asks each target in turn to add this server to the cluster, until a leader has committed the
  * addition. It backs off between attempts, and logs each attempt. Returns ERR_INVALID if the
  * targets are malformed, ERR_REFUSED if the cluster has rejected this server permanently,
- * ERR_TIMEOUT or ERR_STOPPED; *why is then a message for the operator. If j->rejoins is set, the
+ * ERR_TIMEOUT or ERR_STOPPED; *why is then a message for the operator. With -rejoin, the
  * timeout restarts whenever a leader tells this server to wait. Call it without the mutex. *out has
  * `backup_auth` and the fields for datadir_record_join; a claim gives the server another ID. */
 int join_run(const struct join_request *j, struct identity *out, struct why *why);

@@ -60,6 +60,13 @@ uint64_t file_growth(uint64_t size)
     return limit.rlim_cur > size ? limit.rlim_cur - size : 0;
 }
 
+bool dir_contains(const char *directory, const char *name)
+{
+    struct stat status;
+
+    return lstat(path_add(directory, name).text, &status) == 0;
+}
+
 uint64_t dir_free(const char *path)
 {
     struct statvfs fs;

@@ -36,6 +36,7 @@ int file_failed(struct why *why, const char *what, const char *path);
 /* Returns the bytes by which a file of `size` bytes may grow under ulimit -f, or UINT64_MAX if
  * there is no limit. */
 uint64_t file_growth(uint64_t size);
+bool dir_contains(const char *directory, const char *name); /* `name` begins with a slash */
 /* These return the free and the total bytes of the directory's disk, or UINT64_MAX if unknown. */
 uint64_t dir_free(const char *path);
 uint64_t dir_disk_size(const char *path);

@@ -1,4 +1,4 @@
-/* start_check.c -- raftd -check: whether a start would succeed.
+/* check.c -- raftd -check: whether a start would succeed.
  *
  * The ports are opened for a moment, because there is no other way to know whether they are free.
  * The store is not read: a start replaces a corrupt one, and reading a large one takes long. */
@@ -7,7 +7,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,7 +22,6 @@
 #include "base/logger.h"
 #include "base/text.h"
 #include "base/thread.h"
-#include "cmd/as_etcd/member_dir.h"
 #include "cmd/limits.h"
 #include "cmd/security_files.h"
 #include "net/socket.h"
@@ -173,49 +171,16 @@ static void check_permissions(const char *path, struct verify *v)
     }
 }
 
-static void check_member(const char *path, const struct datadir *d, struct verify *v)
+static void check_log(const struct datadir *d, struct verify *v)
 {
-    const struct identity *i = datadir_identity(d);
     const struct verify_store no_map = {.is_valid = false};
     struct verify_log log;
     struct why why = {""};
 
-    check_permissions(path, v);
-    if (i->joined == 0 || i->removed)
-        return; /* a start creates new stores */
     if (datadir_check_log(d, &why) != 0)
         verify_error(v, "%s", why.text);
     else
         verify_log(datadir_path(d, DATADIR_LOG), &no_map, v, &log);
-}
-
-int start_check_identity(const struct options *o, const struct identity *i, struct why *why)
-{
-    if (i->is_old_copy && o->rejoin)
-        return 0;
-    if (i->is_old_copy)
-        return why_set(why, ERR_INVALID,
-                       "%s is an older copy, which lacks writes and votes of member %s: empty it, run \"raftctl "
-                       "members replace %s %s\", and start again; or start with -rejoin",
-                       o->datadir, i->name, i->name, o->client);
-    if (i->joined != 0 && !i->removed)
-        return auth_mode_check(i->backup_auth, o, why);
-    if (!i->removed || o->joins_after_removal)
-        return 0;
-    if (o->etcd.names_etcd_flags)
-        return why_set(why, ERR_INVALID,
-                       "%s: " ETCD_REMOVED_TEXT "; to join again, run etcdctl member add, empty --data-dir and set "
-                       "--initial-cluster-state=existing",
-                       i->name);
-    if (o->rejoin)
-        return why_set(why, ERR_INVALID,
-                       "%s belongs to member %s, which was removed from its cluster or replaced: start with the "
-                       "member's current DATADIR, or with an empty DATADIR",
-                       o->datadir, i->name);
-    return why_set(why, ERR_INVALID,
-                   "%s belongs to member %s, which was removed from its cluster: start it with -join to join as a new "
-                   "member, or use another DATADIR",
-                   o->datadir, i->name);
 }
 
 void start_check_certificate(const struct options *o, const struct tls_context *tls)
@@ -360,62 +325,33 @@ static void check_port(const char *bind, uint64_t port, struct verify *v)
     socket_close(fd);
 }
 
-static void print_plan(const struct options *o, const struct identity *i)
+/* Checks the files that the plan uses. Returns ERR_LOCKED if a server is running on them. */
+static int check_datadir(const struct member_dir *m, struct start_plan plan, struct verify *v)
 {
-    if (i != NULL && o->forces_new_cluster)
-        printf("%s: a start forces a new cluster, with %s as its only member\n", o->datadir, i->name);
-    else if (i != NULL && i->joined != 0 && !i->removed)
-        printf("%s: a start goes on as member %s of cluster %" PRIu64 "\n", o->datadir, i->name, i->cluster);
-    else if (o->expects_data)
-        printf("%s: a start tries to import etcd's data, which this check does not read\n", o->datadir);
-    else if (o->cluster != NULL && o->cluster_size > 1)
-        printf("%s: a start forms the cluster %s, or joins it\n", o->datadir, o->cluster);
-    else if (o->join != NULL)
-        printf("%s: a start joins the cluster of %s\n", o->datadir, o->join);
-    else
-        printf("%s: a start makes a new cluster, with this server as its only member\n", o->datadir);
-}
-
-/* Sets *d if `path` is a data directory. Returns ERR_LOCKED if a server is running on it. */
-static int check_datadir(const struct options *o, const char *path, struct datadir **d, struct verify *v)
-{
+    const char *path = m->source.text[0] != '\0' ? m->source.text : m->datadir.text;
+    const int error = plan.sets_aside ? try_directory(m->top.text) : 0;
+    struct datadir *d = NULL;
     struct why why = {""};
-    int err = datadir_open_read_only(path, d, &why);
 
-    if (err == 0 && o->forces_new_cluster)
-        err = auth_mode_check(datadir_identity(*d)->backup_auth, o, &why);
-    else if (err == 0)
-        err = start_check_identity(o, datadir_identity(*d), &why);
+    if (error != 0)
+        verify_error(v, "cannot write to %s: %s", m->top.text, strerror(error));
+    if (plan.sets_aside && !plan.brings_back)
+        return 0;
+    const int err = datadir_open_read_only(path, &d, &why);
+
     if (err == 0)
-        check_member(path, *d, v);
+        check_permissions(path, v);
     else if (err == ERR_NOT_FOUND)
         check_new(path, v);
     else
         verify_error(v, "%s", why.text);
+    if (err == 0 && !plan.erases)
+        check_log(d, v);
+    datadir_close(d);
     return err;
 }
 
-/* Like check_datadir, for the data that a start as etcd would serve. */
-static int check_etcd_dir(const struct options *o, struct datadir **d, struct verify *v)
-{
-    struct member_dir m;
-    struct why why = {""};
-    const int err = member_dir_inspect(&m, o->etcd_dir, &why);
-
-    if (err != 0) {
-        verify_error(v, "%s", why.text);
-        return err;
-    }
-    if (!m.is_stale)
-        return check_datadir(o, m.brings_back ? m.source.text : o->datadir, d, v);
-    printf("%s: a start sets this data aside, because %s/member was deleted or replaced\n", m.current.text, m.top.text);
-    const int error = try_directory(m.top.text);
-    if (error != 0)
-        verify_error(v, "cannot write to %s: %s", m.top.text, strerror(error));
-    return m.brings_back ? check_datadir(o, m.source.text, d, v) : 0;
-}
-
-struct why start_check_files(struct options *o, struct verify *v)
+struct why start_check_files(const struct options *o, struct verify *v)
 {
     const struct why unsuitable = security_files_check(o, v);
 
@@ -429,14 +365,18 @@ struct why start_check_files(struct options *o, struct verify *v)
     return unsuitable;
 }
 
-int start_check(struct options *o)
+int start_check(const struct start_survey *s, const struct options *o)
 {
-    struct datadir *d = NULL;
+    const struct start_plan plan = start_survey_plan(s, o);
     struct verify v = {.on_error = print_error};
-    int err;
+    struct why action;
+    int err = start_survey_explain(s, o, &action);
 
     start_check_files(o, &v);
-    err = o->etcd_dir != NULL ? check_etcd_dir(o, &d, &v) : check_datadir(o, o->datadir, &d, &v);
+    if (err != 0)
+        verify_error(&v, "%s", action.text);
+    else
+        err = check_datadir(&s->dir, plan, &v);
     if (err != ERR_LOCKED) { /* else the running server uses the ports */
         for (unsigned i = 0; i < o->endpoint_count; i++)
             check_port(o->endpoints[i].address.host, o->endpoints[i].address.port, &v);
@@ -448,8 +388,10 @@ int start_check(struct options *o)
         check_port(o->listen, o->admin_port, &v);
         check_port(o->metrics_address.host, o->metrics_address.port, &v);
     }
+    if (plan.sets_aside)
+        printf("%s: a start sets this data aside, because %s/member was deleted or replaced\n", s->dir.current.text,
+               o->etcd_dir);
     if (v.errors == 0)
-        print_plan(o, d != NULL ? datadir_identity(d) : NULL);
-    datadir_close(d);
+        printf("%s: a start %s\n", o->datadir, action.text);
     return v.errors == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 }

@@ -1,0 +1,126 @@
+#include "cmd/start/survey.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "cmd/as_etcd/etcd_takeover.h"
+#include "cmd/limits.h"
+#include "cmd/offline/recover.h"
+
+static void read_source(struct start_survey *s, const struct options *o)
+{
+    const char *source = s->dir.source.text;
+    struct start_disk *disk = &s->dir.disk;
+    struct datadir *d = NULL;
+    const int err = datadir_open_read_only(source, &d, NULL);
+
+    disk->has_identity = err != ERR_NOT_FOUND;
+    disk->standing = disk->has_identity ? STANDING_MEMBER : STANDING_BLANK;
+    disk->was_forced = dir_contains(source, MEMBER_DIR_FORCED);
+    s->is_imported = o->etcd_dir != NULL && dir_contains(source, ETCD_TAKEOVER_FILE);
+    if (err != 0)
+        return;
+    s->identity = *datadir_identity(d);
+    disk->standing = identity_standing(&s->identity);
+    disk->is_restored_alone = o->has_force_flag && s->identity.is_restored && recover_is_alone(d);
+    s->predates_marker = o->etcd_dir != NULL && member_dir_predates_marker(&s->dir, d);
+    datadir_close(d);
+}
+
+void start_survey_read(struct start_survey *s, const struct options *o)
+{
+    struct start_disk *disk = &s->dir.disk;
+
+    memset(s, 0, sizeof *s);
+    if (o->etcd_dir != NULL)
+        member_dir_inspect(&s->dir, o->etcd_dir);
+    else
+        s->dir.source = path_add(o->datadir, "");
+    if (s->dir.source.text[0] != '\0')
+        read_source(s, o);
+    s->is_imported = s->is_imported || disk->etcd == ETCD_DATABASE;
+    if (o->etcd_dir != NULL)
+        s->expects_data = s->dir.err != 0 || start_plan_for(disk, (struct start_request){0}).action != START_BOOTSTRAP;
+}
+
+void start_survey_update(struct start_survey *s, const struct datadir *d)
+{
+    s->identity = *datadir_identity(d);
+    s->dir.disk.data = DATA_CURRENT;
+    s->dir.disk.has_identity = true;
+    s->dir.disk.standing = identity_standing(&s->identity);
+    s->dir.disk.was_forced = true;
+}
+
+struct start_plan start_survey_plan(const struct start_survey *s, const struct options *o)
+{
+    struct start_request r = {PEERS_NONE, o->etcd_dir != NULL, o->rejoin, o->has_force_flag};
+    struct start_disk disk = s->dir.disk;
+
+    if (o->join != NULL)
+        r.peers = o->cluster != NULL && !o->joins ? PEERS_LIST : PEERS_JOIN;
+    disk.lacks_auth = auth_mode_check(s->identity.backup_auth, o, NULL) != 0;
+    return start_plan_for(&disk, r);
+}
+
+static int refuse_removed(const struct options *o, const struct identity *i, struct why *why)
+{
+    if (o->etcd.names_etcd_flags)
+        return why_set(why, ERR_INVALID,
+                       "%s: " ETCD_REMOVED_TEXT "; to join again, run etcdctl member add, empty --data-dir and set "
+                       "--initial-cluster-state=existing",
+                       i->name);
+    if (o->rejoin)
+        return why_set(why, ERR_INVALID,
+                       "%s belongs to member %s, which was removed from its cluster or replaced: start with the "
+                       "member's current DATADIR, or with an empty DATADIR",
+                       o->datadir, i->name);
+    return why_set(why, ERR_INVALID,
+                   "%s belongs to member %s, which was removed from its cluster: start it with -join to join as a new "
+                   "member, or use another DATADIR",
+                   o->datadir, i->name);
+}
+
+int start_survey_explain(const struct start_survey *s, const struct options *o, struct why *text)
+{
+    const struct start_plan p = start_survey_plan(s, o);
+    const struct identity *i = &s->identity;
+
+    if (s->dir.err != 0)
+        return why_set(text, s->dir.err, "%s", s->dir.why.text);
+    switch (p.action) {
+    case START_REFUSE_MISSING_DATA:
+    case START_REFUSE_FOREIGN_MARKER:
+    case START_REFUSE_EMPTY_MEMBER:
+        return member_dir_refuse(&s->dir, p.action, text);
+    case START_REFUSE_OLD_COPY:
+        return why_set(text, ERR_INVALID,
+                       "%s is an older copy, which lacks writes and votes of member %s: empty it, run \"raftctl "
+                       "members replace %s %s\", and start again; or start with -rejoin",
+                       o->datadir, i->name, i->name, o->client);
+    case START_REFUSE_REMOVED:
+        return refuse_removed(o, i, text);
+    case START_REFUSE_NO_AUTH:
+        return auth_mode_check(i->backup_auth, o, text);
+    case START_RESUME:
+        if (p.forces)
+            return why_set(text, 0, "forces a new cluster, with %s as its only member", i->name);
+        return why_set(text, 0, "goes on as member %s of cluster %" PRIu64 "%s", i->name, i->cluster,
+                       i->is_fenced ? ", but is fenced and serves no keys" : "");
+    case START_TAKE_OVER:
+        return why_set(text, 0, "tries to import etcd's data%s", o->check ? ", which this check does not read" : "");
+    case START_JOIN_TAKEOVER:
+        return why_set(text, 0, "joins the cluster that has taken over from etcd");
+    case START_FORM:
+        return why_set(text, 0, "forms the cluster %.360s, or joins it", o->cluster);
+    case START_REJOIN:
+    case START_CLAIM:
+    case START_JOIN:
+        return why_set(text, 0, "joins the cluster of %s", o->join);
+    case START_BOOTSTRAP:
+        break;
+    }
+    if (o->joins)
+        return why_set(text, ERR_INVALID, "--join needs --cluster, too, with the URLs of the existing members");
+    return why_set(text, 0, "makes a new cluster, with this server as its only member");
+}

@@ -1,0 +1,28 @@
+/* survey.h -- reads what a plan (plan.h) needs from the data directory, and explains the plan. */
+#ifndef CMD_START_SURVEY_H
+#define CMD_START_SURVEY_H
+
+#include "base/options.h"
+#include "cmd/as_etcd/member_dir.h"
+
+struct start_survey {
+    struct member_dir dir;    /* it includes the struct start_disk */
+    struct identity identity; /* of dir.source, or zeroed */
+    /* These are false unless the server is started as etcd. */
+    bool expects_data; /* --initial-cluster is ignored, so the start must never bootstrap */
+    bool is_imported;  /* the data comes from etcd's own directory */
+    /* Release 0.5.0 has served the data. It refused some clients whom etcd admits, and an upgrade
+     * must not let them in. */
+    bool predates_marker;
+};
+
+/* Fills *s, and changes no file. Of *o, it needs only the directory and `has_force_flag`. A
+ * directory that cannot be opened counts as a member's, and the start reports the error. */
+void start_survey_read(struct start_survey *s, const struct options *o);
+/* Updates *s once the directory is prepared and locked, so that only step 3 remains. */
+void start_survey_update(struct start_survey *s, const struct datadir *d);
+struct start_plan start_survey_plan(const struct start_survey *s, const struct options *o);
+/* Describes the action in *text. Returns an error if it is a refusal. */
+int start_survey_explain(const struct start_survey *s, const struct options *o, struct why *text);
+
+#endif
