@@ -182,6 +182,11 @@ struct options {
     char origins[OPTIONS_JOIN_MAX];
 };
 
+static inline const char *options_client_bind(const struct options *o)
+{
+    return o->client_bind != NULL ? o->client_bind : o->listen;
+}
+
 static inline bool options_advertise_https(const struct options *o)
 {
     return o->client_url != NULL ? o->client_url->tls : o->tls_cert != NULL;

@@ -33,8 +33,6 @@ raftd_SOURCES = \
 	src/cmd/as_etcd/translate.c \
 	src/cmd/as_etcd/urls.c \
 	src/cmd/as_etcd/urls.h \
-	src/cmd/audit_conditions.c \
-	src/cmd/audit_conditions.h \
 	src/cmd/file_watch.c \
 	src/cmd/file_watch.h \
 	src/cmd/limits.h \
@@ -68,8 +66,6 @@ raftd_SOURCES = \
 	src/cmd/options/options_help.c \
 	src/cmd/options/options_table.c \
 	src/cmd/options/options_table.h \
-	src/cmd/peer_names.c \
-	src/cmd/peer_names.h \
 	src/cmd/preflight/data.c \
 	src/cmd/preflight/members.c \
 	src/cmd/preflight/preflight.c \
@@ -77,6 +73,8 @@ raftd_SOURCES = \
 	src/cmd/preflight/space.c \
 	src/cmd/run.c \
 	src/cmd/run.h \
+	src/cmd/run_private.h \
+	src/cmd/run_reports.c \
 	src/cmd/security_files.c \
 	src/cmd/security_files.h \
 	src/cmd/start/check.c \

@@ -6,8 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
-#include <sys/param.h>
 #include <time.h>
 
 #include "auth/users.h"
@@ -20,15 +18,10 @@
 #include "base/log_limit.h"
 #include "base/logger.h"
 #include "base/sd_notify.h"
-#include "base/text.h"
-#include "cmd/apis.h"
 #include "cmd/as_etcd/member_dir.h"
-#include "cmd/as_etcd/peer_file.h"
 #include "cmd/as_etcd/takeover_fence.h"
-#include "cmd/audit_conditions.h"
 #include "cmd/limits.h"
-#include "cmd/peer_names.h"
-#include "cmd/security_files.h"
+#include "cmd/run_private.h"
 #include "cmd/stop_guard.h"
 #include "front/http.h"
 #include "net/tls.h"
@@ -38,28 +31,6 @@
 #include "server/service/service_auth.h"
 #include "store/datadir.h"
 #include "wire/members.h"
-
-struct run {
-    const struct options *options;
-    struct start_survey *survey;
-    struct join_request join;
-    struct service_invitation invitation;
-    bool new_cluster; /* this run has created the cluster, and does not listen yet */
-    struct security_files files;
-    char peer_url[sizeof "https://" + ADDRESS_MAX];
-    bool has_reported_ready, has_reported_contact;
-    bool has_reported_admission;
-    bool had_users; /* when it did */
-    bool has_reported_administrators;
-    raft_index log_last_at_start;
-    uint64_t old_data_due_ms;     /* when report_old_data next measures */
-    uint64_t peer_names_due_ms;   /* when follow_peer_names next acts */
-    char saved_peer[ADDRESS_MAX]; /* the configured address that follow_peer_url has last saved */
-    struct datadir *datadir;
-    struct node *node;
-    struct apis *apis;
-    char state[64]; /* as reported to the service manager */
-};
 
 /* Empties DATADIR. Id 0: the member gets a new random one. A member that was alone in its own
  * cluster and is invited keeps its id, which no other cluster has seen. */
@@ -158,149 +129,6 @@ static int begin_action(struct run *r, enum start_action *action, struct why *wh
     return initialise_member(r, is_blank(r) && plan.action != START_BOOTSTRAP ? i->id : 0, why);
 }
 
-static const char *client_bind_of(const struct options *o)
-{
-    return o->client_bind != NULL ? o->client_bind : o->listen;
-}
-
-static void log_administrator(void *inactive_count, const struct user_info *facts)
-{
-    char name[AUTH_NAME_MAX + 1];
-
-    *(unsigned *)inactive_count += facts->is_inactive;
-    if (facts->source != USER_OF_STORE || !auth_names_have(facts->roles, view_of_text(AUTH_ROOT)))
-        return;
-    CHECK(text_copy(name, sizeof name, facts->name) == 0);
-    log_info("administrator in the store: name=%s password=%s tokens=%u active=%s", certificate_format_name(name).text,
-             facts->has_password ? "yes" : "no", facts->token_count, facts->is_inactive ? "no" : "yes");
-}
-
-/* Once, when the member has applied the log that it had at its start. */
-static void report_administrators(struct run *r)
-{
-    struct service_status status;
-    unsigned inactive_count = 0;
-
-    if (r->has_reported_administrators || !service_auth_is_known(r->node))
-        return;
-    service_status(r->node, &status);
-    if (r->log_last_at_start == 0)
-        r->log_last_at_start = status.log_last;
-    if (status.applied < MIN(r->log_last_at_start, status.log_last))
-        return;
-    r->has_reported_administrators = true;
-    users_visit(r->files.users, log_administrator, &inactive_count);
-    if (inactive_count > 0 && users_auth_enabled(r->files.users))
-        log_warn("users from an etcd with authentication disabled cannot log in: count=%u to-do=\"remove those that "
-                 "are not needed, then run raftctl auth enable\"",
-                 inactive_count);
-}
-
-/* At the start, and whenever the authentication setting has changed. */
-static void report_admission(struct run *r)
-{
-    const struct options *o = r->options;
-    const bool has_users = users_auth_enabled(r->files.users);
-
-    if (r->has_reported_admission && r->had_users == has_users)
-        return;
-    if (!users_need_credentials(r->files.users) && !service_auth_is_known(r->node))
-        return;
-    r->has_reported_admission = true;
-    r->had_users = has_users;
-    start_check_admission(r->files.users, o);
-    if (has_users && o->tls_cert == NULL && !address_is_loopback(client_bind_of(o)))
-        log_warn(
-            advice("tokens cross the network unencrypted: to-do=\"set -tls-cert, or put a proxy with TLS in front\""));
-}
-
-/* The mode of a restored backup applies until the operator drops it, or the store enables
- * authentication for all members. An unknown mode is a warning while every client is admitted. */
-static void follow_backup_auth(struct run *r)
-{
-    const char *message = advice(
-        "restored from a backup that does not record whether authentication was required, and every client may do "
-        "everything; enable authentication (see raftd-security(7)), or start this member once with "
-        "-ignore-backup-auth");
-    const enum auth_mode mode = datadir_identity(r->datadir)->backup_auth;
-    struct why why = {""};
-
-    if (mode == AUTH_MODE_NONE)
-        return;
-    const bool is_dropped = r->options->ignore_backup_auth || service_auth_status(r->node).is_on;
-    if (is_dropped && node_set_backup_auth(r->node, AUTH_MODE_NONE, &why) != 0)
-        log_limited(LOG_LEVEL_WARN, "failed writes of the identity", "the identity cannot be saved: error=\"%s\"",
-                    why.text);
-    if (is_dropped || auth_mode_of_options(r->options) != AUTH_MODE_NONE)
-        message = "";
-    if (node_set_condition(r->node, CONDITION_RESTORED_WITHOUT_AUTH, message))
-        log_warn("%s", message);
-}
-
-static void report_old_data(struct run *r)
-{
-    if (r->options->etcd_dir == NULL || clock_now_ms() < r->old_data_due_ms)
-        return;
-    r->old_data_due_ms = clock_now_ms() + ETCD_OLD_DATA_POLL_MS;
-    const struct why message = member_dir_describe_old(r->options->etcd_dir);
-    if (node_set_condition(r->node, CONDITION_DATA_SET_ASIDE, message.text))
-        log_warn("%s", message.text);
-}
-
-static void report_force_flag(struct run *r)
-{
-    const char *message = "--force-new-cluster is still set, and is ignored; remove it, because etcd would split the "
-                          "cluster at the next restart; after another loss of quorum, stop this member and run "
-                          "raftd recover -force-new-cluster on its --data-dir";
-    struct service_cluster cluster;
-
-    if (!r->options->has_force_flag)
-        return;
-    service_cluster(r->node, &cluster);
-    if (node_set_condition(r->node, CONDITION_FORCE_FLAG_IGNORED, cluster.count > 1 ? message : ""))
-        log_warn("%s", message);
-}
-
-static void save_peer(struct run *r, const char *recorded)
-{
-    struct why why = {""};
-
-    if (strcmp(recorded, r->saved_peer) == 0)
-        return;
-    if (peer_file_save(r->options->datadir, r->options, recorded, &why) == 0)
-        snprintf(r->saved_peer, sizeof r->saved_peer, "%s", recorded);
-    else
-        log_limited(LOG_LEVEL_WARN, "failed writes of the peer address",
-                    "the peer address cannot be saved: error=\"%s\"", why.text);
-}
-
-static void follow_peer_url(struct run *r)
-{
-    const struct options *o = r->options;
-    char recorded[ADDRESS_MAX];
-    struct why message = {""};
-
-    if (o->etcd_dir == NULL)
-        return;
-    if (!r->survey->expects_data && r->saved_peer[0] == '\0') /* it may be updated as it joins */
-        save_peer(r, o->peer);
-    if (!node_get_recorded_peer(r->node, recorded))
-        return;
-    save_peer(r, recorded);
-    if (strcasecmp(recorded, o->flag_peer) != 0)
-        why_set(&message, 0,
-                "the cluster knows this member at %s, but its flags advertise %s; restart it with the cluster's URL in "
-                "--listen-peer-urls and --initial-advertise-peer-urls, or run etcdctl member update",
-                recorded, o->flag_peer);
-    else if (o->has_unused_peer_urls)
-        why_set(&message, 0,
-                "members connect only to %s, and do not fail over to the other peer URLs; remove those from "
-                "--initial-advertise-peer-urls, or advertise one host name that has all the addresses",
-                recorded);
-    if (node_set_condition(r->node, CONDITION_PEER_URL_UNUSED, message.text))
-        log_warn("%s", message.text);
-}
-
 /* The members that are restarted after a takeover learn its result from this vote. */
 static void report_takeover(struct run *r)
 {
@@ -339,7 +167,7 @@ static int serve_clients(struct run *r, struct why *why)
 {
     const struct options *o = r->options;
     struct apis_options apis = {
-        .bind = client_bind_of(o),
+        .bind = options_client_bind(o),
         .port = (uint16_t)o->port,
         .endpoints = o->endpoints,
         .endpoint_count = o->endpoint_count,
@@ -411,99 +239,19 @@ static int open_member(struct run *r, enum start_action action, struct why *why)
         log_info("replaying WAL of member %" PRIu64, o->id);
         log_info("loading WAL at term %" PRIu64 " and index %" PRIu64, status.term, status.log_last);
     }
-    security_files_report(&r->files, r->node);
     report_takeover(r);
     /* A client may write as soon as the port is open. */
     node_await_own_leadership(r->node, START_LEAD_MS);
-    follow_backup_auth(r);
-    r->old_data_due_ms = 0;
-    report_old_data(r);
-    report_force_flag(r);
-    follow_peer_url(r);
+    run_report_opening(r);
     err = serve_clients(r, why);
     if (err != 0)
         return err;
-    report_admission(r);
+    run_report_admission(r);
     node_begin_seeking(r->node);
     r->new_cluster = false;
     log_info("Listening at: http%s://%s", options_advertise_https(o) ? "s" : "", o->client);
     sd_notify_send("READY=1\nSTATUS=listening at http%s://%s", options_advertise_https(o) ? "s" : "", o->client);
     return 0;
-}
-
-/* Reports the member's role to the service manager, if it has changed. */
-static void report_state(struct run *r)
-{
-    struct service_status status;
-    char state[sizeof r->state];
-
-    if (!sd_notify_wanted())
-        return;
-    service_status(r->node, &status);
-    snprintf(state, sizeof state, "%s in term %llu%s", status.role, (unsigned long long)status.term,
-             status.leader == 0 ? ", without a leader" : "");
-    if (strcmp(state, r->state) == 0)
-        return;
-    memcpy(r->state, state, sizeof state);
-    sd_notify_send("STATUS=%s", state);
-}
-
-/* Scripts that start etcd wait for this line. */
-static void report_ready(struct run *r)
-{
-    struct why reason;
-
-    if (!r->options->etcd.logs_for_scripts || r->has_reported_ready)
-        return;
-    r->has_reported_ready = service_ready(r->node, &reason);
-    if (r->has_reported_ready)
-        log_info("ready to serve client requests");
-}
-
-/* Bitnami's entry point starts a member on trial, and takes this line to mean that it still belongs
- * to its cluster. Only a leader sends messages to a removed member, to deliver the removal; so a
- * member that has a leader must first catch up with it. */
-static void report_contact(struct run *r)
-{
-    struct service_status status;
-
-    if (!r->options->etcd.logs_for_scripts || r->has_reported_contact)
-        return;
-    service_status(r->node, &status);
-    if (status.counters.messages_received == 0 || (status.leader != 0 && !r->has_reported_ready))
-        return;
-    r->has_reported_contact = true;
-    log_info("established TCP streaming connection with remote peer");
-}
-
-static void report_log_file(struct run *r)
-{
-    const struct why error = logger_file_error();
-    struct why message = {""};
-
-    if (error.text[0] != '\0')
-        why_set(&message, 0, "a file in --log-outputs cannot be written: %.320s", error.text);
-    if (node_set_condition(r->node, CONDITION_LOG_FILE_UNWRITABLE, message.text))
-        log_warn("log file not writable: error=\"%s\"", error.text);
-}
-
-static void report_memory(struct run *r)
-{
-    const char *message = advice("large requests are repeatedly rejected for lack of memory; send fewer at a time, or "
-                                 "raise -max-request-memory");
-
-    if (!memory_refusals_persist(&r->apis->http->memory, clock_now_ms()))
-        message = "";
-    if (node_set_condition(r->node, CONDITION_REQUEST_MEMORY_EXHAUSTED, message))
-        log_warn(advice("large requests are refused for lack of memory: to-do=\"raise -max-request-memory\""));
-}
-
-static void follow_peer_names(struct run *r)
-{
-    if (clock_now_ms() < r->peer_names_due_ms)
-        return;
-    r->peer_names_due_ms = clock_now_ms() + PEER_NAMES_POLL_MS;
-    peer_names_refresh(r->node);
 }
 
 /* Waits for news of the node. NODE_NOTHING: a signal stops the member. */
@@ -516,21 +264,7 @@ static enum node_news wait_for_end(struct run *r, struct why *why)
     while (news == NODE_NOTHING) {
         int signal = sigtimedwait(&signals, NULL, &(struct timespec){.tv_nsec = FILES_POLL_MS * 1000000L});
 
-        report_state(r);
-        report_ready(r);
-        report_contact(r);
-        report_admission(r);
-        follow_backup_auth(r);
-        report_administrators(r);
-        node_set_condition(r->node, CONDITION_USERS_INACTIVE, users_lockout(r->files.users).text);
-        report_memory(r);
-        audit_conditions_report(r->node, r->options->audit_log);
-        report_log_file(r);
-        report_old_data(r);
-        report_force_flag(r);
-        follow_peer_url(r);
-        follow_peer_names(r);
-        log_limits_report(clock_now_ms());
+        run_report_changes(r);
         if (signal == SIGTERM || signal == SIGINT)
             break;
         if (signal == SIGHUP && r->options->log_outputs != NULL) /* the line retries the files */

@@ -4,7 +4,6 @@
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 #include <pthread.h>
-#include <string.h>
 #include <sys/param.h>
 
 #include "base/address.h"

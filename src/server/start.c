@@ -55,7 +55,7 @@ static int recover_bump(struct shared *s, struct log_store *log, const struct lo
 /* A crash came after a snapshot or a revision bump moved the store, before the log was reset to
  * follow it. Nothing was acknowledged in between that the store lacks; it must be as durable as the
  * log's new beginning first. */
-static int restart_log(struct log_store *log, struct kv_store *kv, struct raft_pos pos, struct log_state *state)
+int start_reset_log(struct log_store *log, struct kv_store *kv, struct raft_pos pos, struct log_state *state)
 {
     struct log_write write = {
         .hard = state->hard, .reset = true, .base = pos, .first = pos.index + 1, .last = pos.index};
@@ -129,7 +129,7 @@ static int restore(struct shared *s, struct log_store *log, struct kv_store *kv,
     if (err != 0)
         return why_set(why, err, "the stores cannot be read: %s", err_text(err));
     if (position->installed && log_is_superseded(&state, position->applied)) {
-        err = restart_log(log, kv, position->applied, &state);
+        err = start_reset_log(log, kv, position->applied, &state);
         if (err != 0)
             return why_set(why, err, "the log cannot be reset after an installed snapshot: %s", err_text(err));
     }

@@ -7,7 +7,11 @@
 
 struct shared;
 struct log_store;
+struct log_state;
 struct kv_store;
+
+/* Completes the installation of a snapshot at `pos`, and updates *state. */
+int start_reset_log(struct log_store *log, struct kv_store *kv, struct raft_pos pos, struct log_state *state);
 
 /* Recovers the Raft core, the membership and the in-memory end of the log from disk, and starts the
  * core at `now`. It reads only a few records, whatever the size of the data, and completes a

@@ -14,7 +14,6 @@
 
 #include "api/exchange/access.h"
 #include "api/exchange/json_body.h"
-#include "api/exchange/refusal.h"
 #include "api/handlers.h"
 #include "auth/users.h"
 #include "base/advice.h"

@@ -198,7 +198,7 @@ static int prepare_directory(struct as_etcd *e, struct options *o, struct why *w
                                            .join = e->takeover_peers};
 
     if (o->check) /* start_check reports all other errors */
-        return dir->err == 0 && dir->disk.has_identity ? etcd_takeover_check(&takeover, why) : 0;
+        return dir->err == 0 && dir->disk.has_identity ? etcd_takeover(&takeover, plan.action, why) : 0;
     if (dir->err != 0 || plan.action <= START_REFUSE_EMPTY_MEMBER)
         return start_survey_explain(&e->survey, o, why);
     int err = member_dir_arrange(dir, plan, why);

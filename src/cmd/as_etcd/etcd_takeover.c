@@ -94,6 +94,8 @@ static int take_over(const struct etcd_takeover *t, enum start_action action, st
     const bool has_own_data = access(path_add(t->datadir, "/raftd").text, F_OK) == 0;
     int err = 0;
 
+    if (t->options->check)
+        return has_own_data && etcd->db_fd >= 0 ? check_unchanged(t, etcd, why) : 0;
     if (!has_own_data && errno != ENOENT)
         return why_set(why, ERR_PERMISSION,
                        "cannot read %.200s: %s; if another user created it, change its owner with chown -R", t->datadir,
@@ -115,7 +117,7 @@ int etcd_takeover(const struct etcd_takeover *t, enum start_action action, struc
     struct etcd_dir *etcd = xmalloc(sizeof *etcd);
     int err = etcd_dir_open(etcd, t->options->etcd_dir, t->wal_dir, why);
     /* The database's lock is shared, so it does not keep another raftd from removing the draft. */
-    const int lock = open(etcd->member_path.text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const int lock = t->options->check ? -1 : open(etcd->member_path.text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
     if (err == 0 && lock >= 0 && flock(lock, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
         err = why_set(why, ERR_LOCKED, "another raftd is importing %.200s", etcd->member_path.text);
@@ -123,18 +125,6 @@ int etcd_takeover(const struct etcd_takeover *t, enum start_action action, struc
         err = take_over(t, action, etcd, why);
     if (lock >= 0)
         close(lock);
-    etcd_dir_close(etcd);
-    free(etcd);
-    return err;
-}
-
-int etcd_takeover_check(const struct etcd_takeover *t, struct why *why)
-{
-    struct etcd_dir *etcd = xmalloc(sizeof *etcd);
-    int err = etcd_dir_open(etcd, t->options->etcd_dir, t->wal_dir, why);
-
-    if (err == 0 && etcd->db_fd >= 0)
-        err = check_unchanged(t, etcd, why);
     etcd_dir_close(etcd);
     free(etcd);
     return err;

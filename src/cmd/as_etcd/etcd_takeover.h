@@ -23,9 +23,8 @@ struct etcd_takeover {
 /* Creates `datadir` at the first start, which may wait for other members until a signal ends it
  * with ERR_STOPPED. At later starts, verifies that etcd's files have not changed since then. Does
  * nothing if there are no such files, and never changes them. Call it at every start, before
- * opening `datadir`. After success, etcd's database stays locked until the process exits. */
+ * opening `datadir`. After success, etcd's database stays locked until the process exits.
+ * With -check, it only verifies. */
 int etcd_takeover(const struct etcd_takeover *t, enum start_action action, struct why *why);
-/* Verifies that etcd's files have not changed since the import, but never imports them. */
-int etcd_takeover_check(const struct etcd_takeover *t, struct why *why);
 
 #endif

@@ -17,7 +17,6 @@
 #include "base/clock.h"
 #include "base/logger.h"
 #include "base/text.h"
-#include "cmd/limits.h"
 #include "store/datadir.h"
 #include "store/limits.h"
 #include "store/log/log_store.h"

@@ -16,7 +16,6 @@
 #include "cmd/limits.h"
 #include "cmd/offline/restore.h"
 #include "etcd_files/import.h"
-#include "store/limits.h"
 
 static struct path draft_path(const struct etcd_takeover *t)
 {

@@ -1,6 +1,5 @@
 /* Translates etcd's flags, except for the URLs and TLS, into raftd's options. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <sys/param.h>

@@ -26,6 +26,7 @@
 #include "cmd/offline/salvage.h"
 #include "cmd/offline/skipped_entries.h"
 #include "cmd/subcommand.h"
+#include "server/start.h"
 #include "store/datadir.h"
 #include "store/disk/file.h"
 #include "store/kv/kv_store.h"
@@ -470,10 +471,6 @@ static void print_new_cluster(const struct recovery *r)
 static int restart_log(struct recovery *r, struct why *why)
 {
     const struct raft_pos base = r->position.applied;
-    const struct log_write w = {
-        .hard = r->state.hard, .reset = true, .base = base, .first = base.index + 1, .last = base.index};
-    raft_index synced = 0;
-    int err = 0;
 
     if (!r->position.installed || r->salvages || r->has_corrupt_log)
         return why_set(why, ERR_INVALID,
@@ -481,11 +478,7 @@ static int restart_log(struct recovery *r, struct why *why)
                        ", because a snapshot installation or a recovery was interrupted: "
                        "start the server once, stop it, and try again",
                        base.index);
-    err = kv_store_sync(r->kv, &synced);
-    if (err == 0)
-        err = log_store_write(r->log, &w);
-    if (err == 0)
-        err = log_store_state(r->log, &r->state);
+    const int err = start_reset_log(r->log, r->kv, base, &r->state);
     return err == 0 ? 0 : why_set(why, err, "the log cannot be reset: %s", err_text(err));
 }
 

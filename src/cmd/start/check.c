@@ -381,7 +381,7 @@ int start_check(const struct start_survey *s, const struct options *o)
         for (unsigned i = 0; i < o->endpoint_count; i++)
             check_port(o->endpoints[i].address.host, o->endpoints[i].address.port, &v);
         if (o->endpoint_count == 0)
-            check_port(o->client_bind != NULL ? o->client_bind : o->listen, o->port, &v);
+            check_port(options_client_bind(o), o->port, &v);
         check_port(o->listen, o->peer_port, &v);
         for (unsigned i = 0; i < o->peer_listener_count; i++)
             check_port(o->peer_listeners[i].host, o->peer_listeners[i].port, &v);

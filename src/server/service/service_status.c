@@ -1,6 +1,5 @@
 /* service_status.c -- the state of this server for its operators and for load balancers. */
 #include <stdatomic.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 
