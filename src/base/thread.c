@@ -32,6 +32,14 @@ void thread_block_signals(sigset_t *before)
     pthread_sigmask(SIG_SETMASK, &all, before);
 }
 
+bool thread_stop_is_requested(void)
+{
+    sigset_t pending;
+
+    sigpending(&pending);
+    return sigismember(&pending, SIGTERM) == 1 || sigismember(&pending, SIGINT) == 1;
+}
+
 int thread_start(pthread_t *t, const char *name, size_t stack_bytes, void *(*run)(void *), void *arg)
 {
     pthread_attr_t attributes;

@@ -9,6 +9,8 @@
 /* Blocks signals in the calling thread, so that the threads that it starts inherit the mask. Saves
  * the previous mask in `before`, for the caller to restore. */
 void thread_block_signals(sigset_t *before);
+/* Returns whether SIGTERM or SIGINT is pending. */
+bool thread_stop_is_requested(void);
 /* Starts a thread. `name` is shown by top -H, perf and gdb. If `stack_bytes` is 0, ulimit -s
  * determines the stack size. After ERR_NO_RESOURCES the caller may retry as often as it likes,
  * because calls within THREAD_RETRY_MS of a failure fail without a system call. */

@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "etcd/etcd.h"
 
-static int listen_for_clients(struct apis *a, const struct apis_options *o, const char *bind, struct listener listener,
+static int listen_for_clients(struct apis *a, const struct options *o, const char *bind, struct listener listener,
                               struct why *why)
 {
     const struct http_binding http_api = {&api_protocol, &a->client_port};
@@ -22,13 +22,13 @@ static int listen_for_clients(struct apis *a, const struct apis_options *o, cons
     return http_listen(a->http, bind, &listener, why);
 }
 
-static int listen_for_administrators(struct apis *a, const struct apis_options *o, struct why *why)
+static int listen_for_administrators(struct apis *a, const struct options *o, struct why *why)
 {
-    struct listener listener = {.port = o->admin_port, .option = "-admin"};
+    struct listener listener = {.port = (uint16_t)o->admin_port, .option = "-admin"};
 
     a->admin_port = api_admin_port(a->context);
     listener.http1[0] = (struct http_binding){&api_protocol, &a->admin_port};
-    return http_listen(a->http, o->admin_bind, &listener, why);
+    return http_listen(a->http, o->listen, &listener, why);
 }
 
 static int listen_for_monitors(struct apis *a, const char *bind, struct listener listener, struct why *why)
@@ -39,7 +39,7 @@ static int listen_for_monitors(struct apis *a, const char *bind, struct listener
     return http_listen(a->http, bind, &listener, why);
 }
 
-static int listen_at_endpoint(struct apis *a, const struct apis_options *o, const struct endpoint *at, struct why *why)
+static int listen_at_endpoint(struct apis *a, const struct options *o, const struct endpoint *at, struct why *why)
 {
     const struct listener listener = {.port = at->address.port,
                                       .option = at->flag,
@@ -53,7 +53,7 @@ static int listen_at_endpoint(struct apis *a, const struct apis_options *o, cons
     return listen_for_clients(a, o, at->address.host, listener, why);
 }
 
-static int listen_at_endpoints(struct apis *a, const struct apis_options *o, struct why *why)
+static int listen_at_endpoints(struct apis *a, const struct options *o, struct why *why)
 {
     static const char *const port_options[] = {
         [PROFILE_RAFTD] = "-port",
@@ -61,11 +61,11 @@ static int listen_at_endpoints(struct apis *a, const struct apis_options *o, str
         [PROFILE_SHAJ13] = "-api",
         [PROFILE_BALSA] = "-http-server-port",
     };
-    const struct listener listener = {.port = o->port, .option = port_options[o->profile]};
+    const struct listener listener = {.port = (uint16_t)o->port, .option = port_options[o->profile]};
     int err = 0;
 
     if (o->endpoint_count == 0)
-        return listen_for_clients(a, o, o->bind, listener, why);
+        return listen_for_clients(a, o, options_client_bind(o), listener, why);
     for (unsigned i = 0; i < o->endpoint_count && err == 0; i++)
         err = listen_at_endpoint(a, o, &o->endpoints[i], why);
     return err;
@@ -79,6 +79,7 @@ int apis_start(const struct apis_options *o, struct node *node, struct apis **ou
         .tls = o->tls,
         .notifier = service_notifier(node),
     };
+    const struct address *metrics = &o->server->metrics_address;
     struct apis *a = xcalloc(1, sizeof *a);
     int err;
 
@@ -86,13 +87,13 @@ int apis_start(const struct apis_options *o, struct node *node, struct apis **ou
     a->context = api_context_new(&o->api, node, o->users, a->http);
     a->etcd = etcd_new(a->context);
     a->responder = activity_responder_new(a->context);
-    err = listen_at_endpoints(a, o, why);
-    if (err == 0 && o->admin_port != 0)
-        err = listen_for_administrators(a, o, why);
-    if (err == 0 && o->metrics.port != 0)
+    err = listen_at_endpoints(a, o->server, why);
+    if (err == 0 && o->server->admin_port != 0)
+        err = listen_for_administrators(a, o->server, why);
+    if (err == 0 && metrics->port != 0)
         err = listen_for_monitors(
-            a, o->metrics.host,
-            (struct listener){.port = o->metrics.port, .option = advice("-metrics"), .is_plain = true}, why);
+            a, metrics->host, (struct listener){.port = metrics->port, .option = advice("-metrics"), .is_plain = true},
+            why);
     if (err == 0 && o->before_serving != NULL)
         err = o->before_serving(node);
     if (err == 0)

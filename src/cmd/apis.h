@@ -4,33 +4,16 @@
 #ifndef CMD_APIS_H
 #define CMD_APIS_H
 
-#include <stdint.h>
-
 #include "api/api.h"
 #include "api_common/context.h"
-#include "base/address.h"
 #include "base/err.h"
 #include "base/options.h"
-#include "base/profile.h"
 #include "front/http.h"
 #include "net/tls.h"
 #include "server/service/service.h"
 
 struct apis_options {
-    const char *bind; /* "" means all addresses */
-    uint16_t port;
-    /* The addresses to listen on if raftd is started as etcd. If there are any, they replace `bind`
-     * and `port`. */
-    const struct endpoint *endpoints;
-    unsigned endpoint_count;
-    /* Selects the API on the client port: raftd's own, or an imitation of another server's
-     * (base/profile.h). The etcd API is served only together with raftd's own, PROFILE_RAFTD. */
-    enum profile profile;
-    const char *admin_bind;
-    uint16_t admin_port; /* a port for only the administrative routes; 0 for none */
-    /* The -metrics address. The host "" means all addresses, and port 0 disables the metrics
-     * port. */
-    struct address metrics;
+    const struct options *server; /* its addresses, ports and profile are used */
     unsigned workers;
     struct http_limits limits;
     /* Ownership passes to apis_start, even if the start fails. NULL disables TLS. */

@@ -64,14 +64,6 @@ static int replace_old_copy(struct run *r, struct why *why)
     return initialise_member(r, 0, why);
 }
 
-bool run_is_stop_requested(void)
-{
-    sigset_t pending;
-
-    sigpending(&pending);
-    return sigismember(&pending, SIGTERM) == 1 || sigismember(&pending, SIGINT) == 1;
-}
-
 static bool is_blank(const struct run *r)
 {
     return identity_standing(datadir_identity(r->datadir)) == STANDING_BLANK;
@@ -158,23 +150,11 @@ static const char *peer_url_of(struct run *r)
     return r->peer_url;
 }
 
-static int listen_for_old_cluster(struct node *node)
-{
-    return node_listen_for_old_cluster(node, run_is_stop_requested);
-}
-
 static int serve_clients(struct run *r, struct why *why)
 {
     const struct options *o = r->options;
     struct apis_options apis = {
-        .bind = options_client_bind(o),
-        .port = (uint16_t)o->port,
-        .endpoints = o->endpoints,
-        .endpoint_count = o->endpoint_count,
-        .profile = o->profile,
-        .admin_bind = o->listen,
-        .admin_port = (uint16_t)o->admin_port,
-        .metrics = o->metrics_address,
+        .server = o,
         .workers = (unsigned)o->threads,
         .limits = http_limits_default,
         .tls = r->files.tls,
@@ -189,7 +169,7 @@ static int serve_clients(struct run *r, struct why *why)
         .api.watch_progress_ms = API_WATCH_PROGRESS_MS,
         .api.audit_reads = o->audit_reads,
         .api.slow_request_ms = o->slow_request_ms,
-        .before_serving = listen_for_old_cluster,
+        .before_serving = node_listen_for_old_cluster,
     };
 
     r->files.tls = NULL;
@@ -442,8 +422,7 @@ static enum node_news run_member(struct run *r, struct why *why)
 
 bool run_server(struct start_survey *s, const struct options *o, struct why *why)
 {
-    struct run r = {
-        .options = o, .survey = s, .join = {.options = o, .learner = o->learner, .stop = run_is_stop_requested}};
+    struct run r = {.options = o, .survey = s, .join = {.options = o, .learner = o->learner}};
     enum node_news ending = NODE_INVITED;
 
     /* First, since the error of some file would not tell how many descriptors are needed. */

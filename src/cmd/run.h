@@ -17,8 +17,6 @@ bool run_server(struct start_survey *s, const struct options *o, struct why *why
 struct node;
 typedef int run_work(void *context, struct node *node, struct why *why);
 int run_unjoined(const struct options *given, const char *datadir, run_work *work, void *context, struct why *why);
-/* Returns whether SIGTERM or SIGINT is pending. */
-bool run_is_stop_requested(void);
 
 /* Runs raftd -check, which changes nothing. Prints a line to stderr for each error, or a line to
  * stdout that says what a start would do. Returns the exit status. */

@@ -327,12 +327,12 @@ static void update_identity(struct node *n)
                     why.text);
 }
 
-int node_listen_for_old_cluster(struct node *n, bool (*stop)(void))
+int node_listen_for_old_cluster(struct node *n)
 {
     struct shared *s = node_lock(n);
 
     while (clock_now_ms() < n->listen_until && split_brain_check_keys(s) == SERVICE_OK) {
-        if (stop()) {
+        if (thread_stop_is_requested()) {
             node_unlock(n, &s);
             return ERR_STOPPED;
         }

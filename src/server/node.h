@@ -174,10 +174,9 @@ int node_open(const struct options *o, struct datadir *d, const struct node_setu
 void node_await_own_leadership(struct node *n, unsigned timeout_ms);
 /* If this is a new cluster of one member, waits for options.listen_ms milliseconds. This server may
  * have replaced a member of an older cluster, and the wait gives that cluster time to connect to
- * this address (state/split_brain.h). Clients must not be served before the function returns. The
- * callback `stop` is polled during the wait; if it returns true, the function returns
- * ERR_STOPPED. */
-int node_listen_for_old_cluster(struct node *n, bool (*stop)(void));
+ * this address (state/split_brain.h). Clients must not be served before the function returns. A
+ * pending SIGTERM or SIGINT ends the wait with ERR_STOPPED. */
+int node_listen_for_old_cluster(struct node *n);
 /* Starts the task that asks each server in -cluster or -join which cluster that server belongs to
  * (join/join.h). Call it only once this server's client port is open, so that this server can
  * respond to the same query. If two servers start together and query each other, at least one then

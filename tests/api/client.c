@@ -53,9 +53,12 @@ void wait_ms(unsigned ms)
     nanosleep(&(struct timespec){.tv_sec = ms / 1000, .tv_nsec = (long)(ms % 1000) * 1000000}, NULL);
 }
 
+struct options world_server;
+
 struct apis_options world_options(unsigned threads, const struct http_limits *limits)
 {
-    return (struct apis_options){.bind = "localhost",
+    world_server = (struct options){.listen = "localhost"};
+    return (struct apis_options){.server = &world_server,
                                  .workers = threads,
                                  .limits = *limits,
                                  .users = test_users(),
@@ -77,11 +80,11 @@ struct world *start_world_of(enum profile profile, unsigned threads, const struc
     struct why why = {""};
     int err = ERR_IN_USE;
 
-    options.profile = profile;
+    world_server.profile = profile;
     w->node = fake_new();
     w->fake = fake_of(w->node);
     for (unsigned i = 0; err == ERR_IN_USE && i < PORTS; i++) {
-        options.port = w->port = (uint16_t)(FIRST_PORT + clock_random() % PORTS);
+        world_server.port = w->port = (uint16_t)(FIRST_PORT + clock_random() % PORTS);
         err = apis_start(&options, w->node, &w->apis, &why);
     }
     ck_assert_msg(err == 0, "%s", why.text);

@@ -20,6 +20,7 @@ struct world {
 
 /* Those of a server on localhost, without its port. */
 struct apis_options world_options(unsigned threads, const struct http_limits *limits);
+extern struct options world_server; /* world_options resets it, and points to it */
 /* For a limit that a test waits for, and that its other requests must not reach: longer than a busy
  * machine pauses a client between two sends. */
 #define PAUSE_MAX_MS 3000

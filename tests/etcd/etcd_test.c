@@ -80,8 +80,7 @@ static void await_member(void)
 
 static void start_http(void)
 {
-    struct apis_options options = {.bind = "127.0.0.1",
-                                   .port = ntohs(address.sin_port),
+    struct apis_options options = {.server = &(struct options){.listen = "127.0.0.1", .port = ntohs(address.sin_port)},
                                    .workers = 1,
                                    .users = member_users(),
                                    .limits = http_limits_default,

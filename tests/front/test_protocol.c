@@ -558,11 +558,11 @@ START_TEST(a_port_that_is_taken_is_named)
     struct why why = {""};
     char port[8];
 
-    o.port = w->port;
+    world_server.port = w->port;
     snprintf(port, sizeof port, "%u", (unsigned)w->port);
     ck_assert_int_eq(apis_start(&o, w->node, &second, &why), ERR_IN_USE);
     ck_assert_ptr_nonnull(strstr(why.text, port));
-    o.bind = "no.such.host.invalid";
+    world_server.listen = "no.such.host.invalid";
     ck_assert_int_ne(apis_start(&o, w->node, &second, &why), 0);
     ck_assert_ptr_null(second);
     end_world(w);

@@ -409,7 +409,7 @@ static int start_with_memory(rlim_t more)
     few.rlim_cur = data_size() + more;
     setrlimit(RLIMIT_DATA, &few);
     for (unsigned i = 0; err == ERR_IN_USE && i < 100; i++) {
-        o.port = w.port = (uint16_t)(22000 + clock_random() % 1000);
+        world_server.port = w.port = (uint16_t)(22000 + clock_random() % 1000);
         err = apis_start(&o, w.node, &w.apis, &why);
     }
     setrlimit(RLIMIT_DATA, &before);

@@ -118,8 +118,7 @@ static void stop_member(void)
 
 static void start_member(void)
 {
-    struct apis_options h = {.bind = "127.0.0.1",
-                             .workers = 2,
+    struct apis_options h = {.workers = 2,
                              .limits = http_limits_default,
                              .api = {.max_value_size = 1024,
                                      .max_txn_ops = OPTIONS_TXN_OPS_DEFAULT,
@@ -138,7 +137,7 @@ static void start_member(void)
     signal(NODE_SIGNAL, SIG_IGN); /* the next write shows a failure */
     logger_configure(LOG_LEVEL_ERROR, LOG_FORMAT_TEXT, "one");
     o.peer_port = reserve_port(o.peer);
-    h.port = reserve_port(o.client);
+    o.port = reserve_port(o.client);
     CHECK(datadir_open(scratch_path(""), o.client, &datadir, &why) == 0);
     if (datadir_wipe(datadir, &(struct identity){.id = 1, .name = "one"}, &why) != 0 ||
         node_bootstrap(&o, datadir, &why) != 0 ||
@@ -147,6 +146,7 @@ static void start_member(void)
     node_await_own_leadership(node, PATIENCE_MS);
     users = users_new();
     h.users = users;
+    h.server = &o;
     CHECK(apis_start(&h, node, &apis, &why) == 0);
     /* OpenSSL registers its cleanup, which then runs after the threads have ended. */
     CHECK(OPENSSL_init_crypto(OPENSSL_INIT_LOAD_CONFIG, NULL) == 1);

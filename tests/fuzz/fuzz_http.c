@@ -25,9 +25,9 @@ static uint16_t start_server(enum profile profile)
 {
     static const struct http_limits limits = {
         .stall_ms = 2000, .keep_alive_ms = 2000, .body_ms = 2000, .linger_ms = 10, .pressed_ms = 100, .tick_ms = 20};
-    struct apis_options o = {.bind = "localhost",
+    struct options server = {.listen = "localhost", .profile = profile};
+    struct apis_options o = {.server = &server,
                              .users = users_new(),
-                             .profile = profile,
                              .workers = 2,
                              .limits = limits,
                              .api = {.max_value_size = 4096,
@@ -40,11 +40,11 @@ static uint16_t start_server(enum profile profile)
     nodes[profile] = fake_new();
     fake_set(nodes[profile], view_of_text("key"), view_of_text("value"));
     for (unsigned i = 0; err == ERR_IN_USE && i < PORTS; i++) {
-        o.port = (uint16_t)(FIRST_PORT + clock_random() % PORTS);
+        server.port = (uint16_t)(FIRST_PORT + clock_random() % PORTS);
         err = apis_start(&o, nodes[profile], &servers[profile], &why);
     }
     CHECK(err == 0);
-    return o.port;
+    return server.port;
 }
 
 static int connect_client(uint16_t port)

@@ -181,13 +181,6 @@ START_TEST(a_server_that_joined_is_ready_once_it_has_its_vote)
 }
 END_TEST
 
-static bool stop_at_once(void)
-{
-    static unsigned asked;
-
-    return ++asked > 3;
-}
-
 START_TEST(a_join_ends)
 {
     static struct options o = {.client = "a:1", .peer = "a:2", .join_timeout_ms = 250};
@@ -199,8 +192,14 @@ START_TEST(a_join_ends)
     ck_assert_int_eq(join_run(&request, &joined, &why), ERR_TIMEOUT);
     ck_assert_ptr_nonnull(strstr(why.text, "127.0.0.1:1"));
     o.join_timeout_ms = 30000;
-    request.stop = stop_at_once;
+    sigset_t term;
+    sigemptyset(&term);
+    sigaddset(&term, SIGTERM);
+    pthread_sigmask(SIG_BLOCK, &term, NULL);
+    raise(SIGTERM);
     ck_assert_int_eq(join_run(&request, &joined, &why), ERR_STOPPED);
+    ck_assert_int_eq(sigwaitinfo(&term, NULL), SIGTERM);
+    pthread_sigmask(SIG_UNBLOCK, &term, NULL);
     request.targets = "nonsense";
     ck_assert_int_eq(join_run(&request, &joined, &why), ERR_INVALID);
     end_test();

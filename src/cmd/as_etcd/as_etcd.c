@@ -192,13 +192,10 @@ static int prepare_directory(struct as_etcd *e, struct options *o, struct why *w
 {
     const struct member_dir *dir = &e->survey.dir;
     const struct start_plan plan = start_survey_plan(&e->survey, o);
-    const struct etcd_takeover takeover = {.wal_dir = flags_get(&e->flags, "wal-dir"),
-                                           .datadir = o->check ? dir->source.text : o->datadir,
-                                           .options = o,
-                                           .join = e->takeover_peers};
+    const char *wal_dir = flags_get(&e->flags, "wal-dir");
 
     if (o->check) /* start_check reports all other errors */
-        return dir->err == 0 && dir->disk.has_identity ? etcd_takeover(&takeover, plan.action, why) : 0;
+        return dir->err == 0 && dir->disk.has_identity ? etcd_takeover(&e->survey, o, wal_dir, why) : 0;
     if (dir->err != 0 || plan.action <= START_REFUSE_EMPTY_MEMBER)
         return start_survey_explain(&e->survey, o, why);
     int err = member_dir_arrange(dir, plan, why);
@@ -206,7 +203,7 @@ static int prepare_directory(struct as_etcd *e, struct options *o, struct why *w
     if (err == 0)
         err = auto_tls_generate(&e->auto_tls, o, why);
     if (err == 0)
-        err = etcd_takeover(&takeover, plan.action, why);
+        err = etcd_takeover(&e->survey, o, wal_dir, why);
     if (err == 0)
         err = member_dir_mark(dir, why);
     if (err == 0 && plan.forces)

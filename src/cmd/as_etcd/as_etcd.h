@@ -26,7 +26,7 @@ struct as_etcd {
     struct address peer_listeners[OPTIONS_ENDPOINTS_MAX];
     char name[MEMBER_NAME_MAX], flag_peer[ADDRESS_MAX];
     char peer_url[sizeof "https://" + ADDRESS_MAX];
-    char members[OPTIONS_JOIN_MAX], takeover_peers[OPTIONS_JOIN_MAX];
+    char members[OPTIONS_JOIN_MAX];
     bool has_http_peer_url, has_https_peer_url;
     struct auto_tls auto_tls;
     struct why warning;   /* flags.warnings, as the message of a condition */

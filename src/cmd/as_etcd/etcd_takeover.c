@@ -22,10 +22,10 @@ static bool is_only_member(const struct etcd_dir *etcd)
     return etcd->members.count == 1 && etcd->members.list[0].id == etcd->wal.member;
 }
 
-static int make_draft(const struct etcd_takeover *t, const struct etcd_dir *etcd, struct why *why)
+static int make_draft(struct options *o, const struct etcd_dir *etcd, struct why *why)
 {
-    if (t->options->has_force_flag)
-        return takeover_draft_import(t, etcd, why);
+    if (o->has_force_flag)
+        return takeover_draft_import(o, etcd, why);
     if (etcd->members.is_self_removed)
         return why_set(why, ERR_REFUSED,
                        "%.200s belongs to an etcd member that was removed from its cluster; see raftd-migration(7), "
@@ -34,27 +34,27 @@ static int make_draft(const struct etcd_takeover *t, const struct etcd_dir *etcd
     if (etcd->members.is_in_doubt)
         return why_set(why, ERR_REFUSED, "the members of etcd's cluster cannot be determined from %.200s; " REDO_REMEDY,
                        etcd->member_path.text);
-    return is_only_member(etcd) ? takeover_draft_import(t, etcd, why) : takeover_election_run(t, etcd, why);
+    return is_only_member(etcd) ? takeover_draft_import(o, etcd, why) : takeover_election_run(o, etcd, why);
 }
 
-static int create_datadir(const struct etcd_takeover *t, struct etcd_dir *etcd, struct why *why)
+static int create_datadir(struct options *o, struct etcd_dir *etcd, struct why *why)
 {
     int err = etcd_dir_read(etcd, why);
 
     if (err == 0)
-        err = make_draft(t, etcd, why);
+        err = make_draft(o, etcd, why);
     if (err == 0)
-        err = takeover_draft_publish(t, etcd, why);
+        err = takeover_draft_publish(o, etcd, why);
     if (err != 0)
-        takeover_draft_remove(t);
+        takeover_draft_remove(o);
     return err;
 }
 
 /* ---- later starts ---- */
 
-static int check_unchanged(const struct etcd_takeover *t, const struct etcd_dir *etcd, struct why *why)
+static int check_unchanged(const struct options *o, const char *datadir, const struct etcd_dir *etcd, struct why *why)
 {
-    const struct path path = path_add(t->datadir, ETCD_TAKEOVER_FILE);
+    const struct path path = path_add(datadir, ETCD_TAKEOVER_FILE);
     struct takeover_checksum saved = {""};
     const int size = file_load(path.text, saved.text, sizeof saved.text - 1);
 
@@ -66,43 +66,43 @@ static int check_unchanged(const struct etcd_takeover *t, const struct etcd_dir 
         return why_set(why, ERR_NOT_FOUND,
                        "etcd's WAL is missing from %.150s: set --wal-dir as at the import, or move %.150s away",
                        etcd->wal_path.text, etcd->db_path.text);
-    const struct path marker = member_dir_required_marker(t->options->etcd_dir, t->datadir);
+    const struct path marker = member_dir_required_marker(o->etcd_dir, datadir);
     const bool has_marker = marker.text[0] != '\0';
     return why_set(why, ERR_EXISTS,
                    "%s; to keep raftd's data, move %s away; to import etcd's data without raftd's writes, %s %s %s",
                    size < 0 ? "both etcd and raftd have data here"
                             : "etcd's files have changed since raftd imported them",
-                   etcd->db_path.text, has_marker ? "delete" : "move", has_marker ? marker.text : t->datadir,
+                   etcd->db_path.text, has_marker ? "delete" : "move", has_marker ? marker.text : datadir,
                    has_marker ? "(raftd then sets its data aside)" : "away");
 }
 
-static int resume(const struct etcd_takeover *t, enum start_action action, struct etcd_dir *etcd, struct why *why)
+static int resume(const struct start_survey *s, struct options *o, struct etcd_dir *etcd, struct why *why)
 {
-    int err = check_unchanged(t, etcd, why);
+    int err = check_unchanged(o, o->datadir, etcd, why);
 
-    if (err != 0 || action != START_JOIN_TAKEOVER)
+    if (err != 0 || start_survey_plan(s, o).action != START_JOIN_TAKEOVER)
         return err;
     err = etcd_dir_read(etcd, why);
     if (err == 0)
-        takeover_election_set_join(t, etcd, "");
+        takeover_election_set_join(o, etcd, "");
     return err;
 }
 
 /* Another raftd may have imported since the survey, so the identity file is checked again. */
-static int take_over(const struct etcd_takeover *t, enum start_action action, struct etcd_dir *etcd, struct why *why)
+static int take_over(const struct start_survey *s, struct options *o, struct etcd_dir *etcd, struct why *why)
 {
-    const bool has_own_data = access(path_add(t->datadir, "/raftd").text, F_OK) == 0;
+    const bool has_own_data = access(path_add(o->datadir, "/raftd").text, F_OK) == 0;
     int err = 0;
 
-    if (t->options->check)
-        return has_own_data && etcd->db_fd >= 0 ? check_unchanged(t, etcd, why) : 0;
+    if (o->check)
+        return etcd->db_fd >= 0 ? check_unchanged(o, s->dir.source.text, etcd, why) : 0;
     if (!has_own_data && errno != ENOENT)
         return why_set(why, ERR_PERMISSION,
-                       "cannot read %.200s: %s; if another user created it, change its owner with chown -R", t->datadir,
+                       "cannot read %.200s: %s; if another user created it, change its owner with chown -R", o->datadir,
                        strerror(errno));
     if (etcd->db_fd < 0 && (has_own_data || etcd->segment_count == 0))
         return 0;
-    err = has_own_data ? resume(t, action, etcd, why) : create_datadir(t, etcd, why);
+    err = has_own_data ? resume(s, o, etcd, why) : create_datadir(o, etcd, why);
     if (err != 0)
         return err;
     log_warn("etcd's files are no longer updated: going back to etcd loses all writes since the import; when you no "
@@ -112,17 +112,17 @@ static int take_over(const struct etcd_takeover *t, enum start_action action, st
     return 0;
 }
 
-int etcd_takeover(const struct etcd_takeover *t, enum start_action action, struct why *why)
+int etcd_takeover(const struct start_survey *s, struct options *o, const char *wal_dir, struct why *why)
 {
     struct etcd_dir *etcd = xmalloc(sizeof *etcd);
-    int err = etcd_dir_open(etcd, t->options->etcd_dir, t->wal_dir, why);
+    int err = etcd_dir_open(etcd, o->etcd_dir, wal_dir, why);
     /* The database's lock is shared, so it does not keep another raftd from removing the draft. */
-    const int lock = t->options->check ? -1 : open(etcd->member_path.text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const int lock = o->check ? -1 : open(etcd->member_path.text, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
     if (err == 0 && lock >= 0 && flock(lock, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
         err = why_set(why, ERR_LOCKED, "another raftd is importing %.200s", etcd->member_path.text);
     if (err == 0)
-        err = take_over(t, action, etcd, why);
+        err = take_over(s, o, etcd, why);
     if (lock >= 0)
         close(lock);
     etcd_dir_close(etcd);

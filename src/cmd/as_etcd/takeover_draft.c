@@ -17,14 +17,14 @@
 #include "cmd/offline/restore.h"
 #include "etcd_files/import.h"
 
-static struct path draft_path(const struct etcd_takeover *t)
+static struct path draft_path(const struct options *o)
 {
-    return path_add(t->datadir, ".import");
+    return path_add(o->datadir, ".import");
 }
 
-static int create(const struct etcd_takeover *t, struct datadir **out, struct why *why)
+static int create(const struct options *o, struct datadir **out, struct why *why)
 {
-    const struct path draft = draft_path(t);
+    const struct path draft = draft_path(o);
     const int err = file_remove_tree(draft.text, why);
 
     return err != 0 ? err : datadir_create(draft.text, "raftd etcd", out, why);
@@ -64,15 +64,15 @@ static void add_unstarted(struct members *all, const struct etcd_dir *etcd, cons
     all->list[all->count++] = m;
 }
 
-static void list_members(const struct etcd_takeover *t, const struct etcd_dir *etcd, struct members *all)
+static void list_members(const struct options *o, const struct etcd_dir *etcd, struct members *all)
 {
     struct member *self = &all->list[all->count++];
 
     *self = (struct member){.id = clock_random_id(), .role = RAFT_VOTER, .created_ns = clock_wall_ns()};
-    snprintf(self->name, sizeof self->name, "%s", t->options->name);
-    memcpy(self->client, t->options->client, sizeof self->client);
-    memcpy(self->peer, t->options->peer, sizeof self->peer);
-    if (t->options->has_force_flag)
+    snprintf(self->name, sizeof self->name, "%s", o->name);
+    memcpy(self->client, o->client, sizeof self->client);
+    memcpy(self->peer, o->peer, sizeof self->peer);
+    if (o->has_force_flag)
         return;
     for (const struct etcd_listed_member *m = etcd->members.list; m < etcd->members.list + etcd->members.count; m++)
         if (m->role != ETCD_ROLE_NONE && m->id != etcd->wal.member)
@@ -94,14 +94,14 @@ static void log_excess(void *context, const struct record *r)
     bytes_clear(&key);
 }
 
-static int import_into(struct datadir *datadir, const struct etcd_takeover *t, const struct etcd_dir *etcd,
+static int import_into(struct datadir *datadir, const struct options *o, const struct etcd_dir *etcd,
                        struct import_info *facts, struct why *why)
 {
     const struct redo_source source = {
         .db = etcd->db, .wal = &etcd->wal, .applied = etcd->applied, .hash = password_hash_now};
     uint64_t excesses = 0;
     /* A forced member may lack writes that clients have seen, so their watches must be cancelled. */
-    const uint64_t history_size = t->options->has_force_flag ? 0 : t->options->history_size;
+    const uint64_t history_size = o->has_force_flag ? 0 : o->history_size;
     struct import *import = import_new(&(struct import_options){.fd = etcd->db_fd,
                                                                 .size = etcd->db.size,
                                                                 .redo = &source,
@@ -114,7 +114,7 @@ static int import_into(struct datadir *datadir, const struct etcd_takeover *t, c
     int err = 0;
 
     (void)dump_read_header(dump);
-    list_members(t, etcd, members); /* after the history has its time: see history_conditions.c */
+    list_members(o, etcd, members); /* after the history has its time: see history_conditions.c */
     if (dump->err == 0)
         err = restore_dump(dump, datadir, members, why);
     if (dump->err != 0)
@@ -148,7 +148,7 @@ static void log_result(const struct import_info *f)
         log_warn("imported keys whose lease etcd has lost: they do not expire keys=%" PRIu64, f->lost_leases);
 }
 
-int takeover_draft_import(const struct etcd_takeover *t, const struct etcd_dir *etcd, struct why *why)
+int takeover_draft_import(const struct options *o, const struct etcd_dir *etcd, struct why *why)
 {
     struct import_info facts = {0};
     struct datadir *datadir = NULL;
@@ -156,22 +156,22 @@ int takeover_draft_import(const struct etcd_takeover *t, const struct etcd_dir *
 
     log_info("importing etcd's data: db_bytes=%zu wal_entries=%" PRIu64 " torn_tail=%s", etcd->db.size,
              wal_last_index(&etcd->wal) - etcd->applied, etcd->wal.has_torn_tail ? "yes" : "no");
-    err = create(t, &datadir, why);
+    err = create(o, &datadir, why);
     if (err == 0)
-        err = import_into(datadir, t, etcd, &facts, why);
+        err = import_into(datadir, o, etcd, &facts, why);
     datadir_close(datadir);
     if (err == 0)
         log_result(&facts);
     return err;
 }
 
-int takeover_draft_empty(const struct etcd_takeover *t, struct why *why)
+int takeover_draft_empty(const struct options *o, struct why *why)
 {
     struct identity identity = {.id = clock_random_id()};
     struct datadir *datadir = NULL;
-    int err = create(t, &datadir, why);
+    int err = create(o, &datadir, why);
 
-    snprintf(identity.name, sizeof identity.name, "%s", t->options->name);
+    snprintf(identity.name, sizeof identity.name, "%s", o->name);
     if (err == 0)
         err = datadir_save(datadir, &identity, why);
     datadir_close(datadir);
@@ -188,27 +188,27 @@ struct takeover_checksum takeover_draft_checksum(const struct etcd_dir *etcd)
     return line;
 }
 
-int takeover_draft_publish(const struct etcd_takeover *t, const struct etcd_dir *etcd, struct why *why)
+int takeover_draft_publish(const struct options *o, const struct etcd_dir *etcd, struct why *why)
 {
     const struct takeover_checksum line = takeover_draft_checksum(etcd);
-    const struct path draft = draft_path(t);
+    const struct path draft = draft_path(o);
     int err = etcd_dir_sync(etcd, why);
 
     if (err == 0)
-        err = peer_file_save(draft.text, t->options, t->options->peer, why);
+        err = peer_file_save(draft.text, o, o->peer, why);
     if (err != 0)
         return err;
     err = file_save(path_add(draft.text, ETCD_TAKEOVER_FILE).text, line.text, strlen(line.text));
     if (err == 0)
         err = dir_sync(draft.text);
     if (err == 0)
-        err = file_result(rename(draft.text, t->datadir));
+        err = file_result(rename(draft.text, o->datadir));
     if (err == 0)
-        err = dir_sync_parent(t->datadir);
-    return file_explain(why, err, "create", t->datadir);
+        err = dir_sync_parent(o->datadir);
+    return file_explain(why, err, "create", o->datadir);
 }
 
-void takeover_draft_remove(const struct etcd_takeover *t)
+void takeover_draft_remove(const struct options *o)
 {
-    (void)file_remove_tree(draft_path(t).text, NULL);
+    (void)file_remove_tree(draft_path(o).text, NULL);
 }

@@ -16,13 +16,13 @@ raft_id takeover_draft_member_id(const struct etcd_dir *etcd, uint64_t id);
 uint64_t takeover_draft_cluster_id(const struct etcd_dir *etcd);
 
 /* Makes a draft with etcd's data, as a new cluster in which this member is the only voter. Unless
- * t->options->has_force_flag is set, etcd's other members are listed as unstarted. */
-int takeover_draft_import(const struct etcd_takeover *t, const struct etcd_dir *etcd, struct why *why);
+ * o->has_force_flag is set, etcd's other members are listed as unstarted. */
+int takeover_draft_import(const struct options *o, const struct etcd_dir *etcd, struct why *why);
 /* Makes a draft without data, for a member that will join a cluster. */
-int takeover_draft_empty(const struct etcd_takeover *t, struct why *why);
+int takeover_draft_empty(const struct options *o, struct why *why);
 /* Adds the checksum of etcd's files to the draft, and renames it to DATADIR. */
-int takeover_draft_publish(const struct etcd_takeover *t, const struct etcd_dir *etcd, struct why *why);
-void takeover_draft_remove(const struct etcd_takeover *t); /* harmless if there is no draft */
+int takeover_draft_publish(const struct options *o, const struct etcd_dir *etcd, struct why *why);
+void takeover_draft_remove(const struct options *o); /* harmless if there is no draft */
 
 /* The content of ETCD_TAKEOVER_FILE. */
 struct takeover_checksum {

@@ -12,6 +12,7 @@
 #include "base/logger.h"
 #include "base/sd_notify.h"
 #include "base/text.h"
+#include "base/thread.h"
 #include "cmd/as_etcd/peer_file.h"
 #include "cmd/as_etcd/takeover_draft.h"
 #include "cmd/as_etcd/takeover_fence.h"
@@ -34,7 +35,7 @@ struct peer_state {
 };
 
 struct election {
-    const struct etcd_takeover *t;
+    struct options *o;
     const struct etcd_dir *etcd;
     struct node *node;
     struct takeover_view view;
@@ -70,17 +71,17 @@ static void add_peers(struct peer_list *list, const struct options *o, const str
         add_peer(list, o, text_cut(&rest, ','));
 }
 
-void takeover_election_set_join(const struct etcd_takeover *t, const struct etcd_dir *etcd, const char *first)
+void takeover_election_set_join(struct options *o, const struct etcd_dir *etcd, const char *first)
 {
     struct peer_list list = {.count = 0};
     size_t used = 0;
 
-    add_peer(&list, t->options, view_of_text(first));
-    add_peers(&list, t->options, etcd);
+    add_peer(&list, o, view_of_text(first));
+    add_peers(&list, o, etcd);
     for (unsigned i = 0; i < list.count; i++)
-        used += (size_t)snprintf(t->join + used, OPTIONS_JOIN_MAX - used, "%s,", list.addresses[i]);
-    t->options->join = used > 0 ? t->join : NULL;
-    t->options->rejoin = false;
+        used += (size_t)snprintf(o->targets + used, OPTIONS_JOIN_MAX - used, "%s,", list.addresses[i]);
+    o->join = used > 0 ? o->targets : NULL;
+    o->rejoin = false;
 }
 
 static int check_own_address(const struct options *o, const struct etcd_listed_member *self, struct why *why)
@@ -270,7 +271,7 @@ static int import(struct election *e, struct why *why)
     takeover_report_publish(e->node, &e->view.self);
     (void)node_set_condition(e->node, CONDITION_TAKEOVER_WAITING, "this member is importing etcd's data");
     e->status.text[0] = '\0';
-    const int err = takeover_draft_import(e->t, e->etcd, why);
+    const int err = takeover_draft_import(e->o, e->etcd, why);
     e->view.has_draft = err == 0;
     if (err != 0)
         log_error("the import has failed, and etcd has no quorum: to-do=\"correct the error, or restart the members as "
@@ -284,7 +285,7 @@ static int vote(struct election *e, struct takeover_log candidate, struct why *w
     int err = etcd_dir_sync(e->etcd, why);
 
     if (err == 0)
-        err = takeover_fence_save(e->t->options->etcd_dir, &fence, why);
+        err = takeover_fence_save(e->o->etcd_dir, &fence, why);
     if (err != 0)
         return err;
     if (candidate.member != e->view.self.vote.member)
@@ -299,9 +300,9 @@ static int join(struct election *e, struct takeover_decision d, struct why *why)
 {
     const int err = vote(e, d.other, why);
 
-    takeover_election_set_join(e->t, e->etcd, e->peers.addresses[e->senders[d.report]]);
+    takeover_election_set_join(e->o, e->etcd, e->peers.addresses[e->senders[d.report]]);
     e->is_done = true;
-    return err != 0 ? err : takeover_draft_empty(e->t, why);
+    return err != 0 ? err : takeover_draft_empty(e->o, why);
 }
 
 static int act(struct election *e, struct takeover_decision d, struct why *why)
@@ -347,7 +348,7 @@ static int elect(void *election, struct node *node, struct why *why)
     takeover_report_publish(node, &e->view.self);
     while (err == 0 && !e->is_done) {
         poll_peers(e);
-        err = run_is_stop_requested() ? ERR_STOPPED : act(e, takeover_rules_decide(&e->view), why);
+        err = thread_stop_is_requested() ? ERR_STOPPED : act(e, takeover_rules_decide(&e->view), why);
     }
     return err;
 }
@@ -356,7 +357,7 @@ static int elect(void *election, struct node *node, struct why *why)
 static int recover_vote(struct election *e, struct why *why)
 {
     struct takeover_fence fence;
-    const int err = takeover_fence_load(e->t->options->etcd_dir, &fence, why);
+    const int err = takeover_fence_load(e->o->etcd_dir, &fence, why);
 
     if (err != 0 || fence.vote.member == 0 || fence.checksum != e->etcd->checksum)
         return err;
@@ -365,26 +366,26 @@ static int recover_vote(struct election *e, struct why *why)
 
 static int run_server_without_data(struct election *e, struct why *why)
 {
-    const struct path directory = path_add(e->t->datadir, ".waiting");
+    const struct path directory = path_add(e->o->datadir, ".waiting");
     int err = file_remove_tree(directory.text, why);
 
     if (err == 0)
-        err = run_unjoined(e->t->options, directory.text, elect, e, why);
+        err = run_unjoined(e->o, directory.text, elect, e, why);
     (void)file_remove_tree(directory.text, NULL);
     return err;
 }
 
-int takeover_election_run(const struct etcd_takeover *t, const struct etcd_dir *etcd, struct why *why)
+int takeover_election_run(struct options *o, const struct etcd_dir *etcd, struct why *why)
 {
-    int err = takeover_election_check(t->options, etcd, why);
+    int err = takeover_election_check(o, etcd, why);
 
     if (err != 0)
         return err;
-    adopt_own_address(t->options, etcd);
+    adopt_own_address(o, etcd);
     struct election *e = xcalloc(1, sizeof *e);
-    e->t = t;
+    e->o = o;
     e->etcd = etcd;
-    add_peers(&e->peers, t->options, etcd);
+    add_peers(&e->peers, o, etcd);
     if (e->peers.count == 0)
         err = why_set(why, ERR_REFUSED,
                       "%.200s belongs to an etcd member that has not finished joining its cluster; " MANUAL,

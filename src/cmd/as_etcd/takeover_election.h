@@ -10,10 +10,10 @@
  * (takeover_draft.h), which the caller publishes. Meanwhile a server without data responds on the
  * member's ports, from the temporary directory DATADIR.waiting. Returns ERR_STOPPED after SIGTERM
  * or SIGINT. */
-int takeover_election_run(const struct etcd_takeover *t, const struct etcd_dir *etcd, struct why *why);
-/* Makes the server join through the other members of etcd's cluster, by setting t->options->join.
+int takeover_election_run(struct options *o, const struct etcd_dir *etcd, struct why *why);
+/* Makes the server join through the other members of etcd's cluster, by setting o->join.
  * `first` is the peer address to try first, and may be "". */
-void takeover_election_set_join(const struct etcd_takeover *t, const struct etcd_dir *etcd, const char *first);
+void takeover_election_set_join(struct options *o, const struct etcd_dir *etcd, const char *first);
 /* Returns ERR_REFUSED if raftd cannot keep the members of etcd's cluster. Such a fault would
  * otherwise appear only after etcd has been fenced. takeover_election_run calls it first. */
 int takeover_election_check(const struct options *o, const struct etcd_dir *etcd, struct why *why);

@@ -14,6 +14,7 @@
 #include "base/log_limit.h"
 #include "base/logger.h"
 #include "base/text.h"
+#include "base/thread.h"
 #include "net/http_call.h"
 #include "net/peer_tls.h"
 #include "server/join/etcd_peer.h"
@@ -254,9 +255,9 @@ int join_next_target(struct view *rest, struct address *out)
 }
 
 /* Pauses until then. True: the server is to stop. */
-static bool pause_or_stop(const struct join_request *j, raft_time until)
+static bool pause_or_stop(raft_time until)
 {
-    while (j->stop == NULL || !j->stop()) {
+    while (!thread_stop_is_requested()) {
         if (clock_now_ms() >= until)
             return false;
         nanosleep(&(struct timespec){.tv_nsec = JOIN_BACKOFF_STEP_MS * 1000000L}, NULL);
@@ -297,7 +298,7 @@ int join_run(const struct join_request *j, struct identity *out, struct why *why
             rest = view_of_text(j->targets);
         if (join_next_target(&rest, &target) != 0)
             return why_set(why, ERR_INVALID, "-join must be HOST:PORT[,HOST:PORT...], not \"%s\"", j->targets);
-        if (pause_or_stop(j, now))
+        if (pause_or_stop(now))
             return why_set(why, ERR_STOPPED, "stopped while joining");
         address_format(&target, at, sizeof at);
         log_at(told.text[0] != '\0' ? LOG_LEVEL_DEBUG : LOG_LEVEL_INFO, "Attempting to join leader: %s attempt=%u", at,
@@ -320,7 +321,7 @@ int join_run(const struct join_request *j, struct identity *out, struct why *why
         if (now + backoff >= until)
             break;
         if (rest.size == 0) {
-            (void)pause_or_stop(j, now + backoff);
+            (void)pause_or_stop(now + backoff);
             backoff = MIN(2 * backoff, backoff_max);
         }
     }
@@ -394,7 +395,7 @@ int join_await_member(const struct join_request *j, uint64_t cluster)
             if (one.cluster == cluster && one.id != j->id)
                 return 0;
         }
-        if (pause_or_stop(j, clock_now_ms() + JOIN_QUERY_PAUSE_MS))
+        if (pause_or_stop(clock_now_ms() + JOIN_QUERY_PAUSE_MS))
             return ERR_STOPPED;
     } while (clock_now_ms() < until);
     return ERR_TIMEOUT;
@@ -555,7 +556,7 @@ int join_poll_others(const struct join_request *j, bool *taken, struct why *why)
         if (j->options->id == 1 && strcmp(missing.text, told.text) != 0)
             log_info("waiting for all members to form the cluster: missing=\"%s\"", missing.text);
         told = missing;
-        if (pause_or_stop(j, clock_now_ms() + JOIN_QUERY_PAUSE_MS))
+        if (pause_or_stop(clock_now_ms() + JOIN_QUERY_PAUSE_MS))
             return why_set(why, ERR_STOPPED, "stopped while the cluster was being formed");
     } while (clock_now_ms() < until + JOIN_QUERY_PAUSE_MS);
     return why_set(why, ERR_TIMEOUT,

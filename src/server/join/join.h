@@ -30,8 +30,7 @@ struct join_request {
         JOIN_CLAIM_OR_ADD /* without such a member, it adds itself if the leader permits that */
     } mode;
     bool learner;
-    raft_id replaces;   /* the member that this server replaces, or 0 */
-    bool (*stop)(void); /* called between attempts; a true result ends the call with ERR_STOPPED */
+    raft_id replaces; /* the member that this server replaces, or 0 */
 };
 /* Finds out whether the cluster already exists, when servers with the same -cluster list start for
  * the first time. It polls the targets, and returns 0 with *taken set to true as soon as one of

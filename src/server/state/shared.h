@@ -80,21 +80,13 @@ struct shared {
         struct secret secret;
         bool has_peer_tls;
         bool has_verified_peers; /* true if peer TLS also authenticates the members */
-        uint64_t cluster;        /* 0 until the server is a member of a cluster */
-        /* The index of the configuration entry that added this member. */
+        /* Copies of struct identity (store/datadir.h). Written by the main thread. */
+        uint64_t cluster;
         raft_index joined;
-        bool is_restored; /* true if raftd restore created the cluster with this member */
-        /* The kind of client credentials that the original cluster required, if this cluster was
-         * restored from a backup. This cluster must not require weaker ones. */
+        bool is_restored, is_taking_over, has_etcd_data;
         enum auth_mode backup_auth;
-        /* The number of servers in the -cluster list from which this member is creating a new
-         * cluster. The main thread sets it to 0 once that is complete. */
         unsigned bootstrap_size;
-        /* True until a majority have the data that this member has imported from etcd's cluster.
-         * The main thread then clears it. */
-        bool is_taking_over;
-        bool has_etcd_data; /* true if any member imported the cluster's data from etcd */
-        bool is_imported;   /* true if the data came from etcd's own directory */
+        bool is_imported; /* true if the data came from etcd's own directory */
         /* The time until which a member that still runs etcd may acknowledge renewals of the
          * imported leases. It is 0 unless `is_imported` is set. */
         raft_time etcd_renews_until;
