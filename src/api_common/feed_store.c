@@ -6,7 +6,6 @@
  * catch-up batches in between begin with the watch that has waited longest, so none starves. */
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
 
 #include "api_common/feed_private.h"
 #include "api_common/limits.h"

@@ -13,7 +13,6 @@
 #include <unistd.h>
 
 #include "base/address.h"
-#include "cmd/options/options.h"
 #include "net/dev_channel.h"
 #include "net/socket.h"
 #include "store/disk/file.h"

@@ -9,7 +9,6 @@
 #include <strings.h>
 #include <sys/param.h>
 
-#include "base/text.h"
 #include "etcd_files/fields.h"
 #include "wire/members.h"
 

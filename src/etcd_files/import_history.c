@@ -11,7 +11,6 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/err.h"
-#include "base/options.h"
 #include "etcd_files/sorter.h"
 #include "wire/content.h"
 

@@ -5,7 +5,6 @@
 #include <sys/socket.h>
 
 #include "base/check.h"
-#include "base/text.h"
 #include "front/http1.h"
 #include "front/http2.h"
 #include "front/http2_private.h"

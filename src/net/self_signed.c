@@ -4,7 +4,6 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
-#include "base/address.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/text.h"

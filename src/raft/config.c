@@ -24,7 +24,7 @@ bool config_has_voter(const struct raft_config *c, raft_id id)
     return m != NULL && m->role == RAFT_VOTER;
 }
 
-unsigned config_voters(const struct raft_config *c)
+static unsigned config_voters(const struct raft_config *c)
 {
     unsigned voters = 0;
 

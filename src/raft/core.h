@@ -345,7 +345,6 @@ void disk_reset_log(struct raft *r, struct raft_pos pos);
 const struct raft_member *config_find(const struct raft_config *c, raft_id id);
 bool config_has_voter(const struct raft_config *c, raft_id id);
 bool config_valid(const struct raft_config *c);
-unsigned config_voters(const struct raft_config *c);
 unsigned config_quorum(const struct raft_config *c); /* how many voters are a majority */
 const struct raft_config *config_in_force(const struct raft *r);
 /* Returns whether the latest configuration is committed. */

@@ -19,7 +19,6 @@
 #include "base/thread.h"
 #include "net/accept_queue.h"
 #include "net/link.h"
-#include "net/socket.h"
 #include "server/incoming.h"
 #include "server/join/peer_http.h"
 #include "server/limits.h"

@@ -76,7 +76,7 @@ void audit_line_flag(struct audit_line *line, const char *name)
     append_name(&line->text, name, "\":true");
 }
 
-void audit_line_prefix(struct audit_line *line, struct view prefix)
+static void audit_line_prefix(struct audit_line *line, struct view prefix)
 {
     append_string(&line->text, "prefix", prefix);
 }

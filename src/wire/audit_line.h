@@ -32,7 +32,6 @@ void audit_line_flag(struct audit_line *line, const char *name); /* adds the val
 /* Adds a range as `key` and `range_end`, or as `prefix` if it consists of the keys with a prefix.
  * That field is present even for the empty prefix. */
 void audit_line_range(struct audit_line *line, struct key_span range);
-void audit_line_prefix(struct audit_line *line, struct view prefix);
 struct view audit_line_end(struct audit_line *line); /* returns the line, with its newline */
 
 #endif

@@ -1,7 +1,6 @@
 #include "wire/history.h"
 
 #include "wire/content.h"
-#include "wire/limits.h"
 #include "wire/txn.h"
 
 /* The store takes these besides keys, values and texts. Entries name bounds in these bytes, so the

@@ -3,7 +3,7 @@
 check_LIBRARIES += tests/server/libsupport.a
 tests_server_libsupport_a_SOURCES = \
 	tests/server/node_test.c tests/server/node_test.h \
-	tests/server/server_test.c tests/server/server_test.h
+	tests/server/server_test.c tests/server/server_test.h tests/server/tail_bytes.h
 server_test_libs = tests/server/libsupport.a tests/store/libsupport.a \
 	libserver.a libetcd_files.a libstore.a libnet.a libwire.a libraft.a libbase.a \
 	$(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS) $(CHECK_LIBS)

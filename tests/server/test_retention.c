@@ -8,6 +8,7 @@
 #include "server/state/history_conditions.h"
 #include "server/state/space.h"
 #include "server_test.h"
+#include "tail_bytes.h"
 
 #define KIB       UINT64_C(1024)
 #define MIB       (1024 * KIB)

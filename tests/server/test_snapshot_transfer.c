@@ -7,6 +7,7 @@
 #include "../suite.h"
 #include "server/incoming.h"
 #include "server_test.h"
+#include "tail_bytes.h"
 #include "wire/dump.h"
 
 static struct test_member m;

@@ -5,6 +5,7 @@
  * could grow: the end of the log in memory, and the requests of waiting clients. */
 #include <inttypes.h>
 
+#include "../server/tail_bytes.h"
 #include "sim.h"
 
 /* The tail keeps a window of the entries on disk. The entries not yet on disk are limited by

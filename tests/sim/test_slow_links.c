@@ -5,6 +5,7 @@
  * SLOW_LINK_SEEDS=N runs the seeds 1 to N. */
 #include <inttypes.h>
 
+#include "../server/tail_bytes.h"
 #include "../suite.h"
 #include "sim.h"
 

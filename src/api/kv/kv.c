@@ -20,7 +20,6 @@
 #include "api/kv/bulk.h"
 #include "api/limits.h"
 #include "base/text.h"
-#include "wire/record.h"
 
 /* ---- reads ---- */
 

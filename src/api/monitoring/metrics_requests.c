@@ -3,7 +3,6 @@
 #include "api/monitoring/metrics_requests.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "api/monitoring/metrics_text.h"

@@ -14,7 +14,6 @@
 #include "api/profiles/profile.h"
 #include "api/routes.h"
 #include "api_common/screening.h"
-#include "base/address.h"
 #include "base/check.h"
 #include "base/log_limit.h"
 #include "base/text.h"

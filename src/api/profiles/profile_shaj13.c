@@ -18,7 +18,6 @@
 
 #include "api/exchange/access.h"
 #include "api/exchange/body.h"
-#include "api/exchange/json_body.h"
 #include "api/exchange/refusal.h"
 #include "api/limits.h"
 #include "api/profiles/profile.h"

@@ -3,13 +3,11 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/file.h>
 #include <sys/param.h>
 #include <unistd.h>
 
 #include "base/check.h"
-#include "base/options.h"
 #include "base/text.h"
 #include "cmd/limits.h"
 #include "cmd/offline/progress.h"

@@ -6,7 +6,6 @@
 
 #include "base/clock.h"
 #include "base/text.h"
-#include "cmd/limits.h"
 #include "store/log/log_store.h"
 #include "wire/metadata.h"
 

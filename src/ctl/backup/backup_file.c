@@ -6,7 +6,6 @@
 
 #include "ctl/io/exit_status.h"
 #include "ctl/io/progress.h"
-#include "ctl/limits.h"
 #include "etcd_files/import.h"
 #include "store/disk/file.h"
 #include "wire/jsonl/jsonl.h"

@@ -3,7 +3,6 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "base/text.h"
 #include "ctl/client/fields.h"
 #include "ctl/cluster/status_advice.h"
 #include "ctl/cluster/status_table.h"

@@ -12,7 +12,6 @@
 #include "ctl/files/gitignore.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/keys/difference.h"
-#include "ctl/limits.h"
 
 struct files {
     const struct arguments *args;

@@ -9,7 +9,6 @@
 #include "base/check.h"
 #include "base/checksum.h"
 #include "ctl/client/fields.h"
-#include "ctl/limits.h"
 #include "wire/key.h"
 
 struct digest {

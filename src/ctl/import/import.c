@@ -10,7 +10,6 @@
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
 #include "ctl/keys/large_txn.h"
-#include "ctl/limits.h"
 #include "wire/key.h"
 
 static const struct format {

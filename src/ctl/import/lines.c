@@ -4,7 +4,6 @@
 #include <inttypes.h>
 #include <stdbool.h>
 
-#include "base/options.h"
 #include "ctl/import/import.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/progress.h"

@@ -14,7 +14,6 @@
 #include "ctl/keys/large_txn.h"
 #include "ctl/keys/listing.h"
 #include "ctl/keys/preview.h"
-#include "ctl/limits.h"
 
 struct difference {
     const struct arguments *args;

@@ -1,5 +1,4 @@
 /* The subcommand ttl: the time that a key has left. */
-#include <inttypes.h>
 #include <stdio.h>
 
 #include "ctl/args/operand.h"

@@ -1,7 +1,6 @@
 /* The subcommand user list: a line for each user of GET /users. Names and prefixes stay
  * percent-encoded, so they can be typed as they are printed. */
 #include <err.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "ctl/client/fields.h"

@@ -12,7 +12,6 @@
 #include "etcd/kv/kv_response.h"
 #include "etcd/lease/lease_permissions.h"
 #include "etcd/limits.h"
-#include "etcd/message/key_range.h"
 #include "etcd/rpc/offload.h"
 #include "etcd/rpc/rpc_errors.h"
 #include "etcd/rpc/rpc_fail.h"

@@ -1,6 +1,5 @@
 #include "etcd/kv/kv_check.h"
 
-#include "auth/users.h"
 #include "base/check.h"
 #include "etcd/message/key_range.h"
 #include "etcd/rpc/rpc_fail.h"

@@ -23,7 +23,6 @@
 #include "etcd/lock/recipe.h"
 #include "etcd/rpc/internal_request.h"
 #include "etcd/rpc/rpc_fail.h"
-#include "etcd/rpc/rpc_permissions.h"
 #include "etcd/rpc/rpc_waits.h"
 #include "front/http.h"
 #include "wire/protobuf.h"

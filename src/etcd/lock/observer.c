@@ -12,7 +12,6 @@
 #include "etcd/lock/recipe.h"
 #include "etcd/rpc/internal_request.h"
 #include "etcd/rpc/rpc_output.h"
-#include "etcd/rpc/rpc_permissions.h"
 #include "etcd/rpc/rpc_stats.h"
 #include "etcd/rpc/rpc_waits.h"
 #include "wire/protobuf.h"

@@ -1,7 +1,6 @@
 #include "etcd/rpc/internal_request.h"
 
 #include <stdio.h>
-#include <string.h>
 #include <sys/param.h>
 
 #include "base/check.h"

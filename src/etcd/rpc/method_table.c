@@ -1,7 +1,6 @@
 #include "etcd/rpc/method_table.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "base/text.h"
 

@@ -18,9 +18,7 @@
 #include "etcd/rpc/rpc_rate_limits.h"
 #include "etcd/rpc/rpc_stats.h"
 #include "etcd/rpc/transport.h"
-#include "front/http2.h"
 #include "wire/protobuf.h"
-#include "wire/txn_output.h"
 
 static bool is_counted(const struct rpc *r)
 {
@@ -391,7 +389,7 @@ static void resolve_token(struct rpc *r)
         (void)users_record_use(r->api->users, user);
 }
 
-void rpc_handle(struct rpc *r)
+static void rpc_handle(struct rpc *r)
 {
     CHECK(loop_is_this_thread(r->api->loop));
     CHECK(r->execution.state == RPC_IDLE);

@@ -1,7 +1,5 @@
 #include "etcd/rpc/rpc_errors.h"
 
-#include <stdio.h>
-
 #include "etcd/rpc/forward.h"
 #include "etcd/rpc/rpc_fail.h"
 

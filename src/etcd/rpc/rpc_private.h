@@ -12,8 +12,6 @@ bool rpc_takes_many_requests(const struct rpc *r);
 /* Returns whether this member has been without a leader for longer than an election takes. */
 bool rpc_is_cut_off(const struct rpc *r);
 
-/* Calls the handler for the decoded request in r->request. */
-void rpc_handle(struct rpc *r);
 /* Returns whether the handler can safely be run again for the same request. It cannot if it has
  * attached state to the RPC (rpc_keep), if it has submitted a write that may be applied, or if the
  * client sends a stream of requests. */

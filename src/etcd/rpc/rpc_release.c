@@ -10,7 +10,6 @@
 #include "etcd/rpc/rpc_private.h"
 #include "etcd/rpc/rpc_rate_limits.h"
 #include "etcd/rpc/rpc_waits.h"
-#include "etcd/rpc/transport.h"
 #include "server/service/service_auth.h"
 #include "wire/protobuf.h"
 #include "wire/record.h"

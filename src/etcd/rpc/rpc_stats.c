@@ -5,7 +5,6 @@
 #include "api_common/request_end.h"
 #include "base/clock.h"
 #include "etcd/message/kv_op.h"
-#include "etcd/rpc/method_table.h"
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/transport.h"
 #include "wire/protobuf.h"

@@ -9,7 +9,6 @@
 
 #include <sys/param.h>
 
-#include "etcd/limits.h"
 #include "etcd/message/key_range.h"
 #include "etcd/rpc/offload.h"
 #include "etcd/rpc/rpc_memory.h"

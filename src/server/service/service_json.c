@@ -1,6 +1,5 @@
 #include "server/service/service_json.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>

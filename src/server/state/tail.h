@@ -21,8 +21,6 @@ void tail_clear(struct tail *t);
 /* Returns whether another entry of `size` bytes fits into the tail. `durable` is the last entry
  * that is on disk. */
 bool tail_has_space(const struct tail *t, raft_index durable, uint32_t size);
-/* Returns the total size of the entries held, from the entry `from` onwards. */
-uint64_t tail_bytes_from(const struct tail *t, raft_index from);
 /* Stores `e` at `index`, and consumes the reference to it. `index` is usually last + 1. After a
  * truncation it may be lower, and the entries from `index` onwards are then dropped. An index
  * before `first` drops all entries. */

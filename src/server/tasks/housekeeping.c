@@ -16,7 +16,6 @@
 #include "server/state/stall.h"
 #include "server/state/successor.h"
 #include "server/tasks/limits.h"
-#include "store/kv/kv_store.h"
 #include "wire/command.h"
 #include "wire/entry.h"
 #include "wire/members.h"

@@ -25,7 +25,6 @@
 #include "store/log/log_store.h"
 #include "wire/entry_pieces.h"
 #include "wire/message.h"
-#include "wire/survey.h"
 
 enum sender_step {
     SENDER_NOTHING,

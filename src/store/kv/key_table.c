@@ -29,7 +29,6 @@
 #include "base/err.h"
 #include "wire/limits.h"
 #include "wire/old/old_lease.h"
-#include "wire/record.h"
 
 #define ID_SIZE       8u
 #define CHECKSUM_SIZE 8u

@@ -5,7 +5,6 @@
 #include "store/kv/kv_salvage.h"
 
 #include <stdlib.h>
-#include <sys/param.h>
 
 #include "base/check.h"
 #include "store/kv/kv_private.h"

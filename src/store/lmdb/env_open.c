@@ -317,7 +317,7 @@ void env_adopt(struct env *e, struct env_file *f)
     guard_replace(NULL, &f->guard);
 }
 
-struct env_file *env_file_new(void)
+static struct env_file *env_file_new(void)
 {
     struct env_file *f = xmalloc(sizeof *f);
 
@@ -325,7 +325,8 @@ struct env_file *env_file_new(void)
     return f;
 }
 
-int env_file_open(struct env *e, struct env_file *f, struct why *why)
+/* Release `f` even after an error. */
+static int env_file_open(struct env *e, struct env_file *f, struct why *why)
 {
     const struct path data = path_add(e->path, ENV_DATA);
     const int rc = mdb_start(e->path, &e->options, &f->mdb);

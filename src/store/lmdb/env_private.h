@@ -40,10 +40,6 @@ int env_put_meta(MDB_txn *txn, const char *name, struct view value);
 int env_check(const struct env *e, const struct env_file *f, MDB_txn *txn, struct why *why);
 
 /* env_open.c */
-/* Allocates a struct env_file with one reference. It does not open a file. */
-struct env_file *env_file_new(void);
-/* Opens the existing file of `e` and its tables in `f`. Release `f` even after an error. */
-int env_file_open(struct env *e, struct env_file *f, struct why *why);
 /* Registers `f` as the file of `e` with guard.h, which reports crashes on corrupt files. Also reads
  * the file's size. */
 void env_adopt(struct env *e, struct env_file *f);

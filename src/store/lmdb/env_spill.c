@@ -9,7 +9,6 @@
  * for a put of a very large value that LMDB refuses right afterwards, without harm to the
  * transaction: the key is the name of a table. library.c checks at startup that this works. */
 #include <stdlib.h>
-#include <sys/param.h>
 
 #include "store/lmdb/env.h"
 #include "store/lmdb/env_private.h"

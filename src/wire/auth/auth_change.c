@@ -1,7 +1,6 @@
 #include "wire/auth/auth_change.h"
 
 #include "base/codec.h"
-#include "base/err.h"
 
 const char *auth_outcome_text(enum auth_outcome outcome)
 {

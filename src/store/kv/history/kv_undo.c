@@ -20,10 +20,8 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/mutants.h"
-#include "base/options.h"
 #include "store/kv/history/kv_history.h"
 #include "store/kv/history/kv_walk.h"
-#include "store/kv/limits.h"
 
 /* For the space that a record takes. Entries name bounds in these bytes, so they belong to the
  * format. */
