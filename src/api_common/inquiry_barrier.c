@@ -33,7 +33,8 @@ bool inquiry_barrier_must_confirm(const struct api_context *api)
 /* A leader confirms its leadership, too: it may have been replaced without noticing. */
 static bool is_worth_a_call(const struct api_context *api)
 {
-    return service_auth_may_lag(api->node) || (inquiry_barrier_must_confirm(api) && service_follows(api->node));
+    return service_auth_may_lag(api->node) ||
+           (inquiry_barrier_must_confirm(api) && service_allows(api->node, USE_WATCH, NULL));
 }
 
 void inquiry_barrier_begin(void *context)

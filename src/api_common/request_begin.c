@@ -51,7 +51,7 @@ static enum admission admit_by_server(const struct api_context *api, const struc
     /* A server that stops finishes the requests that have begun, and those need their others. */
     if (is_of_client(request) && atomic_load(&api->http->stage) == HTTP_STOPPING)
         return REFUSED_STOPPING;
-    if (request->needs_leader && !service_follows(api->node))
+    if (request->needs_leader && !service_allows(api->node, USE_WATCH, NULL))
         return REFUSED_NO_LEADER;
     return ADMITTED;
 }

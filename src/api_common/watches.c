@@ -148,7 +148,7 @@ static void tick(void *watches)
 {
     struct watches *all = watches;
 
-    if (all->feed.count == 0 || service_follows(all->node))
+    if (all->feed.count == 0 || service_allows(all->node, USE_WATCH, NULL))
         all->leaderless_since_ms = 0;
     else if (all->leaderless_since_ms == 0)
         all->leaderless_since_ms = all->loop->now_ms;

@@ -297,15 +297,6 @@ static int reopen_member(struct run *r, enum start_action action, struct why *wh
     return err == 0 ? open_member(r, action, why) : err;
 }
 
-/* A node cannot change its id or its quota, so it is reopened. Its log is still empty. One write
- * saves the whole identity, so that after a crash the join is either complete or is repeated. */
-static int adopt_identity(struct run *r, const struct identity *joined, struct why *why)
-{
-    close_member(r, clock_now_ms() + STOP_DRAIN_MS);
-    const int err = datadir_record_join(r->datadir, joined, why);
-    return err == 0 ? reopen_member(r, START_RESUME, why) : err;
-}
-
 static int join_cluster(struct run *r, struct why *why)
 {
     struct identity joined = {.cluster = 0};
@@ -315,13 +306,17 @@ static int join_cluster(struct run *r, struct why *why)
         err = node_set_backup_auth(r->node, joined.backup_auth, why);
     if (err != 0)
         return err;
-    if (joined.id == r->join.id && !joined.has_etcd_data)
+    /* A node cannot change its id or its quota, so it is reopened. Its log is still empty. */
+    if (joined.id != r->join.id || joined.has_etcd_data) {
+        close_member(r, clock_now_ms() + STOP_DRAIN_MS);
+        err = datadir_record_join(r->datadir, &joined, why);
+        if (err == 0)
+            err = reopen_member(r, START_RESUME, why);
+    } else {
         err = node_joined(r->node, joined.cluster, joined.joined, why);
-    else
-        err = adopt_identity(r, &joined, why);
+    }
     if (err == 0)
-        log_info("joined: cluster=%llu index=%llu", (unsigned long long)joined.cluster,
-                 (unsigned long long)joined.joined);
+        log_info("joined: cluster=%" PRIu64 " index=%" PRIu64, joined.cluster, joined.joined);
     return err;
 }
 

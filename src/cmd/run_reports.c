@@ -196,7 +196,7 @@ static void report_ready(struct run *r)
 
     if (!r->options->etcd.logs_for_scripts || r->has_reported_ready)
         return;
-    r->has_reported_ready = service_ready(r->node, &reason);
+    r->has_reported_ready = service_allows(r->node, USE_READYZ, &reason);
     if (r->has_reported_ready)
         log_info("ready to serve client requests");
 }

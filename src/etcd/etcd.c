@@ -47,7 +47,7 @@ static uint64_t due_us(const void *etcd)
 
 static void look_for_leader(struct etcd *e)
 {
-    if (service_follows(e->api->node))
+    if (service_allows(e->api->node, USE_WATCH, NULL))
         e->leaderless_since_ms = 0;
     else if (e->leaderless_since_ms == 0)
         e->leaderless_since_ms = e->api->loop->now_ms;
@@ -59,7 +59,7 @@ static void tick(void *etcd)
     struct rpc *r = LIST_FIRST(&e->clientless);
 
     look_for_leader(e);
-    e->is_outside_cluster = e->leaderless_since_ms != 0 && service_is_outside_cluster(e->api->node);
+    e->is_outside_cluster = e->leaderless_since_ms != 0 && !service_allows(e->api->node, USE_CONNECTION, NULL);
     internal_requests_tick(&e->internal_requests);
     while (r != NULL) {
         /* The tick may close the rpc, and with a part of a pipeline also the next ones. Those have

@@ -32,9 +32,7 @@
 #include "wire/members.h"
 
 #define DATADIR_FORMAT 1
-/* With etcd's flags, raftd puts a "marker" file with a random ID in etcd's directory `member`, to
- * notice when an installer resets that directory (cmd/as_etcd/member_dir.h). DATADIR_MARKER_ID is
- * the file in DATADIR that holds a copy of that ID.
+/* The file with a copy of the ID of the marker in etcd's directory (cmd/as_etcd/member_dir.h).
  *
  * A downgrade to release 0.5.0 must remove this copy. That release does not maintain the marker,
  * and its manual advises deleting the directory that contains the marker. After the next upgrade, a
@@ -159,7 +157,7 @@ int datadir_check_files(struct datadir *d, bool store_is_replaced, struct why *w
 /* Replaces the identity atomically and durably: a crash leaves the old one or the new one. A
  * change that only sets `removed` creates no file, and succeeds if the identity was deleted. */
 int datadir_save(struct datadir *d, const struct identity *identity, struct why *why);
-/* The transitions of enum identity_standing. Each is one datadir_save. */
+/* The transitions of enum identity_standing. Each is one atomic datadir_save. */
 int datadir_record_bootstrap(struct datadir *d, unsigned list_size, struct why *why);
 /* Takes `cluster`, `id`, `joined` and `has_etcd_data` from `given`. */
 int datadir_record_join(struct datadir *d, const struct identity *given, struct why *why);

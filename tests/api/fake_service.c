@@ -565,21 +565,10 @@ bool service_read_catch_up(struct node *n, const atomic_bool *is_cancelled, stru
     return false;
 }
 
-bool service_is_outside_cluster(struct node *n)
-{
-    (void)n;
-    return false;
-}
-
 bool service_needs_salvage(struct node *n, struct why *why)
 {
     (void)n, (void)why;
     return false;
-}
-
-bool service_follows(struct node *n)
-{
-    return !n->fake.no_leader;
 }
 
 /* ---- for etcd's API: no other members, no leases, no read transactions ---- */
@@ -1057,18 +1046,16 @@ struct service_events *service_events(struct node *n)
     return xcalloc(1, sizeof(struct service_events));
 }
 
-bool service_is_leader(struct node *n, struct why *why)
+bool service_allows(struct node *n, enum service_use use, struct why *why)
 {
+    bool is_allowed = !(use == USE_READYZ && n->fake.not_ready) && !(use == USE_WATCH && n->fake.no_leader);
     struct service_stamp stamp;
 
-    service_stamp(n, &stamp);
-    why_set(why, 0, "this member is not the leader");
-    return strcmp(stamp.leader, stamp.node) == 0;
-}
-
-bool service_ready(struct node *n, struct why *why)
-{
-    if (n->fake.not_ready)
+    if (use == USE_LEADER) {
+        service_stamp(n, &stamp);
+        is_allowed = strcmp(stamp.leader, stamp.node) == 0;
+    }
+    if (!is_allowed)
         why_set(why, 0, "no leader is known");
-    return !n->fake.not_ready;
+    return is_allowed;
 }

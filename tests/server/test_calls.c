@@ -439,7 +439,7 @@ START_TEST(no_key_is_served_on_an_old_store)
         ck_assert_int_eq(result.code, SERVICE_NOT_READY);
         ck_assert_ptr_nonnull(strstr(result.text, "the store has format 4"));
     }
-    ck_assert(!service_ready(n, &why));
+    ck_assert(!service_allows(n, USE_READYZ, &why));
     close_server(&servers[0]);
     end_test();
 }

@@ -38,7 +38,7 @@ START_TEST(one_server_serves_and_recovers)
     ck_assert_uint_eq(result.revision, revision);
     ck_assert_int_eq(get(s, "other", SERVICE_STALE, value, sizeof value), SERVICE_NOT_FOUND);
     ck_assert(node_await_published(s->node, revision, clock_now_ms() + TIMEOUT_MS));
-    ck_assert(service_ready(s->node, NULL));
+    ck_assert(service_allows(s->node, USE_READYZ, NULL));
     close_server(s);
 
     ck_assert_int_eq(datadir_open(temp_path("s0"), "test", &s->datadir, &error), 0);
@@ -310,7 +310,7 @@ START_TEST(without_a_quorum_every_request_ends)
     ck_assert_int_eq(get(&servers[0], "first", SERVICE_STALE, value, sizeof value), SERVICE_OK);
     /* it has stepped down meanwhile */
     ck_assert_int_eq(set(&servers[0], "k", "w"), SERVICE_NO_LEADER);
-    ck_assert(!service_ready(servers[0].node, NULL));
+    ck_assert(!service_allows(servers[0].node, USE_READYZ, NULL));
     began = clock_now_ms();
     node_drain(servers[0].node, 300);
     close_server(&servers[0]);

@@ -171,7 +171,7 @@ START_TEST(a_server_that_joined_is_ready_once_it_has_its_vote)
     bootstrap(new_server(0));
     set_until_accepted(&servers[0], "k", "v");
     join(&servers[0], new_server(1));
-    while (!service_ready(servers[1].node, &why) && clock_now_ms() < until)
+    while (!service_allows(servers[1].node, USE_READYZ, &why) && clock_now_ms() < until)
         sleep_ms(1);
     ck_assert_msg(clock_now_ms() < until, "%s", why.text);
     ck_assert_uint_eq(voters_of(&servers[1]), 2);

@@ -84,7 +84,7 @@ void api_info_status(struct exchange *x)
     struct service_stamp stamp;
     struct why why = {""};
     char hash[17];
-    bool ready = service_ready(x->api->node, &why);
+    bool ready = service_allows(x->api->node, USE_READYZ, &why);
     json_t *object = json_object();
 
     service_status(x->api->node, &s);
@@ -148,7 +148,7 @@ void api_info_readyz(struct exchange *x)
 {
     struct why why;
 
-    if (service_ready(x->api->node, &why))
+    if (service_allows(x->api->node, USE_READYZ, &why))
         send_line(x, "ready\n");
     else
         response_send_error(x->request, 503, "not_ready", "not ready: %s", why.text);
@@ -159,7 +159,7 @@ void api_info_leader(struct exchange *x)
 {
     struct why why;
 
-    if (service_is_leader(x->api->node, &why))
+    if (service_allows(x->api->node, USE_LEADER, &why))
         send_line(x, "this member leads\n");
     else
         response_send_error(x->request, 503, "not_leader", "%s", why.text);

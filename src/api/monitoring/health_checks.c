@@ -62,7 +62,7 @@ static void check_ready(struct exchange *x)
 {
     struct why why;
 
-    end_check(x, service_ready(x->api->node, &why) ? NULL : why.text);
+    end_check(x, service_allows(x->api->node, USE_READYZ, &why) ? NULL : why.text);
 }
 
 static const struct {

@@ -3,9 +3,8 @@
  *
  * etcd keeps all its data in `member`. Installers test whether that directory exists, delete it to
  * reset a member, or replace it with a restored copy. raftd keeps its data elsewhere, so it puts a
- * file with a random ID, the "marker", into `member`, and stores the same ID with its data. If the
- * marker disappears or changes, the data is "stale", and the next start "sets it aside" by renaming
- * it.
+ * file with a random ID, the "marker", into `member`, and stores the same ID with its data.
+ * cmd/start/plan.h has what a start does if the marker disappears or changes.
  *
  *     member/snap/raftd-marker        the marker, which contains a random ID
  *     member/snap/.touch/             the guard, a directory that keeps etcd from starting
@@ -14,9 +13,8 @@
  *     raftd-data.old-ID/              data that was set aside because its marker was gone
  *
  * At startup, etcd tests whether member/snap is writable by writing a file named .touch. The guard
- * directory makes that write fail, so etcd exits before it changes anything. Data without an ID,
- * such as that of release 0.5.0, never becomes stale. After `raftd restore`, raftd's files may be
- * in --data-dir itself instead of in raftd-data. */
+ * directory makes that write fail, so etcd exits before it changes anything.
+ * After `raftd restore`, raftd's files may be in --data-dir itself instead of in raftd-data. */
 #ifndef CMD_AS_ETCD_MEMBER_DIR_H
 #define CMD_AS_ETCD_MEMBER_DIR_H
 
@@ -27,9 +25,7 @@
 
 #define MEMBER_DIR_DATA  "/raftd-data"
 #define MEMBER_DIR_GUARD "/member/snap/.touch"
-/* While this file exists in raftd's data directory, --force-new-cluster has no effect. A start with
- * that flag creates the file, so that the flag acts only once. The file is also added to data that
- * is set aside. */
+/* While this file exists in raftd's data directory, --force-new-cluster has no effect. */
 #define MEMBER_DIR_FORCED "/etcd-forced"
 
 /* The state of a --data-dir. */

@@ -105,7 +105,7 @@ static void respond_to_change(struct rpc *r, uint64_t added, uint64_t removed)
  * clients replace their endpoints by it, so a server outside their cluster gives none. */
 static void respond_with_members(struct rpc *r)
 {
-    if (service_is_outside_cluster(r->api->node) && !rpc_check_result(r))
+    if (!service_allows(r->api->node, USE_CONNECTION, NULL) && !rpc_check_result(r))
         return;
     respond_to_change(r, NO_MEMBER, NO_MEMBER);
 }

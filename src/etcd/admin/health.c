@@ -36,14 +36,14 @@ static bool passes_as_etcd(struct node *node, struct view query, struct why *why
     /* The readiness check could fail because of the alarm that the client has excluded. */
     if ((s.store_quarantined || s.full) && s.leader != 0)
         return true;
-    return service_ready(node, why);
+    return service_allows(node, USE_READYZ, why);
 }
 
 bool health_passes(const struct api_context *api, struct view query, struct why *why)
 {
     if (api->options.etcd.has_health_parameters)
         return passes_as_etcd(api->node, query, why);
-    return service_ready(api->node, why);
+    return service_allows(api->node, USE_READYZ, why);
 }
 
 /* The response is gRPC's and has no header of etcd, so rpc_respond does not make it. */
@@ -53,7 +53,7 @@ void health_handle_check(struct rpc *r)
     struct why unused;
 
     /* etcd's response does not depend on a quorum, so it is used as a liveness probe. */
-    if (r->api->options.etcd.has_health_parameters || service_ready(r->api->node, &unused))
+    if (r->api->options.etcd.has_health_parameters || service_allows(r->api->node, USE_READYZ, &unused))
         response.status = ETCD_HEALTH_SERVING;
     pb_encode(&r->response, etcd_health_response, &response);
 }

@@ -33,7 +33,7 @@ static void respond_with_status(struct rpc *r)
     struct service_status s;
 
     service_status(r->api->node, &s);
-    (void)service_ready(r->api->node, &not_ready);
+    (void)service_allows(r->api->node, USE_READYZ, &not_ready);
     const uint64_t in_use = s.store_used + s.history_bytes + s.store_queued;
     rpc_respond(r, &(struct etcd_status_response){.version = view_of_text(ETCD_VERSION),
                                                   .dbSize = (int64_t)s.store_file,

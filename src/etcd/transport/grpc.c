@@ -171,7 +171,7 @@ static bool accepts(void *etcd)
 {
     struct etcd *e = etcd;
 
-    e->is_outside_cluster = service_is_outside_cluster(e->api->node);
+    e->is_outside_cluster = !service_allows(e->api->node, USE_CONNECTION, NULL);
     return !e->is_outside_cluster;
 }
 

@@ -297,7 +297,7 @@ static void await_present(struct rpc *r)
         return;
     }
     rpc_mark_input(r);
-    if (service_follows(r->api->node))
+    if (service_allows(r->api->node, USE_WATCH, NULL))
         rpc_barrier(r, SERVICE_LINEARIZABLE, after_linearizable_barrier);
     else
         rpc_barrier(r, SERVICE_STALE, after_barrier);

@@ -75,33 +75,13 @@ enum service_code service_may_propose(const struct shared *s, enum service_use u
     return availability_for(s, use);
 }
 
-static bool is_available(struct node *n, enum service_use use, struct why *why)
+bool service_allows(struct node *n, enum service_use use, struct why *why)
 {
     struct shared *s = node_lock(n);
     const enum service_code code = availability_explain(s, use, clock_now_ms(), why);
 
     node_unlock(n, &s);
     return code == SERVICE_OK;
-}
-
-bool service_ready(struct node *n, struct why *why)
-{
-    return is_available(n, USE_READYZ, why);
-}
-
-bool service_is_leader(struct node *n, struct why *why)
-{
-    return is_available(n, USE_LEADER, why);
-}
-
-bool service_follows(struct node *n)
-{
-    return is_available(n, USE_WATCH, NULL);
-}
-
-bool service_is_outside_cluster(struct node *n)
-{
-    return !is_available(n, USE_CONNECTION, NULL);
 }
 
 bool service_needs_salvage(struct node *n, struct why *why)

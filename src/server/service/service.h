@@ -316,11 +316,24 @@ struct feed_source service_feed(struct node *n);
  * until the store has published the entry e->needed. Returns false if the batch was not filled; a
  * later attempt may succeed. */
 bool service_read_catch_up(struct node *n, const atomic_bool *is_cancelled, struct catch_up_batch *e);
-/* These return three columns of state/availability.c: whether this member can apply new changes,
- * whether clients should switch to another server, and whether load balancers may send writes. */
-bool service_follows(struct node *n);
-bool service_is_outside_cluster(struct node *n);
-bool service_is_leader(struct node *n, struct why *why);
+
+/* The columns of the table in state/availability.c. */
+enum service_use {
+    USE_PROPOSAL,   /* continuing a write that has begun, or transferring leadership */
+    USE_WRITE,      /* beginning a write, or renewing a TTL */
+    USE_MEMBERSHIP, /* changing the members */
+    USE_READ,       /* a linearizable read */
+    USE_LOCAL_READ, /* a stale or serializable read */
+    USE_WATCH,      /* following a leader, without which watches end */
+    USE_BACKUP,     /* a scheduled backup, which must not displace a better one */
+    USE_READYZ,     /* GET /readyz */
+    USE_LEADER,     /* GET /leader, by which load balancers route writes */
+    USE_CONNECTION, /* keeping gRPC clients, which may know a better server */
+    USE_OVERTIME    /* letting a proposed write exceed its deadline */
+};
+
+/* Returns whether this member is available for `use`. If not, sets *why, which may be NULL. */
+bool service_allows(struct node *n, enum service_use use, struct why *why);
 /* Returns whether this member's store is quarantined and the member is the only voter. No other
  * member can then replace the store, so only an operator can end the quarantine. In that case the
  * function sets *why to the cause and the remedy. Call it after SERVICE_QUARANTINED. */
@@ -688,8 +701,5 @@ struct service_load service_load(struct node *n);
  * call, service_notifier wakes the event loop periodically, and the member reports itself as
  * stalled (making no progress) if the calls stop. */
 void service_record_iteration(struct node *n);
-/* Returns whether a load balancer should send clients to this member: there is a leader, and the
- * member keeps up with it. If not, it writes the reason to `why`. */
-bool service_ready(struct node *n, struct why *why);
 
 #endif

@@ -544,7 +544,7 @@ static void explain_closed_gate(struct node *n, struct service_result *r)
 {
     struct why why = {"its store has only just caught up: try again"};
 
-    (void)service_ready(n, &why);
+    (void)service_allows(n, USE_READYZ, &why);
     snprintf(r->text, sizeof r->text, "this member is not ready: %s", why.text);
 }
 

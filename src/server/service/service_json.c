@@ -203,5 +203,5 @@ json_t *service_json_identity(struct node *n, struct service_stamp *stamp)
                      "protocol", PROTOCOL_VERSION_MAX, "pristine", (int)is_pristine(n, &status), "backup_auth",
                      backup_auth_of(&status), "cluster_token",
                      status.cluster_token != 0 ? json_integer(status.cluster_token) : NULL, "serving",
-                     (int)service_follows(n));
+                     (int)service_allows(n, USE_WATCH, NULL));
 }

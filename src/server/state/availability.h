@@ -11,20 +11,6 @@
 
 struct shared;
 
-enum service_use {
-    USE_PROPOSAL,   /* continuing a write that has begun, or transferring leadership */
-    USE_WRITE,      /* beginning a write, or renewing a TTL */
-    USE_MEMBERSHIP, /* changing the members */
-    USE_READ,       /* a linearizable read */
-    USE_LOCAL_READ, /* a stale or serializable read */
-    USE_WATCH,      /* keeping watches open */
-    USE_BACKUP,     /* a scheduled backup, which must not displace a better one */
-    USE_READYZ,     /* GET /readyz */
-    USE_LEADER,     /* GET /leader, by which load balancers route writes */
-    USE_CONNECTION, /* keeping gRPC clients, which may know a better server */
-    USE_OVERTIME    /* letting a proposed write exceed its deadline */
-};
-
 /* Returns SERVICE_OK, or the code of the first reason that forbids `use`. `why` may be NULL. */
 enum service_code availability_explain(const struct shared *s, enum service_use use, raft_time now, struct why *why);
 /* The same, except for the membership, /readyz and connections, which depend on the time. */
