@@ -169,7 +169,7 @@ struct options {
     /* The following fields are derived from the other options. */
     char client[ADDRESS_MAX], peer[ADDRESS_MAX]; /* the addresses that others use */
     const char *listen;                          /* `bind`, or its default */
-    const char *forming;                         /* the -cluster list; NULL if the server emulates another API */
+    const char *forming;                         /* the -cluster list; NULL in other profiles */
     /* The time for which a newly created cluster of one member waits at startup before it serves
      * clients. The wait gives an older cluster time to connect, if that cluster still has a member
      * at this address (server/state/split_brain.h). */

@@ -157,7 +157,7 @@ struct node {
  * sent when this member has failed, has been removed, or has accepted an invitation. */
 #define NODE_SIGNAL SIGUSR1
 
-/* What a start has read from files outside the data directory. */
+/* The inputs that a start has read from files outside the data directory. */
 struct node_setup {
     struct secret secret; /* its count is 0 if there is none */
     uint8_t users_hash[32];

@@ -100,7 +100,7 @@ static int import_into(struct datadir *datadir, const struct options *o, const s
     const struct redo_source source = {
         .db = etcd->db, .wal = &etcd->wal, .applied = etcd->applied, .hash = password_hash_now};
     uint64_t excesses = 0;
-    /* A forced member may lack writes that clients have seen, so their watches must be cancelled. */
+    /* A forced member may lack writes that clients have seen, so their watches are cancelled. */
     const uint64_t history_size = o->has_force_flag ? 0 : o->history_size;
     struct import *import = import_new(&(struct import_options){.fd = etcd->db_fd,
                                                                 .size = etcd->db.size,

@@ -239,7 +239,7 @@ static int attempt(const struct join_request *j, struct address to, raft_time un
                        "%s accepts no added members: --initial-cluster must list peer URLs, not client URLs, and all "
                        "members must run raftd 0.5.0 or later",
                        address_format(&to, at, sizeof at));
-    if (status == 401 && j->options->profile == PROFILE_RAFTD) /* that response is written for clients */
+    if (status == 401 && j->options->profile == PROFILE_RAFTD) /* its text is for clients */
         return refuse_secret(j, c.to, why);
     /* Any other 4xx is final, except 429 and a proxy's 408. */
     if (status / 100 == 4 && status != 429 && status != 408)

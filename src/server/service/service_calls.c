@@ -342,7 +342,7 @@ static enum service_code begin_local_read(struct shared *s, struct service_call 
         /* It waits only for a format upgrade that is at hand. A new cluster's first member leads,
          * and opens its port, before it has applied anything. */
         c->may_pause = raft_is_leader(s->raft) || s->format_upgrade.format > s->store.published_format;
-        if (raft_leader(s->raft) != 0 && !availability_has_applied_join(s)) /* so does a new member */
+        if (raft_leader(s->raft) != 0 && !availability_has_applied_join(s)) /* so does a joiner */
             c->may_pause = true;
     }
     if (code != SERVICE_OK)

@@ -45,7 +45,7 @@ static const enum service_code codes[] = {
     ['S'] = SERVICE_STOPPING,       ['x'] = SERVICE_NOT_READY,
 };
 
-/* A row of the table: a cell for each enum service_use, the condition, and the message. Every request
+/* A row of the table: a cell for each column, the condition, and the message. Every request
  * passes here, so a condition is evaluated only if it matters. */
 #define REASON(cells, holds, ...)                                                                                      \
     if ((cells)[column] != '.' && (holds))                                                                             \
