@@ -183,8 +183,10 @@ static int serve_clients(struct run *r, struct why *why)
 static int open_datadir(struct run *r, struct why *why)
 {
     const struct options *o = r->options;
-    int err = security_files_load(&r->files, why);
+    int err = security_files_load(&r->files, why); /* each HTTP server takes a TLS context */
 
+    datadir_close(r->datadir);
+    r->datadir = NULL;
     if (err == 0)
         err = datadir_open(o->datadir, o->client, &r->datadir, why);
     if (err == 0 && o->etcd_dir != NULL)
@@ -289,14 +291,6 @@ static void close_member(struct run *r, uint64_t until)
     r->join.node = NULL;
 }
 
-/* The closed HTTP server has taken its TLS context with it. */
-static int reopen_member(struct run *r, enum start_action action, struct why *why)
-{
-    const int err = security_files_load(&r->files, why);
-
-    return err == 0 ? open_member(r, action, why) : err;
-}
-
 static int join_cluster(struct run *r, struct why *why)
 {
     struct identity joined = {.cluster = 0};
@@ -311,7 +305,9 @@ static int join_cluster(struct run *r, struct why *why)
         close_member(r, clock_now_ms() + STOP_DRAIN_MS);
         err = datadir_record_join(r->datadir, &joined, why);
         if (err == 0)
-            err = reopen_member(r, START_RESUME, why);
+            err = open_datadir(r, why);
+        if (err == 0)
+            err = open_member(r, START_RESUME, why);
     } else {
         err = node_joined(r->node, joined.cluster, joined.joined, why);
     }
@@ -327,19 +323,23 @@ static int form_cluster(struct run *r, struct why *why)
 {
     const bool is_raftexample = r->options->profile == PROFILE_RAFTEXAMPLE;
     bool taken = is_raftexample && r->options->id != 1;
-    int err = is_raftexample ? 0 : open_member(r, START_FORM, why);
+    enum start_action action = START_FORM;
+    int err = is_raftexample ? 0 : open_member(r, action, why);
 
     if (err == 0 && !taken) {
         sd_notify_send(advice("%sSTATUS=waiting for the other members of -cluster"), is_raftexample ? "READY=1\n" : "");
         err = join_poll_others(&r->join, &taken, why);
     }
-    if (err == 0 && is_raftexample)
-        return open_member(r, taken ? START_FORM : START_BOOTSTRAP, why);
     if (err != 0 || taken)
-        return err;
+        return err == 0 && is_raftexample ? open_member(r, action, why) : err;
+    /* The wait may have been long enough for an operator to mount or restore the directory. */
     close_member(r, clock_now_ms() + STOP_DRAIN_MS);
-    err = initialise_member(r, 0, why);
-    return err == 0 ? reopen_member(r, START_BOOTSTRAP, why) : err;
+    err = open_datadir(r, why);
+    if (err == 0 && is_blank(r))
+        action = START_BOOTSTRAP;
+    if (err == 0)
+        err = is_blank(r) ? initialise_member(r, 0, why) : begin_action(r, &action, why);
+    return err == 0 ? open_member(r, action, why) : err;
 }
 
 /* Starts the member, and returns why it has to stop. NODE_NOTHING: a signal asks for that. */
@@ -410,8 +410,6 @@ static enum node_news run_member(struct run *r, struct why *why)
         log_error("the new cluster cannot be removed: error=\"%s\"", cause.text);
     if (ending == NODE_INVITED && initialise_member(r, datadir_identity(r->datadir)->id, why) != 0)
         ending = NODE_FAILED;
-    datadir_close(r->datadir);
-    r->datadir = NULL;
     return ending;
 }
 
@@ -431,6 +429,7 @@ bool run_server(struct start_survey *s, const struct options *o, struct why *why
         ending = NODE_FAILED;
     while (ending == NODE_INVITED || ending == NODE_OLD_COPY) /* it starts again, to join */
         ending = run_member(&r, why);
+    datadir_close(r.datadir);
     security_files_clear(&r.files);
     audit_log_stop();
     return ending != NODE_FAILED;

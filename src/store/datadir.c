@@ -437,13 +437,18 @@ static bool is_missing(int directory, const char *path)
     return is_gone(directory, path, &any);
 }
 
-/* The name of a file that is no longer the member's; "" is the directory itself; NULL: none. */
-static const char *find_gone(struct datadir *d, bool store_is_replaced)
+static bool is_replaced(const struct datadir *d)
 {
     struct stat own = {.st_ino = 0};
 
     (void)fstat(d->directory, &own);
-    if (is_gone(AT_FDCWD, d->path, &own))
+    return is_gone(AT_FDCWD, d->path, &own);
+}
+
+/* The name of a file that is no longer the member's; "" is the directory itself; NULL: none. */
+static const char *find_gone(struct datadir *d, bool store_is_replaced)
+{
+    if (is_replaced(d))
         return "";
     if (is_missing(d->directory, IDENTITY_FILE))
         return IDENTITY_FILE;
@@ -488,11 +493,7 @@ int datadir_check_files(struct datadir *d, bool store_is_replaced, struct why *w
 
 static bool was_emptied_while_serving(const struct datadir *d)
 {
-    struct stat own = {.st_ino = 0};
-
-    if (d->log_data.st_ino == 0 || fstat(d->directory, &own) != 0)
-        return false;
-    return !is_gone(AT_FDCWD, d->path, &own) && is_missing(d->directory, IDENTITY_FILE);
+    return d->log_data.st_ino != 0 && d->directory >= 0 && !is_replaced(d) && is_missing(d->directory, IDENTITY_FILE);
 }
 
 void datadir_close(struct datadir *d)
@@ -516,9 +517,9 @@ void datadir_close(struct datadir *d)
 
 int datadir_wipe(struct datadir *d, const struct identity *fresh, struct why *why)
 {
-    int err;
-
     CHECK(fresh->cluster == 0); /* without log and store a member is in no cluster */
-    err = datadir_write_identity(d, fresh, DATA_IS_WIPED, why);
+    if (is_replaced(d))
+        return why_set(why, ERR_IO, "%s was replaced while raftd was starting: start it again", d->path);
+    const int err = datadir_write_identity(d, fresh, DATA_IS_WIPED, why);
     return err == 0 ? finish_wipe(d, why) : err;
 }

@@ -287,6 +287,12 @@ START_TEST(wiping_removes_log_and_store)
     d = open_dir("d"); /* a completed wipe is not repeated */
     expect_identity(d, &fresh);
     ck_assert(path_exists(temp_path("d/log/data.mdb")));
+    struct datadir *replaced = open_dir("e");
+    ck_assert_int_eq(rename(temp_path("e"), temp_path("away")), 0);
+    ck_assert_int_eq(rename(temp_path("d"), temp_path("e")), 0);
+    ck_assert_int_eq(datadir_wipe(replaced, &fresh, NULL), ERR_IO);
+    ck_assert(path_exists(temp_path("e/log/data.mdb")));
+    datadir_close(replaced);
     datadir_close(d);
 }
 END_TEST

@@ -1,8 +1,4 @@
-/* as_etcd.h -- starts raftd with etcd's command line, environment or configuration file.
- *
- * The flags are translated into the options of an ordinary server. raftd keeps its data in a
- * subdirectory of etcd's --data-dir, because --data-dir may be a mount point, and may still contain
- * etcd's own files. */
+/* as_etcd.h -- starts raftd with etcd's command line, environment or configuration file. */
 #ifndef CMD_AS_ETCD_AS_ETCD_H
 #define CMD_AS_ETCD_AS_ETCD_H
 

@@ -76,10 +76,14 @@ static int check_unchanged(const struct options *o, const char *datadir, const s
                    has_marker ? "(raftd then sets its data aside)" : "away");
 }
 
-static int resume(const struct start_survey *s, struct options *o, struct etcd_dir *etcd, struct why *why)
+static int resume(struct start_survey *s, struct options *o, struct etcd_dir *etcd, struct why *why)
 {
     int err = check_unchanged(o, o->datadir, etcd, why);
+    struct datadir *d = NULL;
 
+    if (datadir_open_read_only(o->datadir, &d, NULL) == 0)
+        start_survey_update(s, d);
+    datadir_close(d);
     if (err != 0 || start_survey_plan(s, o).action != START_JOIN_TAKEOVER)
         return err;
     err = etcd_dir_read(etcd, why);
@@ -89,7 +93,7 @@ static int resume(const struct start_survey *s, struct options *o, struct etcd_d
 }
 
 /* Another raftd may have imported since the survey, so the identity file is checked again. */
-static int take_over(const struct start_survey *s, struct options *o, struct etcd_dir *etcd, struct why *why)
+static int take_over(struct start_survey *s, struct options *o, struct etcd_dir *etcd, struct why *why)
 {
     const bool has_own_data = access(path_add(o->datadir, "/raftd").text, F_OK) == 0;
     int err = 0;
@@ -112,7 +116,7 @@ static int take_over(const struct start_survey *s, struct options *o, struct etc
     return 0;
 }
 
-int etcd_takeover(const struct start_survey *s, struct options *o, const char *wal_dir, struct why *why)
+int etcd_takeover(struct start_survey *s, struct options *o, const char *wal_dir, struct why *why)
 {
     struct etcd_dir *etcd = xmalloc(sizeof *etcd);
     int err = etcd_dir_open(etcd, o->etcd_dir, wal_dir, why);

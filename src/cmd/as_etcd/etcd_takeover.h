@@ -16,6 +16,6 @@
  * etcd's database stays locked until the process exits. `wal_dir` may be NULL.
  *
  * Only a takeover changes options after parsing: etcd's log has the values of `peer` and `join`. */
-int etcd_takeover(const struct start_survey *s, struct options *o, const char *wal_dir, struct why *why);
+int etcd_takeover(struct start_survey *s, struct options *o, const char *wal_dir, struct why *why);
 
 #endif

@@ -158,6 +158,8 @@ void member_dir_inspect(struct member_dir *m, const char *top)
         disk->marker = has_old(m, m->marker_id) ? MARKER_OF_DATA_SET_ASIDE : MARKER_PRESENT;
     if (access(path_add(top, "/member/snap/db").text, F_OK) == 0)
         disk->etcd = ETCD_DATABASE;
+    else if (errno != ENOENT && !start_has_data(disk) && dir_contains(top, "/member"))
+        m->err = file_failed(&m->why, "access", path_add(top, "/member/snap/db").text);
     else if (dir_contains(top, "/member") && !dir_contains(top, MEMBER_DIR_GUARD))
         disk->etcd = ETCD_EMPTY;
     m->datadir = disk->data == DATA_CURRENT ? m->current : inner;

@@ -128,12 +128,12 @@ void cluster_handle_member_list(struct rpc *r)
 
 /* ---- all changes ---- */
 
-enum identity_standing { NOT_A_MEMBER, LEARNER, VOTER };
+enum standing { NOT_A_MEMBER, LEARNER, VOTER };
 
-static enum identity_standing standing_of(const struct rpc *r, int64_t id)
+static enum standing standing_of(const struct rpc *r, int64_t id)
 {
     struct service_cluster *cluster = xmalloc(sizeof *cluster);
-    enum identity_standing standing = NOT_A_MEMBER;
+    enum standing standing = NOT_A_MEMBER;
 
     service_cluster(r->api->node, cluster);
     for (unsigned i = 0; i < cluster->count; i++)

@@ -85,9 +85,7 @@ void split_brain_record_call(struct shared *s, raft_time now, const struct forei
 /* Returns SERVICE_OK if keys may be served, and otherwise SERVICE_FENCED or
  * SERVICE_RESTORED_APART. */
 enum service_code split_brain_check_keys(const struct shared *s);
-/* Returns whether this member is fenced, or has yielded to a cluster that is still serving. Such a
- * member must reject key requests. It must also reject new members, because a cluster with a second
- * member is established and no longer yields. */
+/* Returns whether this member is fenced, or has yielded to a cluster that is still serving. */
 bool split_brain_is_contested(const struct shared *s, raft_time now);
 /* Returns the cause and the remedy. Call it only if split_brain_check_keys has failed. */
 struct why split_brain_explain(const struct shared *s);

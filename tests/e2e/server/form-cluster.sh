@@ -54,6 +54,19 @@ for datadir in /proc/raftd/data "$dir/link" "$dir/link/" "$dir/link/data" "$dir/
     done
 done
 
+# ---- the founder's data is put back while it waits ----
+
+start 1
+check "a member has a key" write_until kept yes 1
+stop 1
+mv "$dir/node.1" "$dir/kept"
+start 1 -cluster "$(list 1 2)"
+eventually "without its data it waits" 10 grep -q 'waiting for all members' "$dir/node.1.log"
+mv "$dir/node.1" "$dir/blank" && mv "$dir/kept" "$dir/node.1"
+start 2 -cluster "$(list 1 2)"
+eventually "it then serves that data instead of erasing it" 10 test_value 1 kept yes
+for n in 1 2; do lose_disk $n && mv "$dir/node.$n.log" "$dir/kept.$n.log"; done
+
 # ---- in any order, with a founder that comes last ----
 
 start 3 -cluster "$(list 1 2 3)" -name c
