@@ -167,6 +167,11 @@ void restart_member(void)
     start_http();
 }
 
+void reject_new_requests(void)
+{
+    http_drain(apis->http, 0);
+}
+
 void stop_member(void)
 {
     close_member();
@@ -353,6 +358,8 @@ void post(const char *path, const char *format, ...)
     bytes_printf(&request, "POST /v3/%s HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n", path);
     if (token != NULL)
         bytes_printf(&request, "Authorization: %s\r\n", token);
+    if (requires_leader)
+        bytes_printf(&request, "Grpc-Metadata-Hasleader: true\r\n");
     bytes_printf(&request, "Content-Length: %zu\r\n\r\n", body.size);
     bytes_append(&request, body.data, body.size);
 

@@ -56,6 +56,7 @@ void start_joiner(void); /* no cluster has taken it yet */
 void allow_leaderless_ms(unsigned ms);
 /* Starts it again with its data and member->options. It then has no changes in memory. */
 void restart_member(void);
+void reject_new_requests(void); /* as at the end of a stop */
 void stop_member(void);
 /* Its user table, which lasts from the first use until stop_member. */
 struct users *member_users(void);
@@ -71,7 +72,7 @@ uint64_t counted_response_bytes(void);
 int connect_to_member(void); /* a socket, for a test that speaks HTTP itself */
 /* The token that later requests carry; NULL: none. */
 void use_token(const char *text);
-/* Later streams say that they are to fail while there is no leader. */
+/* Later requests say that they are to fail while there is no leader. */
 void require_leader(void);
 /* So many letters, valid until the next call. */
 const char *letters(size_t count);

@@ -29,6 +29,8 @@ START_TEST(a_stream_that_begins_during_an_election_outlasts_it)
     open_stream("/etcdserverpb.KV/Txn"); /* a single request is refused at once, as in etcd */
     receive_message();
     expect_error(UNAVAILABLE, "no leader");
+    post("auth/authenticate", "{'name':'root', 'password':'pw'}");
+    expect_error(FAILED_PRECONDITION, "authentication is not enabled");
     open_stream(WATCH);
     send_message("{'create_request':{'key':<a>}}");
     expect_message("{'created':true}");
@@ -37,6 +39,17 @@ START_TEST(a_stream_that_begins_during_an_election_outlasts_it)
     open_node(leader);
     set_until_accepted(find_leader(), "a", "1");
     expect_message("{'events':[{'kv':{'key':<a>, 'value':<1>}}]}");
+    stop_member();
+}
+END_TEST
+
+/* The Go client retries only if the message is none of etcd's. */
+START_TEST(a_login_during_a_stop_can_be_retried)
+{
+    start_member();
+    reject_new_requests();
+    post("auth/authenticate", "{'name':'root', 'password':'pw'}");
+    expect_error(UNAVAILABLE, "server stopped; log in again");
     stop_member();
 }
 END_TEST
@@ -60,5 +73,5 @@ START_TEST(a_stream_without_watches_ends_without_a_leader)
 }
 END_TEST
 
-TEST_MAIN("etcd streams", a_stream_that_begins_during_an_election_outlasts_it,
+TEST_MAIN("etcd streams", a_stream_that_begins_during_an_election_outlasts_it, a_login_during_a_stop_can_be_retried,
           a_stream_without_watches_ends_without_a_leader)

@@ -89,6 +89,9 @@ struct rpc_method {
      * the write, for example to release a lock. If NULL, such a write is rejected. */
     rpc_callback *handle_beyond_limit;
     bool needs_no_token; /* true if callable without logging in */
+    /* True for Authenticate. etcd's Go client calls it before it reopens a stream, and ends the
+     * stream's watches if the call fails with one of etcd's error messages. */
+    bool precedes_streams;
     /* True if a valid certificate suffices even if it names no user, when started as etcd. */
     bool admits_monitors;
     /* True for lease renewals, which are exempt from rate limits so that users keep their locks. */

@@ -42,9 +42,11 @@ void rpc_set_client(struct rpc *r, const char *address, const char *ip)
  * their watches for good. So a new stream has the time that an open one has. */
 static bool needs_leader_at_once(const struct rpc *r)
 {
-    if (!r->caller.needs_leader)
+    if (!r->caller.needs_leader || r->method == NULL)
         return false;
-    return !rpc_takes_many_requests(r) || rpc_is_cut_off(r);
+    if (rpc_takes_many_requests(r) || r->method->precedes_streams)
+        return rpc_is_cut_off(r);
+    return true;
 }
 
 static void admit(struct rpc *r)
@@ -73,7 +75,7 @@ static void take_verdict(struct rpc *r, const struct new_request *request, enum 
         rpc_fail_as_overdue(r);
         break;
     case REFUSED_STOPPING:
-        rpc_fail(r, GRPC_UNAVAILABLE, "server stopped");
+        rpc_fail(r, GRPC_UNAVAILABLE, r->method->precedes_streams ? "server stopped; log in again" : "server stopped");
         break;
     case REFUSED_NO_LEADER:
         rpc_fail(r, GRPC_UNAVAILABLE, "no leader");

@@ -92,8 +92,10 @@ equals "the waiter still waits" "" "$(cat waiter)"
 
 # ---- new streams after the expiry ----
 
-stop 2
-start_member 2 --auth-token-ttl=$ttl
+# A client logs in and then waits for its connection, which may take longer than $ttl. It must
+# therefore get no short-lived token during the stop or after the restart.
+kill9 2
+start_member 2 --auth-token-ttl=3600
 eventually "member 2 is back" 20 can_log_in 2
 renewals=$(wc -l <keeper)
 as_root put key after-restart >/dev/null
