@@ -136,6 +136,20 @@ bool address_is_loopback(const char *host)
     return inet_pton(AF_INET6, host, &v6) == 1 && memcmp(&v6, &in6addr_loopback, sizeof v6) == 0;
 }
 
+static bool is_localhost(const char *host)
+{
+    return strcasecmp(host, "localhost") == 0 || strcmp(host, "127.0.0.1") == 0 || strcmp(host, "::1") == 0;
+}
+
+bool address_texts_match(const char *a, const char *b)
+{
+    struct address first, second;
+
+    if (address_parse(a, &first) != 0 || address_parse(b, &second) != 0 || first.port != second.port)
+        return false;
+    return strcasecmp(first.host, second.host) == 0 || (is_localhost(first.host) && is_localhost(second.host));
+}
+
 bool address_is_unspecified(const char *host)
 {
     return host[0] == '\0' || strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0;

@@ -44,5 +44,7 @@ bool address_is_unspecified(const char *host);
 /* Chooses among a member's addresses, regardless of their order: replaces *chosen by *next if its
  * port is 0, if only *next can be reached from other machines, or else if *next sorts first. */
 void address_choose(struct address *chosen, const struct address *next);
+/* Compares two addresses HOST:PORT without a look-up. "localhost" matches its IP addresses. */
+bool address_texts_match(const char *a, const char *b);
 
 #endif

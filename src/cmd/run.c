@@ -114,7 +114,9 @@ static int begin_action(struct run *r, enum start_action *action, struct why *wh
     }
     if (r->survey->expects_data && o->join == NULL)
         return why_set(why, ERR_INVALID,
-                       "the data directory is incomplete: restore a backup to %s, or empty --data-dir", o->datadir);
+                       "the data directory is incomplete: restore a backup to %s, or move --data-dir away", o->datadir);
+    if (i->is_fenced)
+        log_info("the fenced cluster has no data, so this server starts afresh: cluster=%" PRIu64, i->cluster);
     if (i->is_old_copy)
         return replace_old_copy(r, why);
     /* A join that was interrupted goes on with the id that the cluster may know already. */

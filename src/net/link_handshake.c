@@ -137,13 +137,11 @@ void link_set_expectation(struct link *l, const struct expectation *e)
     l->expectation = e;
 }
 
-static void send_expectation(struct link *l, struct socket_wait w)
+static void send_expectation(struct link *l, const struct expectation *e, struct socket_wait w)
 {
     struct bytes out = {.limit = FRAME_GREETING_MAX};
 
-    if (l->expectation == NULL || l->expectation->name[0] == '\0')
-        return;
-    expectation_encode(l->expectation, &out);
+    expectation_encode(e, &out);
     (void)send_greeting(l, FRAME_EXPECTATION, &out, w);
 }
 
@@ -153,6 +151,19 @@ static bool is_address_current(const char *host)
     const struct resolver_status status = resolver_status(host);
 
     return status.error == NULL && status.unresolved_ms < RESOLVER_REFRESH_MS;
+}
+
+/* Release 0.6.0 reads one frame, decodes only the short form, and yields even to a namesake. */
+static void describe_expected_member(struct link *l, const char *host, struct socket_wait w)
+{
+    if (l->expectation == NULL || l->expectation->name[0] == '\0')
+        return;
+    struct expectation short_form = *l->expectation;
+
+    short_form.peer[0] = '\0';
+    if (is_address_current(host))
+        send_expectation(l, &short_form, w);
+    send_expectation(l, l->expectation, w);
 }
 
 int link_open(struct link *l, const struct address *to, const struct hello *hello, int timeout_ms,
@@ -171,8 +182,8 @@ int link_open(struct link *l, const struct address *to, const struct hello *hell
         err = peer_tls_is_enabled() ? greet_over_tls(l, to->host, hello, w, refusal) : greet(l, hello, w, refusal);
     if (err == ERR_REFUSED && refusal->reason == REFUSAL_SECRET)
         l->keys_refused++;
-    if (err == ERR_REFUSED && refusal->reason == REFUSAL_CLUSTER && is_address_current(to->host))
-        send_expectation(l, w);
+    if (err == ERR_REFUSED && refusal->reason == REFUSAL_CLUSTER)
+        describe_expected_member(l, to->host, w);
     return link_close_on_error(l, err);
 }
 
@@ -278,10 +289,13 @@ void link_refuse_cluster(struct link *l, const struct refusal *r, int timeout_ms
     struct frame_header h = {0};
     int err = send_refusal(l, r, w);
 
-    if (err == 0)
+    for (unsigned form = 0; form < 2 && err == 0; form++) { /* the short and the long one */
         err = link_await_frame(l, FRAME_GREETING_MAX, w, &h);
-    if (err == 0 && h.type == FRAME_EXPECTATION && link_take_frame(l, &h, &payload) == 0)
-        (void)expectation_decode(payload, out);
+        if (err == 0)
+            err = h.type == FRAME_EXPECTATION ? link_take_frame(l, &h, &payload) : ERR_MALFORMED;
+        if (err == 0)
+            err = expectation_decode(payload, out);
+    }
     link_close(l);
 }
 

@@ -31,8 +31,6 @@
 #define NO_DESCRIPTORS "no more files can be opened: see ulimit -n"
 #define NO_THREADS     "no more threads can be started: see ulimit -u, and -v and -d for their stacks"
 
-#define BOOTSTRAP_ENTRIES 2 /* the configuration and the format */
-
 /* ---- start ---- */
 
 static bool has_recording(const struct options *o)

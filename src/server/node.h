@@ -193,6 +193,7 @@ void node_drain(struct node *n, unsigned timeout_ms);
 /* Stops all threads in order, and syncs and closes the log and the store. `n` may be NULL. */
 void node_close(struct node *n);
 
+#define BOOTSTRAP_ENTRIES 2 /* the configuration and the format */
 /* Creates a new cluster, by writing its first entries into the empty log and store of `d`. The file
  * that records the cluster's ID is written last, so a crash in between leaves `d` without a
  * cluster. The cluster's only member is normally this server. If the server emulates etcd's

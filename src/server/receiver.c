@@ -73,7 +73,7 @@ static void refuse_other_cluster(struct receiver *r, const struct refusal *refus
 {
     /* A shared client address would not identify the caller. */
     const char *from = strcmp(r->hello.client, r->node->options.client) == 0 ? r->hello.peer : r->hello.client;
-    struct foreign_call call = {.member = r->hello.to};
+    struct foreign_call call = {.member = r->hello.to, .is_vague = r->hello.version_max < PROTOCOL_VERSION_EXPECTATION};
     struct shared *s = NULL;
 
     snprintf(call.from, sizeof call.from, "%s", from[0] != '\0' ? from : "-");

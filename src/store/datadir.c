@@ -475,7 +475,7 @@ int datadir_check_files(struct datadir *d, bool store_is_replaced, struct why *w
     if (gone != NULL)
         return why_set(why, ERR_IO,
                        "%s%s%s was removed, moved or replaced while member %s was running, so it stops: restore it "
-                       "unchanged, or remove the member from its cluster and join with an empty DATADIR",
+                       "unchanged, or remove the member from its cluster and join with a new DATADIR",
                        d->path, gone[0] != '\0' ? "/" : "", gone, d->identity.name);
     if (d->marker[0] != '\0' && is_gone(AT_FDCWD, d->marker, &d->marker_status))
         return why_set(why, ERR_IO,

@@ -153,6 +153,11 @@ static void walk_expectation(struct codec *c, struct expectation *e)
     codec_text(c, e->client, sizeof e->client);
     codec_u64(c, &e->created_ns);
     codec_bool(c, &e->is_from_leader);
+    if (c->decoding ? c->in.size > 0 : e->peer[0] != '\0') {
+        codec_text(c, e->peer, sizeof e->peer);
+        codec_u32(c, &e->cluster_token);
+        codec_require(c, e->peer[0] != '\0' && member_address_valid(e->peer));
+    }
 
     codec_require(c, member_name_valid(e->name) && member_address_valid(e->client));
 }

@@ -162,11 +162,15 @@ int refusal_decode(struct view in, struct refusal *out);
  * another cluster there. It describes the member that was expected. The other server uses it to
  * decide whether to stop serving clients (server/state/split_brain.h). Releases before 0.6.0
  * neither send nor read this frame. */
+#define PROTOCOL_VERSION_EXPECTATION 6
 struct expectation {
     char name[MEMBER_NAME_MAX]; /* "" if the sender expected no member */
     char client[ADDRESS_MAX];   /* "": the member was added, but has not started */
     uint64_t created_ns;        /* when the member was added: ns since 1970 */
     bool is_from_leader;
+    /* The short form of the frame, which is the only one in release 0.6.0, ends here. */
+    char peer[ADDRESS_MAX]; /* the member's peer address; "" in the short form */
+    uint32_t cluster_token; /* a checksum of the sender's --initial-cluster-token, or 0 */
 };
 void expectation_encode(const struct expectation *in, struct bytes *out);
 int expectation_decode(struct view in, struct expectation *out);

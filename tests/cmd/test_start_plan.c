@@ -21,8 +21,8 @@ static unsigned take_digit(unsigned *number, unsigned base)
 /* Sets the next input that a survey can produce. Returns false after the last. */
 static bool next_input(unsigned *counter)
 {
-    bool *flags[] = {&d.has_identity, &d.was_forced, &d.is_restored_alone, &d.lacks_auth,
-                     &r.is_etcd,      &r.has_rejoin, &r.has_force_flag};
+    bool *flags[] = {&d.has_identity,  &d.was_forced, &d.is_restored_alone, &d.lacks_auth,
+                     &d.has_no_writes, &r.is_etcd,    &r.has_rejoin,        &r.has_force_flag};
 
     for (;;) {
         unsigned n = (*counter)++;
@@ -60,7 +60,7 @@ static bool is_forced(void)
 static struct row row_at(unsigned i)
 {
     const enum identity_standing s = is_forced() ? STANDING_MEMBER : d.standing;
-    const bool is_member = s == STANDING_FORMING || s == STANDING_MEMBER || s == STANDING_FENCED;
+    const bool is_member = s == STANDING_FORMING || s == STANDING_MEMBER || (s == STANDING_FENCED && !d.has_no_writes);
     const bool has_db = d.etcd == ETCD_DATABASE, joins = r.peers == PEERS_JOIN;
     const struct row rows[ROWS] = {
         {"marker without its data Ta any Ta refuses", !start_has_data(&d) && d.marker != MARKER_NONE,
@@ -127,9 +127,9 @@ START_TEST(no_plan_loses_data)
         const struct start_plan p = start_plan_for(&d, r);
         const bool is_expelled = d.standing == STANDING_REMOVED || d.standing == STANDING_OLD_COPY;
 
-        if (p.erases && d.standing != STANDING_BLANK)
+        if (p.erases && d.standing != STANDING_BLANK && !(d.standing == STANDING_FENCED && d.has_no_writes))
             ck_assert(is_expelled && !p.forces && r.peers != PEERS_NONE && p.action != START_BOOTSTRAP);
-        if (p.action <= START_REFUSE_EMPTY_MEMBER)
+        if (start_lacks_data(p.action))
             ck_assert(!p.sets_aside && !p.brings_back && !p.forces && !p.erases);
         else
             ck_assert(p.sets_aside == (d.data == DATA_STALE) && !(p.brings_back && d.data == DATA_CURRENT));

@@ -28,6 +28,7 @@ static void open_cluster_of(unsigned count)
     age_ms = PROVISIONAL_MS - 1;
     call = (struct foreign_call){.from = "other:1", .member = 9, .expected = {.name = "n1", .is_from_leader = true}};
     snprintf(call.expected.client, sizeof call.expected.client, "%s", m.s.self.client);
+    snprintf(call.expected.peer, sizeof call.expected.peer, "%s", m.s.self.peer);
 }
 
 static void expect_after_call(enum service_code code)
@@ -52,29 +53,83 @@ START_TEST(a_cluster_is_established_by_age_members_or_a_move)
 }
 END_TEST
 
-START_TEST(a_late_call_must_expect_a_predecessor)
+START_TEST(a_new_cluster_yields_only_to_a_caller_that_means_it)
 {
+    enum verdict { NEVER, AT_FIRST_START, ALWAYS };
+    static const struct {
+        const char *what;
+        enum verdict verdict;
+        uint32_t own_token;
+        struct foreign_call call;
+    } rows[] = {
+        {"its predecessor", ALWAYS, 1, {.expected = {"x", "x:1", .peer = "localhost:2", .cluster_token = 1}}},
+        {"another spelling", ALWAYS, 0, {.expected = {"x", "x:1", .peer = "127.0.0.1:2"}}},
+        {"a caller without a token", ALWAYS, 1, {.expected = {"x", "x:1", .peer = "localhost:2"}}},
+        {"a dropped token", ALWAYS, 0, {.expected = {"x", "x:1", .peer = "localhost:2", .cluster_token = 1}}},
+        {"an unstarted member", ALWAYS, 0, {.expected = {"x", .peer = "localhost:2"}}},
+        {"a later addition", AT_FIRST_START, 0, {.expected = {"x", "", UINT64_MAX, .peer = "localhost:2"}}},
+        {"its client address", AT_FIRST_START, 0, {.expected = {"n1", "own:1", .peer = "x:2"}}},
+        {"another token", NEVER, 1, {.expected = {"n1", "own:1", .peer = "localhost:2", .cluster_token = 2}}},
+        {"a namesake", NEVER, 0, {.expected = {"n1", "x:1", .peer = "127.0.0.2:2"}}},
+        {"a follower", NEVER, 0, {.member = 9}},
+        {"its predecessor in 0.6.0", ALWAYS, 0, {.expected = {"x", "own:1"}}},
+        {"a namesake in 0.6.0", AT_FIRST_START, 0, {.expected = {"n1", "x:1"}}},
+        {"release 0.5.0", AT_FIRST_START, 0, {.is_vague = true}},
+    };
+
     open_cluster_of(1);
-    call.expected.created_ns = (CREATED_MS + 1) * 1000000;
-    expect_after_call(SERVICE_OK);
-    open_cluster_of(1);
-    snprintf(call.expected.client, sizeof call.expected.client, "elsewhere:1");
-    snprintf(call.expected.name, sizeof call.expected.name, "%s", m.s.self.name);
-    expect_after_call(SERVICE_FENCED);
-    open_cluster_of(1);
-    call.expected = (struct expectation){.name = "other", .client = "elsewhere:1"};
-    expect_after_call(SERVICE_OK);
+    snprintf(m.s.self.name, sizeof m.s.self.name, "n1");
+    snprintf(m.s.self.client, ADDRESS_MAX, "own:1");
+    snprintf(m.s.self.peer, ADDRESS_MAX, "localhost:2");
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        for (enum listening l = LISTENING_NO; l <= LISTENING_AFTER_RESTART; l++) {
+            const bool yields = rows[i].verdict >= (l == LISTENING_AFTER_BOOTSTRAP ? AT_FIRST_START : ALWAYS);
+
+            m.s.split_brain = (struct split_brain){.listening = l, .cluster_token = rows[i].own_token};
+            call = rows[i].call;
+            call.from[0] = '-';
+            split_brain_record_call(&m.s, m.now, &call);
+            ck_assert_msg(m.s.split_brain.is_fenced == yields, "%s, listening %d", rows[i].what, (int)l);
+        }
+    }
+    member_destroy(&m);
 }
 END_TEST
 
-START_TEST(a_call_without_an_expectation_counts_only_at_the_first_start)
+START_TEST(a_leader_describes_a_member_unless_it_is_stopping)
 {
-    for (enum listening l = LISTENING_NO; l <= LISTENING_AFTER_RESTART; l++) {
-        open_cluster_of(1);
-        call.expected = (struct expectation){.name = ""};
-        m.s.split_brain.listening = l;
-        expect_after_call(l == LISTENING_AFTER_BOOTSTRAP ? SERVICE_FENCED : SERVICE_OK);
-    }
+    struct expectation *e = &call.expected;
+
+    lead_with_entries(&m, 0);
+    struct member *other = members_by_id(&m.s.membership.latest, 2);
+    other->created_ns = 5;
+    other->client[0] = '\0';
+    split_brain_expect(&m.s, 2, e);
+    ck_assert_str_eq(e->peer, other->peer);
+    ck_assert_uint_eq(e->created_ns, 5);
+    m.s.self.is_imported = true; /* the member has run etcd, so it predates any new cluster */
+    split_brain_expect(&m.s, 2, e);
+    ck_assert_uint_eq(e->created_ns, 0);
+    m.s.lifecycle.is_transferring = true;
+    split_brain_expect(&m.s, 2, e);
+    ck_assert_str_eq(e->name, "");
+    member_destroy(&m);
+}
+END_TEST
+
+START_TEST(only_a_leader_or_candidate_proves_an_old_copy)
+{
+    const struct hello h = hello_from(2, 9);
+    struct raft_message message = {.type = RAFT_APPEND_ENTRIES_RESPONSE, .from = 2, .to = 1, .term = 9};
+
+    open_cluster_of(1);
+    make_leader(&m);
+    ck_assert_int_eq(deliver(&m, &h, &message, NULL, 0), ERR_REFUSED);
+    ck_assert(!m.s.lifecycle.is_old_copy && raft_is_leader(m.s.raft));
+    message.type = RAFT_REQUEST_VOTE;
+    ck_assert_int_eq(deliver(&m, &h, &message, NULL, 0), ERR_REFUSED);
+    ck_assert(m.s.lifecycle.is_old_copy);
+    member_destroy(&m);
 }
 END_TEST
 
@@ -84,7 +139,7 @@ START_TEST(an_added_address_stops_a_restored_member_only_at_an_early_start)
         open_cluster_of(1);
         m.s.self.is_restored = true;
         m.s.split_brain.listening = LISTENING_AFTER_RESTART;
-        call.expected.client[0] = '\0';
+        call.expected.created_ns = UINT64_MAX;
         age_ms += is_old;
         expect_after_call(is_old ? SERVICE_OK : SERVICE_RESTORED_APART);
     }
@@ -138,6 +193,6 @@ END_TEST
 
 TEST_MAIN("split brain", a_leader_that_has_yielded_attracts_no_writes,
           an_added_address_stops_a_restored_member_only_at_an_early_start,
-          a_cluster_is_established_by_age_members_or_a_move, a_late_call_must_expect_a_predecessor,
-          a_call_without_an_expectation_counts_only_at_the_first_start,
+          a_cluster_is_established_by_age_members_or_a_move, a_new_cluster_yields_only_to_a_caller_that_means_it,
+          a_leader_describes_a_member_unless_it_is_stopping, only_a_leader_or_candidate_proves_an_old_copy,
           an_imported_cluster_yields_to_raftd_but_not_to_etcd, a_restored_member_can_be_joined_when_the_calls_end)

@@ -196,7 +196,7 @@ static int prepare_directory(struct as_etcd *e, struct options *o, struct why *w
 
     if (o->check) /* start_check reports all other errors */
         return dir->err == 0 && dir->disk.has_identity ? etcd_takeover(&e->survey, o, wal_dir, why) : 0;
-    if (dir->err != 0 || plan.action <= START_REFUSE_EMPTY_MEMBER)
+    if (dir->err != 0 || start_lacks_data(plan.action))
         return start_survey_explain(&e->survey, o, why);
     int err = member_dir_arrange(dir, plan, why);
 

@@ -33,12 +33,44 @@ static enum start_action action_for(enum identity_standing standing, const struc
         return r.has_rejoin && r.peers != PEERS_NONE ? action_for_blank(d, r) : START_REFUSE_OLD_COPY;
     case STANDING_REMOVED:
         return action_for_blank(d, r) == START_JOIN ? START_JOIN : START_REFUSE_REMOVED;
+    case STANDING_FENCED:
+        if (d->has_no_writes)
+            return action_for_blank(d, r);
+        break;
     case STANDING_FORMING:
     case STANDING_MEMBER:
-    case STANDING_FENCED:
         break;
     }
     return d->lacks_auth ? START_REFUSE_NO_AUTH : START_RESUME;
+}
+
+static bool erases(enum start_action action)
+{
+    switch (action) {
+    case START_REFUSE_MISSING_DATA:
+    case START_REFUSE_FOREIGN_MARKER:
+    case START_REFUSE_EMPTY_MEMBER:
+    case START_REFUSE_OLD_COPY:
+    case START_REFUSE_REMOVED:
+    case START_REFUSE_NO_AUTH:
+    case START_RESUME:
+    case START_TAKE_OVER:
+        break;
+    case START_JOIN_TAKEOVER:
+    case START_FORM:
+    case START_REJOIN:
+    case START_CLAIM:
+    case START_JOIN:
+    case START_BOOTSTRAP:
+        return true;
+    }
+    return false;
+}
+
+bool start_lacks_data(enum start_action action)
+{
+    return action == START_REFUSE_MISSING_DATA || action == START_REFUSE_FOREIGN_MARKER ||
+           action == START_REFUSE_EMPTY_MEMBER;
 }
 
 struct start_plan start_plan_for(const struct start_disk *d, struct start_request r)
@@ -54,6 +86,6 @@ struct start_plan start_plan_for(const struct start_disk *d, struct start_reques
         return (struct start_plan){.action = START_REFUSE_EMPTY_MEMBER};
     p.forces = r.has_force_flag && !ignores_force;
     p.action = action_for(p.forces ? STANDING_MEMBER : d->standing, d, r);
-    p.erases = p.action > START_TAKE_OVER;
+    p.erases = erases(p.action);
     return p;
 }

@@ -13,8 +13,9 @@
  *     with the flag, has been set aside since its last start, or is restored and still alone.
  *  3. Act on the state of that data (enum identity_standing). No data counts as blank.
  *
- * Only step 3 erases anything: a blank directory, a removed member with -join, and an old copy with
- * -rejoin if another member responds (otherwise the start fails). These continue as blank.
+ * Only step 3 erases anything: a blank directory, a fenced member without writes, a removed member
+ * with -join, and an old copy with -rejoin if another member responds (otherwise the start fails).
+ * These continue as blank.
  *
  * Carrying out a plan can still fail, for example on a lock, a corrupt file, or an etcd database
  * beside raftd's data that is not the imported one. raftd(8), STARTING, has these rules too. */
@@ -33,7 +34,8 @@ struct start_disk {
     bool has_identity;
     enum identity_standing standing;
     bool was_forced, is_restored_alone;
-    bool lacks_auth; /* it stems from a backup that needs credentials, and the options need fewer */
+    bool has_no_writes; /* it is fenced, and its log shows that no client has ever written */
+    bool lacks_auth;    /* it stems from a backup that needs credentials, and the options need fewer */
 };
 
 struct start_request {
@@ -54,7 +56,7 @@ enum start_action {
     START_REFUSE_OLD_COPY, /* unless it has -rejoin and peers */
     START_REFUSE_REMOVED,  /* unless a blank directory would give START_JOIN */
     START_REFUSE_NO_AUTH,  /* a member with `lacks_auth` */
-    START_RESUME,          /* any other member, whatever its options; if fenced, it stays so */
+    START_RESUME,          /* any other member, whatever its options; fenced, if it has writes */
     /* The data is blank. */
     START_TAKE_OVER,     /* etcd's database and no identity file; alone with --force-new-cluster */
     START_JOIN_TAKEOVER, /* etcd's database, without -rejoin: join through etcd's members */
@@ -72,6 +74,7 @@ struct start_plan {
 
 bool start_brings_back(const struct start_disk *d);
 bool start_has_data(const struct start_disk *d); /* after step 1 */
+bool start_lacks_data(enum start_action action); /* true for the refusals of step 1 */
 struct start_plan start_plan_for(const struct start_disk *d, struct start_request r);
 
 #endif

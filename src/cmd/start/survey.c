@@ -6,6 +6,37 @@
 #include "cmd/as_etcd/etcd_takeover.h"
 #include "cmd/limits.h"
 #include "cmd/offline/recover.h"
+#include "server/node.h"
+#include "store/limits.h"
+#include "store/log/log_store.h"
+
+static bool is_noop(struct log_store *log, raft_index index)
+{
+    struct entry *e = NULL;
+
+    if (log_store_read(log, index, index, UINT64_MAX, 1, &e, &(unsigned){0}) != 0)
+        return false;
+    const bool found = entry_type(e) == RAFT_NOOP;
+    entry_unref(e);
+    return found;
+}
+
+/* True if only elections have followed the bootstrap. Any error counts as a write. */
+static bool is_fenced_without_writes(const struct datadir *d)
+{
+    struct log_store *log = NULL;
+    struct log_state state = {.last = 0};
+
+    if (identity_standing(datadir_identity(d)) != STANDING_FENCED)
+        return false;
+    if (log_store_open_read_only(datadir_path(d, DATADIR_LOG), LOG_MAX_SIZE, &log, &(struct why){""}) != 0)
+        return false;
+    bool is_unused = log_store_state(log, &state) == 0 && state.base.index == 0 && state.last >= BOOTSTRAP_ENTRIES;
+    for (raft_index i = BOOTSTRAP_ENTRIES + 1; is_unused && i <= state.last; i++)
+        is_unused = is_noop(log, i);
+    log_store_close(log);
+    return is_unused;
+}
 
 static void read_source(struct start_survey *s, const struct options *o)
 {
@@ -22,6 +53,7 @@ static void read_source(struct start_survey *s, const struct options *o)
         return;
     s->identity = *datadir_identity(d);
     disk->standing = identity_standing(&s->identity);
+    disk->has_no_writes = is_fenced_without_writes(d);
     disk->is_restored_alone = o->has_force_flag && s->identity.is_restored && recover_is_alone(d);
     s->predates_marker = o->etcd_dir != NULL && member_dir_predates_marker(&s->dir, d);
     datadir_close(d);
@@ -30,6 +62,7 @@ static void read_source(struct start_survey *s, const struct options *o)
 void start_survey_read(struct start_survey *s, const struct options *o)
 {
     struct start_disk *disk = &s->dir.disk;
+    const struct start_request alone = {.has_force_flag = o->has_force_flag};
 
     memset(s, 0, sizeof *s);
     if (o->etcd_dir != NULL)
@@ -40,7 +73,7 @@ void start_survey_read(struct start_survey *s, const struct options *o)
         read_source(s, o);
     s->is_imported = s->is_imported || disk->etcd == ETCD_DATABASE;
     if (o->etcd_dir != NULL)
-        s->expects_data = s->dir.err != 0 || start_plan_for(disk, (struct start_request){0}).action != START_BOOTSTRAP;
+        s->expects_data = s->dir.err != 0 || start_plan_for(disk, alone).action != START_BOOTSTRAP;
 }
 
 void start_survey_update(struct start_survey *s, const struct datadir *d)
@@ -49,6 +82,7 @@ void start_survey_update(struct start_survey *s, const struct datadir *d)
     s->dir.disk.data = DATA_CURRENT;
     s->dir.disk.has_identity = true;
     s->dir.disk.standing = identity_standing(&s->identity);
+    s->dir.disk.has_no_writes = is_fenced_without_writes(d);
     s->dir.disk.was_forced = true;
 }
 
@@ -67,7 +101,7 @@ static int refuse_removed(const struct options *o, const struct identity *i, str
 {
     if (o->etcd.names_etcd_flags)
         return why_set(why, ERR_INVALID,
-                       "%s: " ETCD_REMOVED_TEXT "; to join again, run etcdctl member add, empty --data-dir and set "
+                       "%s: " ETCD_REMOVED_TEXT "; to join again, run etcdctl member add, move --data-dir away and set "
                        "--initial-cluster-state=existing",
                        i->name);
     if (o->rejoin)
@@ -95,7 +129,7 @@ int start_survey_explain(const struct start_survey *s, const struct options *o, 
         return member_dir_refuse(&s->dir, p.action, text);
     case START_REFUSE_OLD_COPY:
         return why_set(text, ERR_INVALID,
-                       "%s is an older copy, which lacks writes and votes of member %s: empty it, run \"raftctl "
+                       "%s is an older copy, which lacks writes and votes of member %s: move it away, run \"raftctl "
                        "members replace %s %s\", and start again; or start with -rejoin",
                        o->datadir, i->name, i->name, o->client);
     case START_REFUSE_REMOVED:

@@ -29,7 +29,7 @@ static void explain_users(const struct backup_file *file, const char *path)
     shell_quote(&word, strcmp(path, "-") == 0 ? "FILE" : path);
     output_flush();
     warnx("this cluster is empty, and the backup's users and permissions will not be restored. To restore them too, "
-          "stop all members, empty their data directories, and run this on one machine instead:\n"
+          "stop all members, move their data directories away, and run this on one machine instead:\n"
           "  raftd restore -name NAME %.*s DATADIR\n"
           "Then start the members: see \"Restoring to a new cluster\" in raftd-recovery(7).",
           (int)word.size, word.data);

@@ -3,7 +3,6 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 #include "base/clock.h"
 #include "base/log_limit.h"
@@ -74,35 +73,39 @@ bool etcd_peer_has_route(struct view target)
     return false;
 }
 
-static bool has_peer_url(const json_t *member, const char *peer)
+static bool has_url(const json_t *urls, const char *address)
 {
-    const json_t *urls = json_object_get(member, "peerURLs");
-
     for (size_t i = 0; i < json_array_size(urls); i++) {
         const char *url = json_string_value(json_array_get(urls, i));
         char text[ADDRESS_MAX];
         struct address a;
 
         if (url != NULL && address_parse_url(url, 0, &a) == 0 &&
-            strcasecmp(address_format(&a, text, sizeof text), peer) == 0)
+            address_texts_match(address_format(&a, text, sizeof text), address))
             return true;
     }
     return false;
 }
 
-/* An added member has no name until it starts. */
-static bool has_started_member(struct address etcd, const char *peer)
+/* etcd sends no expectation, so one is derived from its member list. That has no times, but an
+ * added member has no name until it starts, and one that has started predates this server. */
+static void derive_expectation(struct address etcd, const struct options *o, struct foreign_call *call)
 {
     json_auto_t *members =
         fetch(JOIN_PEER_PORT, (struct http_call){"GET", "/members", etcd, NULL, clock_now_ms() + JOIN_QUERY_MS});
+    struct expectation *e = &call->expected;
 
+    call->is_vague = members == NULL;
     for (size_t i = 0; i < json_array_size(members); i++) {
         const json_t *member = json_array_get(members, i);
 
-        if (has_peer_url(member, peer))
-            return json_string_length(json_object_get(member, "name")) > 0;
+        if (has_url(json_object_get(member, "clientURLs"), o->client))
+            memcpy(e->client, o->client, sizeof e->client);
+        if (has_url(json_object_get(member, "peerURLs"), o->peer)) {
+            memcpy(e->peer, o->peer, sizeof e->peer);
+            e->created_ns = json_string_length(json_object_get(member, "name")) > 0 ? 0 : UINT64_MAX;
+        }
     }
-    return false;
 }
 
 /* Each etcd member connects about twenty times a second. */
@@ -119,19 +122,19 @@ static bool take_turn_to_verify(struct node *n)
     return has_turn;
 }
 
-/* etcd sends no expectation, so one is derived from its member list. Any etcd member counts as a
- * leader. With a cluster secret, the request is unauthenticated and is not believed. */
+/* Any etcd member counts as a leader. With a cluster secret, the request is unauthenticated, and the
+ * address in it is not contacted. */
 void etcd_peer_record_request(struct node *n, const struct http_peer_request *q)
 {
     const bool is_trusted = node_secret(n).count == 0;
-    struct foreign_call call = {.is_etcd = true, .expected.is_from_leader = is_trusted};
+    struct foreign_call call = {.is_etcd = true, .is_vague = !is_trusted, .expected.is_from_leader = is_trusted};
     struct view urls = q->etcd_urls;
     struct address sender;
 
     if (urls.size == 0 || join_next_target(&urls, &sender) != 0)
         return;
     address_format(&sender, call.from, sizeof call.from);
-    if (is_trusted && take_turn_to_verify(n) && has_started_member(sender, n->options.peer))
-        memcpy(call.expected.client, n->options.client, sizeof call.expected.client);
+    if (is_trusted && take_turn_to_verify(n))
+        derive_expectation(sender, &n->options, &call);
     note_call(n, &call);
 }

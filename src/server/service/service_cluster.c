@@ -7,23 +7,13 @@
 #include "base/text.h"
 #include "server/service/limits.h"
 #include "server/service/service_private.h"
+#include "server/state/bootstrap.h"
 
 static const char *role_of(const struct member *m, raft_id leader)
 {
     if (m->id == leader)
         return "leader";
     return m->role == RAFT_VOTER ? "follower" : "learner";
-}
-
-/* Only a takeover and a replacement list a member by name before it has started. A replacement
- * leaves a removed member of that name, but only the last few of those are kept. */
-static bool is_from_etcd(const struct shared *s, const struct member *m)
-{
-    if (!s->self.is_imported && !s->self.etcd.names_etcd_flags)
-        return false;
-    if (!member_is_expected(m) || m->is_unnamed)
-        return false;
-    return members_find_removed(&s->membership.latest, m->name, 0) == NULL;
 }
 
 /* The facts from the configuration, and those that the member has told of itself. */
@@ -36,7 +26,7 @@ static void fill_identity(const struct shared *s, const struct member *m, struct
     out->voter = m->role == RAFT_VOTER;
     out->stays_learner = m->stays_learner;
     out->is_unnamed = m->is_unnamed;
-    out->is_from_etcd = is_from_etcd(s, m);
+    out->is_from_etcd = bootstrap_is_from_etcd(s, m);
     out->replaces = m->replaces;
     out->role = role_of(m, raft_leader(s->raft));
     memcpy(out->name, m->name, sizeof out->name);

@@ -49,6 +49,17 @@ bool bootstrap_is_complete(const struct shared *s)
     return member_voters(all) > future_voters / 2;
 }
 
+/* Only a takeover and a replacement list a member by name before it has started. A replacement
+ * leaves a removed member of that name, but only the last few of those are kept. */
+bool bootstrap_is_from_etcd(const struct shared *s, const struct member *m)
+{
+    if (!s->self.is_imported && !s->self.etcd.names_etcd_flags)
+        return false;
+    if (!member_is_expected(m) || m->is_unnamed)
+        return false;
+    return members_find_removed(&s->membership.latest, m->name, 0) == NULL;
+}
+
 struct why bootstrap_explain(const struct shared *s)
 {
     struct why why = {""};

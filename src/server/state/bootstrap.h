@@ -19,10 +19,13 @@
 
 #include "base/err.h"
 
+struct member;
 struct shared;
 
 bool bootstrap_lacks_members(const struct shared *s);
 bool bootstrap_is_complete(const struct shared *s);
+/* Returns whether `m` was a member of etcd, and has not joined since the takeover. */
+bool bootstrap_is_from_etcd(const struct shared *s, const struct member *m);
 /* Returns a message with the progress of an incomplete bootstrap, and the remedy. */
 struct why bootstrap_explain(const struct shared *s);
 

@@ -220,7 +220,7 @@ static void add_foreign_seed(const struct shared *s, struct conditions *out)
     }
     conditions_raise(out, CONDITION_OTHER_CLUSTER,
                      "%s, in -cluster or -join, belongs to another cluster (%llu), so its clients see different keys; "
-                     "correct the list, or empty the DATADIR of the server that is in the wrong cluster",
+                     "correct the list, or move away the DATADIR of the server that is in the wrong cluster",
                      foreign->address, (unsigned long long)foreign->cluster);
 }
 
@@ -235,11 +235,11 @@ static void add_displaced(const struct shared *s, struct conditions *out)
         if (member_is_expected(m)) /* it has no client address, and nothing to replace */
             conditions_raise(out, CONDITION_OTHER_CLUSTER,
                              "a server of another cluster responded at %s, where member %s is expected to join; "
-                             "correct the address, or start that server with an empty data directory and %s",
+                             "correct the address, or start that server with a new data directory and %s",
                              m->peer, m->name, advice("-join or -cluster"));
         else
             conditions_raise(out, CONDITION_OTHER_CLUSTER,
-                             "a server of another cluster responded instead of member %s; empty its DATADIR, run "
+                             "a server of another cluster responded instead of member %s; move its DATADIR away, run "
                              "\"raftctl members replace %s %s\", and start it with -join or -cluster",
                              m->name, m->name, m->client);
     }

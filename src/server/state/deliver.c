@@ -208,16 +208,21 @@ bool deliver_awaits_commit(const struct shared *s)
     return !is_of_this_term(s, s->store.published) && is_of_this_term(s, s->store.applied);
 }
 
-/* No configuration can be committed without the only voter. If the sender joined in a newer one,
- * this member has lost entries, and would lead a second cluster with the same ID. An established
- * cluster does not stop on the word of an unauthenticated server. */
-static bool proves_old_copy(const struct shared *s, const struct hello *h)
+/* No configuration can be committed without the only voter. If the sender has joined in a newer
+ * one, it has joined another copy of this member. */
+static bool has_joined_other_copy(const struct shared *s, const struct hello *h)
 {
     if (h->config_index <= s->membership.latest_index)
         return false;
-    if (!shared_is_only_voter(s) || membership_find(&s->membership, h->from) != NULL)
-        return false;
-    return shared_authenticates_peers(s) || split_brain_is_provisional(s);
+    return shared_is_only_voter(s) && membership_find(&s->membership, h->from) == NULL;
+}
+
+/* A leader or candidate has caught up, so its cluster expects the other copy at this address. This
+ * one has then lost entries, and would lead a second cluster with the same ID. Any other sender may
+ * have the address from an old configuration, as if it joins a copy that was moved for staging. */
+static bool expects_this_address(const struct raft_message *m)
+{
+    return m->type == RAFT_REQUEST_VOTE || m->type == RAFT_APPEND_ENTRIES || m->type == RAFT_SNAPSHOT;
 }
 
 int deliver_message(struct shared *s, raft_time now, const struct hello *h, struct incoming *in,
@@ -234,7 +239,10 @@ int deliver_message(struct shared *s, raft_time now, const struct hello *h, stru
         return refuse_removed(s, h, refusal);
     if (has_absurd_term(s, now, h, m))
         return ERR_MALFORMED;
-    if (proves_old_copy(s, h)) {
+    if (has_joined_other_copy(s, h) && !expects_this_address(m))
+        return refuse(s, REFUSAL_NOT_READY, refusal, "this is another copy of the member");
+    /* An established cluster does not stop on the word of an unauthenticated server. */
+    if (has_joined_other_copy(s, h) && (shared_authenticates_peers(s) || split_brain_is_provisional(s))) {
         s->lifecycle.is_old_copy = true;
         shared_fail(s, ERR_CORRUPT, "DATADIR is a copy from before other members joined");
         return refuse(s, REFUSAL_NOT_READY, refusal, "stopping: its DATADIR is an older copy");

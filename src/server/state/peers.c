@@ -78,6 +78,9 @@ bool peer_keeps_address(const struct shared *s, raft_id id)
     const struct peer *p = peer_find(s, id);
     const struct about *about = p != NULL ? &p->about : &s->self.about;
 
+    /* A configuration from before this member joined may have an address that is no longer used. */
+    if (s->membership.latest_index < s->self.joined)
+        return false;
     return about->version[0] != '\0' ? about->keeps_peer : s->self.etcd.follows_member_update;
 }
 

@@ -4,31 +4,45 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/address.h"
 #include "base/check.h"
 #include "base/logger.h"
+#include "server/state/bootstrap.h"
 #include "server/state/limits.h"
 #include "server/state/shared.h"
 
-/* A follower says nothing, because its configuration may be outdated until it has caught up. */
+/* A follower's configuration may be outdated, and a stopping member may belong to a cluster that is
+ * being replaced. */
+static bool speaks_for_cluster(const struct shared *s)
+{
+    if (s->lifecycle.phase != PHASE_SERVING || s->lifecycle.is_transferring || s->split_brain.is_fenced)
+        return false;
+    return raft_status(s->raft).role != RAFT_FOLLOWER;
+}
+
 void split_brain_expect(const struct shared *s, raft_id id, struct expectation *out)
 {
     const struct member *m = membership_find(&s->membership, id);
 
     *out = (struct expectation){.is_from_leader = raft_is_leader(s->raft)};
-    if (m == NULL || raft_status(s->raft).role == RAFT_FOLLOWER)
+    if (m == NULL || !speaks_for_cluster(s))
         return;
     memcpy(out->name, m->name, sizeof out->name);
     memcpy(out->client, m->client, sizeof out->client);
-    out->created_ns = m->created_ns;
+    memcpy(out->peer, m->peer, sizeof out->peer);
+    out->cluster_token = s->split_brain.cluster_token;
+    out->created_ns = bootstrap_is_from_etcd(s, m) ? 0 : m->created_ns; /* it predates the import */
 }
 
 /* ---- deciding ---- */
 
-/* For a cluster that has had only one member. */
+/* For the member that created the cluster. */
 static uint64_t created_ns(const struct shared *s)
 {
-    CHECK(s->membership.latest.count == 1);
-    return s->membership.latest.list[0].created_ns;
+    const struct member *self = membership_find(&s->membership, s->self.id);
+
+    CHECK(self != NULL);
+    return self->created_ns;
 }
 
 static bool is_young(const struct shared *s)
@@ -71,11 +85,23 @@ void split_brain_record_remaining_etcd(struct shared *s, raft_time now, const ch
     b->remaining_etcd_until = now + b->recent_ms;
 }
 
-static bool expects_predecessor(const struct shared *s, const struct expectation *e)
+/* Whether the caller means this very server. */
+enum evidence { EVIDENCE_NONE, EVIDENCE_WEAK, EVIDENCE_STRONG };
+
+static enum evidence weigh(const struct shared *s, const struct foreign_call *call)
 {
-    if (e->client[0] == '\0' || e->created_ns >= created_ns(s))
-        return false;
-    return strcasecmp(e->client, s->self.client) == 0 || strcmp(e->name, s->self.name) == 0;
+    const struct expectation *e = &call->expected;
+    const uint32_t token = s->split_brain.cluster_token;
+    const bool is_from_0_6 = e->name[0] != '\0' && e->peer[0] == '\0';
+    const bool has_client = address_texts_match(e->client, s->self.client);
+
+    /* Only a first start needs the token, so either side may have dropped the flag. */
+    if (token != 0 && e->cluster_token != 0 && token != e->cluster_token)
+        return EVIDENCE_NONE;
+    if (is_from_0_6 ? has_client : address_texts_match(e->peer, s->self.peer))
+        return e->created_ns < created_ns(s) ? EVIDENCE_STRONG : EVIDENCE_WEAK;
+    /* After MemberUpdate, the flags of a wiped member may still have its earlier peer address. */
+    return has_client || is_from_0_6 || call->is_vague ? EVIDENCE_WEAK : EVIDENCE_NONE;
 }
 
 static bool must_yield(const struct shared *s, const struct foreign_call *call)
@@ -84,14 +110,18 @@ static bool must_yield(const struct shared *s, const struct foreign_call *call)
 
     if (!split_brain_is_provisional(s))
         return false;
-    const bool has_predecessor = expects_predecessor(s, &call->expected);
+    const enum evidence evidence = weigh(s, call);
+    const bool is_strong = evidence == EVIDENCE_STRONG;
+
+    if (evidence == EVIDENCE_NONE)
+        return false;
     if (!s->self.is_restored)
-        return has_predecessor || listening == LISTENING_AFTER_BOOTSTRAP;
+        return is_strong || listening == LISTENING_AFTER_BOOTSTRAP;
     if (!call->expected.is_from_leader)
         return false;
     if (s->self.is_imported) /* etcd had one member, so a calling etcd had been removed */
-        return has_predecessor && !call->is_etcd;
-    return has_predecessor || (listening != LISTENING_NO && is_young(s));
+        return is_strong && !call->is_etcd;
+    return is_strong || (listening != LISTENING_NO && is_young(s));
 }
 
 static bool has_yielded(const struct shared *s)
@@ -101,7 +131,9 @@ static bool has_yielded(const struct shared *s)
 
 static bool is_repeated(const struct shared *s, const struct foreign_call *call)
 {
-    return has_yielded(s) && call->expected.is_from_leader;
+    if (!has_yielded(s) || !call->expected.is_from_leader)
+        return false;
+    return call->is_etcd || weigh(s, call) != EVIDENCE_NONE; /* etcd is not queried again */
 }
 
 void split_brain_record_call(struct shared *s, raft_time now, const struct foreign_call *call)
@@ -181,8 +213,8 @@ static void explain_restore(const struct shared *s, struct why *out)
                 other);
     else if (seed != NULL)
         why_set(out, 0,
-                RESTORED "%.80s is in another cluster; keep the DATADIR of one server, and start the others with an "
-                         "empty DATADIR",
+                RESTORED "%.80s is in another cluster; keep the DATADIR of one server, and start the others with a "
+                         "new DATADIR",
                 other);
     else
         why_set(out, 0,

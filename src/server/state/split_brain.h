@@ -12,14 +12,18 @@
  * each start, before it serves clients. Any other cluster is established: it continues to serve,
  * and reports calls as a warning.
  *
- * A call may also result from a mistyped address. A cluster that has already served clients
- * therefore does not yield to every call. The caller describes the member that it expects at this
- * address. The cluster yields only if that member was created before the cluster itself.
+ * A call may also result from a reused or mistyped address, so the caller describes the member that
+ * it expects. The evidence that it means this very server is:
+ * - strong, if that member has this server's peer address, and predates this server's cluster;
+ * - weak, if it was added later, has only the same client address, or cannot be described. Weak
+ *   evidence counts only while the server listens, so it never stops a server that is serving;
+ * - none otherwise, and always if the two sides have different cluster tokens.
  *
  * The details depend on how the provisional cluster was created:
  * - A bootstrapped cluster yields to calls from leaders and candidates, because even a minority of
  *   the old cluster has better data than an empty server. The member is then "fenced": it serves no
- *   keys until an operator empties or recovers its data directory.
+ *   keys until an operator replaces or recovers its data directory. If no client has written to it,
+ *   its next start is a first start again (cmd/start/plan.h).
  * - A restored cluster yields only to calls from a leader, because an old cluster without a leader
  *   may be the very reason for the restore. The member rejects key requests until it restarts or
  *   another member joins it. It also polls the servers in -cluster or -join (seeds.h).
@@ -41,6 +45,7 @@ enum listening { LISTENING_NO, LISTENING_AFTER_BOOTSTRAP, LISTENING_AFTER_RESTAR
 
 struct foreign_call {
     bool is_etcd;
+    bool is_vague;          /* true if the caller cannot describe the member that it expects */
     char from[ADDRESS_MAX]; /* an address of the caller, for the operator */
     raft_id member;         /* the ID of the member that the caller expects here; 0 for etcd */
     /* The caller's description of the member that it expects here. It is zeroed if the caller has
@@ -50,6 +55,7 @@ struct foreign_call {
 
 struct split_brain {
     enum listening listening;
+    uint32_t cluster_token; /* as in struct options */
     /* True if this member is fenced. The main thread (node_news) saves the flag in the data
      * directory. */
     bool is_fenced;

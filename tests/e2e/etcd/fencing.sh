@@ -47,12 +47,17 @@ matches "raftctl status says how to rejoin" "nothing can be written: .*member re
 equals "gRPC clients use the other members" 0 "$(failed_puts 1 2 3)"
 native 4 -join "$(url 1)"
 eventually "no server can join it" 20 logs 4 'started without data'
-wipe 1 4
+wipe 4
+kill9 1
+as_etcd 1
+eventually "it is fenced again after a restart" 20 reports_condition 1 fenced
+for n in 1 2 3; do kill9 $n; done
+as_etcd 1
+eventually "but without data it serves once the calls have ended" 20 ready 1
+wipe 1
 
 # ---- a late call ----
 
-kill9 2
-kill9 3
 native 1
 await 1
 answers PUT 1 /db/apart 201 -d 1
