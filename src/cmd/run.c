@@ -36,8 +36,10 @@
  * cluster and is invited keeps its id, which no other cluster has seen. */
 static int initialise_member(struct run *r, raft_id id, struct why *why)
 {
-    struct identity identity = {.id = id != 0 ? id : clock_random_id()};
-    const char *name = r->options->name != NULL ? r->options->name : datadir_identity(r->datadir)->name;
+    const struct identity *old = datadir_identity(r->datadir);
+    struct identity identity = {.id = id != 0 ? id : clock_random_id(),
+                                .has_seen_cluster = old->has_seen_cluster || old->is_fenced || old->removed};
+    const char *name = r->options->name != NULL ? r->options->name : old->name;
 
     snprintf(identity.name, sizeof identity.name, "%s", name);
     if (name[0] == '\0')
@@ -72,7 +74,8 @@ static bool is_blank(const struct run *r)
 static int bootstrap(struct run *r, struct why *why)
 {
     const struct identity *i = datadir_identity(r->datadir);
-    const int err = node_bootstrap(r->options, r->datadir, why);
+    const int err =
+        node_bootstrap(r->options, options_list_peer_ports(r->options) ? r->poll.absent : "", r->datadir, why);
 
     r->new_cluster = err == 0;
     if (err == 0)
@@ -200,7 +203,8 @@ static int open_datadir(struct run *r, struct why *why)
 static int open_member(struct run *r, enum start_action action, struct why *why)
 {
     const struct options *o = r->options;
-    struct node_setup setup = {.secret = r->files.secret, .is_imported = r->survey->is_imported};
+    struct node_setup setup = {
+        .secret = r->files.secret, .is_imported = r->survey->is_imported, .founders = r->poll.present};
     struct service_status status;
 
     memcpy(setup.users_hash, r->files.users_hash, sizeof setup.users_hash);
@@ -318,27 +322,46 @@ static int join_cluster(struct run *r, struct why *why)
     return err;
 }
 
+/* Returns once a listed server has a cluster, or this server may bootstrap it. */
+static int await_founders(struct run *r, struct why *why)
+{
+    const unsigned listed = (unsigned)r->options->cluster_size;
+    const bool is_raftexample = r->options->profile == PROFILE_RAFTEXAMPLE;
+    /* raftexample's first member accepts writes before the others have joined. */
+    const bool needs_all = is_raftexample || datadir_identity(r->datadir)->has_seen_cluster;
+
+    sd_notify_send(advice("%sSTATUS=waiting for the other members of -cluster"), is_raftexample ? "READY=1\n" : "");
+    const int err = join_poll_others(&r->join, needs_all ? listed : listed / 2 + 1, &r->poll, why);
+    if (err != 0)
+        return err;
+    if (r->poll.is_taken)
+        return r->options->id == 1 && !needs_all ? datadir_record_sighting(r->datadir, why) : 0;
+    if (r->poll.present < listed)
+        log_warn("a majority forms the cluster, and the others can join later: absent=%s", r->poll.absent);
+    return 0;
+}
+
 /* Waits for the other members of -cluster, and leaves the member open. If none of them has a
  * cluster, the first of the list bootstraps it. Servers wait with open ports, so that /livez is
  * answered, except for the first of raftexample's; its others simply try to join. */
 static int form_cluster(struct run *r, struct why *why)
 {
     const bool is_raftexample = r->options->profile == PROFILE_RAFTEXAMPLE;
-    bool taken = is_raftexample && r->options->id != 1;
-    enum start_action action = START_FORM;
-    int err = is_raftexample ? 0 : open_member(r, action, why);
+    enum start_action action = START_BOOTSTRAP;
 
-    if (err == 0 && !taken) {
-        sd_notify_send(advice("%sSTATUS=waiting for the other members of -cluster"), is_raftexample ? "READY=1\n" : "");
-        err = join_poll_others(&r->join, &taken, why);
-    }
-    if (err != 0 || taken)
-        return err == 0 && is_raftexample ? open_member(r, action, why) : err;
+    if (is_raftexample && r->options->id != 1)
+        return open_member(r, START_FORM, why);
+    int err = is_raftexample ? 0 : open_member(r, START_FORM, why);
+
+    if (err == 0)
+        err = await_founders(r, why);
+    if (err != 0)
+        return err;
+    if (r->poll.is_taken)
+        return is_raftexample ? open_member(r, START_FORM, why) : 0;
     /* The wait may have been long enough for an operator to mount or restore the directory. */
     close_member(r, clock_now_ms() + STOP_DRAIN_MS);
     err = open_datadir(r, why);
-    if (err == 0 && is_blank(r))
-        action = START_BOOTSTRAP;
     if (err == 0)
         err = is_blank(r) ? initialise_member(r, 0, why) : begin_action(r, &action, why);
     return err == 0 ? open_member(r, action, why) : err;

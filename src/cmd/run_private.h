@@ -11,6 +11,7 @@ struct run {
     const struct options *options;
     struct start_survey *survey;
     struct join_request join;
+    struct join_poll poll;
     struct service_invitation invitation;
     bool new_cluster; /* this run has created the cluster, and does not listen yet */
     struct security_files files;

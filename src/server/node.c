@@ -264,6 +264,8 @@ int node_open(const struct options *o, struct datadir *d, const struct node_setu
         ballast_make(n->ballast);
     s->self.secret = setup->secret;
     memcpy(s->self.about.users, setup->users_hash, sizeof s->self.about.users);
+    if (s->self.bootstrap_size != 0)
+        s->self.bootstrap_size = MAX(s->self.bootstrap_size, setup->founders);
     s->self.is_imported = setup->is_imported;
     s->self.etcd_renews_until = setup->is_imported ? clock_now_ms() + 2 * o->election_ms : 0;
     s->timeline.started_at = n->started_ms; /* uptime includes the opening of the stores */
@@ -310,12 +312,14 @@ static void update_identity(struct node *n)
     struct why why = {""};
     int err = 0;
 
+    if (clock_now_ms() >= n->started_ms + n->options.listen_ms + BOOTSTRAP_OVERDUE_MS)
+        s->self.bootstrap_size = MIN(s->self.bootstrap_size, datadir_identity(n->datadir)->bootstrap_size);
     if (bootstrap_is_complete(s) && raft_applied_index(s->raft) >= s->membership.latest_index) {
         s->self.bootstrap_size = 0;
         s->self.is_taking_over = false;
     }
     const bool is_forming = s->self.bootstrap_size != 0 || s->self.is_taking_over;
-    node_unlock_unchanged(n, &s);
+    node_unlock(n, &s);
     if (is_usable && is_fenced && saved != STANDING_FENCED)
         err = datadir_record_fence(n->datadir, &why);
     else if (is_usable && !is_forming && saved == STANDING_FORMING)
@@ -473,28 +477,31 @@ void node_close(struct node *n)
 
 /* ---- bootstrap and joining ---- */
 
-/* The other members of --cluster have their positions in the list as names. */
-static struct entry *first_configuration(const struct options *o, const struct identity *self)
+/* raftexample's other members have their positions in --cluster as names. */
+static struct entry *first_configuration(const struct options *o, const char *absent, const struct identity *self)
 {
     struct members all = {.count = 1};
     struct member *m = all.list;
-    struct view rest = view_of_text(o->profile == PROFILE_RAFTEXAMPLE ? o->cluster : "");
+    const bool is_raftexample = o->profile == PROFILE_RAFTEXAMPLE;
+    struct view rest = view_of_text(is_raftexample ? o->cluster : absent);
 
     *m = (struct member){.id = self->id, .role = RAFT_VOTER, .profile = o->profile, .created_ns = clock_wall_ns()};
     memcpy(m->name, self->name, sizeof m->name);
     memcpy(m->client, o->client, sizeof m->client);
     memcpy(m->peer, o->peer, sizeof m->peer);
-    text_cut(&rest, ','); /* only the first of the list bootstraps */
+    if (is_raftexample)
+        text_cut(&rest, ','); /* only the first of the list bootstraps */
     while (rest.size > 0 && all.count < RAFT_MEMBERS_MAX) {
         m = &all.list[all.count++];
         *m = (struct member){.id = clock_random_id(), .role = RAFT_LEARNER, .created_ns = clock_wall_ns()};
-        snprintf(m->name, sizeof m->name, "%u", all.count);
+        m->is_unnamed = !is_raftexample;
+        member_name_of_id(is_raftexample ? all.count : m->id, m->name);
         CHECK(text_copy(m->peer, sizeof m->peer, text_cut(&rest, ',')) == 0);
     }
     return members_entry(&all, FORMAT_OLDEST); /* it precedes the format upgrade */
 }
 
-int node_bootstrap(const struct options *o, struct datadir *d, struct why *why)
+int node_bootstrap(const struct options *o, const char *absent, struct datadir *d, struct why *why)
 {
     struct log_store *log = NULL;
     struct entry *first[BOOTSTRAP_ENTRIES];
@@ -502,7 +509,7 @@ int node_bootstrap(const struct options *o, struct datadir *d, struct why *why)
 
     if (err != 0)
         return err;
-    first[0] = first_configuration(o, datadir_identity(d));
+    first[0] = first_configuration(o, absent, datadir_identity(d));
     first[1] = command_entry(&(struct command){
         .op = COMMAND_FORMAT, .format = KV_STORE_FORMAT, .hash_key = {clock_random(), clock_random()}});
     entry_stamp(first[0], (struct raft_pos){1, 1});
@@ -513,7 +520,7 @@ int node_bootstrap(const struct options *o, struct datadir *d, struct why *why)
     log_store_close(log);
     if (err != 0)
         return why_set(why, err, "the first entry of the log cannot be written: %s", err_text(err));
-    return datadir_record_bootstrap(d, o->forming != NULL ? (unsigned)o->cluster_size : 0, why);
+    return datadir_record_bootstrap(d, o->forming != NULL ? (unsigned)o->cluster_size / 2 + 1 : 0, why);
 }
 
 int node_joined(struct node *n, uint64_t cluster, raft_index index, struct why *why)

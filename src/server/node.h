@@ -161,7 +161,8 @@ struct node {
 struct node_setup {
     struct secret secret; /* its count is 0 if there is none */
     uint8_t users_hash[32];
-    bool is_imported; /* true if the data comes from etcd's own directory */
+    bool is_imported;  /* true if the data comes from etcd's own directory */
+    unsigned founders; /* the number of servers that were present at a bootstrap just before */
 };
 /* Opens the log and the store in the data directory `d`, recovers the member's state, listens for
  * peers and starts the threads. `d` must already record the member's ID and name. If `d` belongs to
@@ -196,10 +197,9 @@ void node_close(struct node *n);
 #define BOOTSTRAP_ENTRIES 2 /* the configuration and the format */
 /* Creates a new cluster, by writing its first entries into the empty log and store of `d`. The file
  * that records the cluster's ID is written last, so a crash in between leaves `d` without a
- * cluster. The cluster's only member is normally this server. If the server emulates etcd's
- * raftexample program (base/profile.h), the other servers in --cluster are members too, and are
- * learners until they join. */
-int node_bootstrap(const struct options *o, struct datadir *d, struct why *why);
+ * cluster. This server is the only voter. The peer addresses in `absent`, HOST:PORT[,...], become
+ * unstarted members, as do the other servers in raftexample's --cluster (base/profile.h). */
+int node_bootstrap(const struct options *o, const char *absent, struct datadir *d, struct why *why);
 /* Records on disk that `cluster` has accepted this server with the configuration entry `index`, and
  * then connects to the cluster's members. */
 int node_joined(struct node *n, uint64_t cluster, raft_index index, struct why *why);

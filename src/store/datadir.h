@@ -60,9 +60,12 @@ struct identity {
     /* True if this member was started empty at an address where another cluster still expects one
      * of its own members. A fenced member serves no keys (server/state/split_brain.h). */
     bool is_fenced;
-    /* The number of members in the -cluster list from which this member is forming a new cluster.
-     * It is 0 once the cluster is formed. */
+    /* The number of members that the cluster needs while this member is forming it, or 0. It is a
+     * majority of the -cluster list, or all of it if release 0.6.0 began the bootstrap. */
     unsigned bootstrap_size;
+    /* True if this blank server has found that its cluster exists. It has then lost its data, and
+     * an absent member may have the only copy, so a majority does not suffice for a bootstrap. */
+    bool has_seen_cluster;
     /* True if this member has imported the data of an etcd cluster, and a majority of that
      * cluster's voters have yet to receive the data. */
     bool is_taking_over;
@@ -157,8 +160,9 @@ int datadir_check_files(struct datadir *d, bool store_is_replaced, struct why *w
 /* Replaces the identity atomically and durably: a crash leaves the old one or the new one. A
  * change that only sets `removed` creates no file, and succeeds if the identity was deleted. */
 int datadir_save(struct datadir *d, const struct identity *identity, struct why *why);
+int datadir_record_sighting(struct datadir *d, struct why *why); /* sets `has_seen_cluster` */
 /* The transitions of enum identity_standing. Each is one atomic datadir_save. */
-int datadir_record_bootstrap(struct datadir *d, unsigned list_size, struct why *why);
+int datadir_record_bootstrap(struct datadir *d, unsigned quorum, struct why *why);
 /* Takes `cluster`, `id`, `joined` and `has_etcd_data` from `given`. */
 int datadir_record_join(struct datadir *d, const struct identity *given, struct why *why);
 int datadir_record_formed(struct datadir *d, struct why *why);

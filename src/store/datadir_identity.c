@@ -33,11 +33,11 @@ static size_t print_fields(char text[DATADIR_IDENTITY_MAX], const struct identit
         snprintf(auth, sizeof auth, "backup-auth=%s\n", auth_mode_name(i->backup_auth));
     return (size_t)snprintf(text, DATADIR_IDENTITY_MAX,
                             "format=%d\ncluster=%" PRIu64 "\nid=%" PRIu64 "\nname=%s\njoined=%" PRIu64
-                            "\nremoved=%d\nwipe=%d\n%s%s%s%s%s%s%s",
+                            "\nremoved=%d\nwipe=%d\n%s%s%s%s%s%s%s%s",
                             DATADIR_FORMAT, i->cluster, i->id, i->name, i->joined, i->removed, wipe,
                             i->is_old_copy ? "old-copy=1\n" : "", i->is_restored ? "restored=1\n" : "", auth,
                             i->is_fenced ? "fenced=1\n" : "", bootstrap, i->is_taking_over ? "taking-over=1\n" : "",
-                            i->has_etcd_data ? "etcd-data=1\n" : "");
+                            i->has_etcd_data ? "etcd-data=1\n" : "", i->has_seen_cluster ? "seen-cluster=1\n" : "");
 }
 
 static char *print_checksum(char line[CHECKSUM_LINE + 1], const char *text, size_t size)
@@ -72,6 +72,7 @@ static bool parse_fields(struct datadir *d, const char *text, size_t size)
     i->backup_auth = *auth != '\0' ? auth_mode_of_name(view_of(auth, strcspn(auth, "\n"))) : AUTH_MODE_NONE;
     i->is_fenced = *after(text, "\nfenced=") == '1';
     i->bootstrap_size = (unsigned)strtoul(after(text, "\nbootstrap-size="), NULL, 10);
+    i->has_seen_cluster = *after(text, "\nseen-cluster=") == '1';
     i->is_taking_over = *after(text, "\ntaking-over=") == '1';
     i->has_etcd_data = *after(text, "\netcd-data=") == '1';
     d->wipe = *after(text, "\nwipe=") == '1';
@@ -214,14 +215,25 @@ static int save_member(struct datadir *d, const struct identity *i, struct why *
     return datadir_save(d, i, why);
 }
 
-int datadir_record_bootstrap(struct datadir *d, unsigned list_size, struct why *why)
+int datadir_record_sighting(struct datadir *d, struct why *why)
 {
     struct identity next = d->identity;
 
     CHECK(identity_standing(&next) == STANDING_BLANK);
+    next.has_seen_cluster = true;
+    const int err = datadir_check_files(d, false, why); /* an operator may have put the data back */
+    return err != 0 ? err : datadir_save(d, &next, why);
+}
+
+int datadir_record_bootstrap(struct datadir *d, unsigned quorum, struct why *why)
+{
+    struct identity next = d->identity;
+
+    CHECK(identity_standing(&next) == STANDING_BLANK);
+    next.has_seen_cluster = false;
     next.cluster = clock_random_id();
     next.joined = 1;
-    next.bootstrap_size = list_size > 1 ? list_size : 0;
+    next.bootstrap_size = quorum > 1 ? quorum : 0;
     return save_member(d, &next, why);
 }
 
@@ -230,6 +242,7 @@ int datadir_record_join(struct datadir *d, const struct identity *given, struct 
     struct identity next = d->identity;
 
     CHECK(identity_standing(&next) == STANDING_BLANK);
+    next.has_seen_cluster = false;
     next.cluster = given->cluster;
     next.id = given->id;
     next.joined = given->joined;

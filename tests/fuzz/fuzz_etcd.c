@@ -140,7 +140,7 @@ static void start_member(void)
     o.port = reserve_port(o.client);
     CHECK(datadir_open(scratch_path(""), o.client, &datadir, &why) == 0);
     if (datadir_wipe(datadir, &(struct identity){.id = 1, .name = "one"}, &why) != 0 ||
-        node_bootstrap(&o, datadir, &why) != 0 ||
+        node_bootstrap(&o, "", datadir, &why) != 0 ||
         node_open(&o, datadir, &(struct node_setup){.secret.count = 0}, &node, &why) != 0)
         DIE("%s", why.text);
     node_await_own_leadership(node, PATIENCE_MS);

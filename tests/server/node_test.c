@@ -112,7 +112,7 @@ void bootstrap(struct server *s)
 {
     struct why why = {""};
 
-    ck_assert_int_eq(node_bootstrap(&s->options, s->datadir, &why), 0);
+    ck_assert_int_eq(node_bootstrap(&s->options, "", s->datadir, &why), 0);
     open_node(s);
 }
 

@@ -605,7 +605,7 @@ START_TEST(a_taken_port_is_refused)
 
     begin_test();
     s = new_server(0);
-    ck_assert_int_eq(node_bootstrap(&s->options, s->datadir, &why), 0);
+    ck_assert_int_eq(node_bootstrap(&s->options, "", s->datadir, &why), 0);
     ck_assert_int_eq(socket_listen("127.0.0.1", s->options.peer_port, &fd, &why), 0);
     ck_assert_int_eq(node_open(&s->options, s->datadir, &(struct node_setup){.secret = s->secret}, &s->node, &why),
                      ERR_IN_USE);

@@ -21,7 +21,7 @@ START_TEST(an_interrupted_bootstrap_is_none)
     begin_test();
     s = new_server(0);
     fresh = *datadir_identity(s->datadir);
-    ck_assert_int_eq(node_bootstrap(&s->options, s->datadir, &why), 0);
+    ck_assert_int_eq(node_bootstrap(&s->options, "", s->datadir, &why), 0);
     /* as if the identity had not been written */
     ck_assert_int_eq(datadir_save(s->datadir, &fresh, &why), 0);
     ck_assert_uint_eq(datadir_identity(s->datadir)->joined, 0);

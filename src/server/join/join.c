@@ -367,6 +367,7 @@ void join_identify(struct address to, enum join_port port, raft_time until, cons
         snprintf(out->name, sizeof out->name, "%s", name);
     (void)address_normalise(json_text(response, "peer"), 0, out->peer);
     out->failed_peer_tls = status == ERR_PERMISSION || status == PEER_TLS_REQUIRED_STATUS;
+    out->is_silent = status < 0 && !out->failed_peer_tls;
     out->is_etcd = status == 404 && etcd_peer_probe(c.to, port, until);
     out->is_serving = json_is_true(json_object_get(response, "serving"));
     if (out->is_etcd)
@@ -516,51 +517,65 @@ static void ask_one(const struct join_request *j, struct address target, struct 
             one->name, address_format(&target, at, sizeof at));
 }
 
-/* The first member of the list bootstraps the cluster, and the others join. There is only one
- * cluster then, unless the first member loses its data and bootstraps again. So it waits until each
- * other member has answered that it belongs to no cluster. A majority of the list would not do: of
- * three members, the first could have lost its data and reach one that has not joined yet, while
- * the third, which has joined and keeps acknowledged writes, is unreachable. If no other member
- * belongs to a cluster, nothing is left of one that the first had bootstrapped, so a new one
- * contradicts nothing. If one does, the first member joins through it or another, which also says
- * what to do about a member that lost its data.
- *
- * A member that has bootstrapped or joined asks no other, so an existing cluster does not need all
- * members to be up. */
-int join_poll_others(const struct join_request *j, bool *taken, struct why *why)
+/* Asks each target once. Returns whether every server that responded is ready to form the cluster,
+ * and describes one that is not, or else one that is absent, in *missing. */
+static bool poll_once(const struct join_request *j, struct join_poll *out, struct why *missing)
 {
-    const raft_time until = clock_now_ms() + j->options->join_timeout_ms;
-    struct why missing = {"the first member of the list has not bootstrapped it"}, told = {""};
+    struct roll roll = {.count = 0};
+    bool all_agree = true;
 
+    *out = (struct join_poll){.is_taken = false};
+    roll_add(&roll, j->id, j->options->peer);
+    why_set(missing, 0, "the first member of the list has not bootstrapped it");
+    for (struct view rest = view_of_text(j->targets); rest.size > 0 && !out->is_taken;) {
+        const size_t used = strlen(out->absent);
+        struct join_self one = {.free = false};
+        struct why response = *missing;
+        struct address target;
+        char at[ADDRESS_MAX];
+
+        if (join_next_target(&rest, &target) == 0)
+            ask_one(j, target, &roll, &one, &response);
+        if (one.is_silent)
+            snprintf(out->absent + used, sizeof out->absent - used, "%s%s", used > 0 ? "," : "",
+                     address_format(&target, at, sizeof at));
+        if (!one.free && (all_agree || !one.is_silent))
+            *missing = response;
+        all_agree = all_agree && (one.free || one.is_silent);
+        out->is_taken = one.cluster != 0;
+    }
+    out->present = roll.count;
+    return all_agree;
+}
+
+/* The first member of the list bootstraps the cluster, and the others join. There is only one
+ * cluster then, unless the first member loses its data and bootstraps again. So it joins if any
+ * other server belongs to a cluster. It bootstraps only if a majority of the list belongs to none,
+ * so that the absent servers are no majority. They may still have data, so the first member gives
+ * them time to respond, waits for all once it has seen a cluster, and listens for their calls
+ * (state/split_brain.h). */
+int join_poll_others(const struct join_request *j, unsigned quorum, struct join_poll *out, struct why *why)
+{
+    const struct options *o = j->options;
+    const raft_time until = clock_now_ms() + o->join_timeout_ms;
+    struct why missing = {""}, told = {""}, rule;
+    raft_time due = RAFT_NEVER;
+
+    why_set(&rule, 0, "%u of the %u listed members must be running, including %.*s", quorum, (unsigned)o->cluster_size,
+            (int)strcspn(o->cluster, ","), o->cluster);
     do {
-        struct roll roll = {.count = 0};
-        bool all_free = true;
+        const bool has_quorum = poll_once(j, out, &missing) && out->present >= quorum && o->id == 1;
 
-        roll_add(&roll, j->id, j->options->peer);
-        *taken = false;
-        for (struct view rest = view_of_text(j->targets); rest.size > 0 && !*taken;) {
-            struct join_self one = {.free = false};
-            struct why response = missing;
-            struct address target;
-
-            if (join_next_target(&rest, &target) == 0)
-                ask_one(j, target, &roll, &one, &response);
-            if (!one.free) {
-                missing = response;
-                all_free = false;
-            }
-            *taken = one.cluster != 0;
-        }
-        if (*taken || (all_free && j->options->id == 1))
+        due = has_quorum ? MIN(due, clock_now_ms() + JOIN_ABSENT_MS) : RAFT_NEVER;
+        if (out->is_taken || (has_quorum && out->absent[0] == '\0') || clock_now_ms() >= due)
             return 0;
-        if (j->options->id == 1 && strcmp(missing.text, told.text) != 0)
-            log_info("waiting for all members to form the cluster: missing=\"%s\"", missing.text);
+        if (strcmp(missing.text, told.text) != 0)
+            log_info("waiting for all members to form the cluster: missing=\"%s\" minimum=\"%s\"", missing.text,
+                     rule.text);
         told = missing;
         if (pause_or_stop(clock_now_ms() + JOIN_QUERY_PAUSE_MS))
             return why_set(why, ERR_STOPPED, "stopped while the cluster was being formed");
     } while (clock_now_ms() < until + JOIN_QUERY_PAUSE_MS);
-    return why_set(why, ERR_TIMEOUT,
-                   "no cluster was formed within %llu ms (-join-timeout): all listed members must be running for the "
-                   "first start; %.200s",
-                   (unsigned long long)j->options->join_timeout_ms, missing.text);
+    return why_set(why, ERR_TIMEOUT, "no cluster was formed within %llu ms (-join-timeout): %.150s; %.200s",
+                   (unsigned long long)o->join_timeout_ms, rule.text, missing.text);
 }

@@ -32,12 +32,18 @@ struct join_request {
     bool learner;
     raft_id replaces; /* the member that this server replaces, or 0 */
 };
+
+struct join_poll {
+    bool is_taken;    /* true if a target belongs to a cluster; the other fields are then unused */
+    unsigned present; /* the number of servers that are in no cluster, including this one */
+    char absent[RAFT_MEMBERS_MAX * ADDRESS_MAX]; /* the silent targets: HOST:PORT[,...] */
+};
 /* Finds out whether the cluster already exists, when servers with the same -cluster list start for
- * the first time. It polls the targets, and returns 0 with *taken set to true as soon as one of
- * them is a member of a cluster. For the first member, it also returns 0 once every target has
- * reported that it is in no cluster. Fails with ERR_STOPPED, or with ERR_TIMEOUT, in which case
+ * the first time. It polls the targets, and returns 0 as soon as one of them is a member of a
+ * cluster. For the first member, it also returns 0 once all servers are present, or `quorum` of
+ * them have been for JOIN_ABSENT_MS. Fails with ERR_STOPPED, or with ERR_TIMEOUT, in which case
  * *why names a missing member. Call it without the mutex. */
-int join_poll_others(const struct join_request *j, bool *taken, struct why *why);
+int join_poll_others(const struct join_request *j, unsigned quorum, struct join_poll *out, struct why *why);
 
 /* Polls the targets until it finds a member of `cluster` other than this server. Fails with
  * ERR_STOPPED or ERR_TIMEOUT. Call it without the mutex. */
@@ -70,7 +76,8 @@ struct join_self {
      * not report this. */
     bool refuses;
     bool failed_peer_tls;
-    bool is_etcd; /* true if the server is etcd; `id` is then 0 */
+    bool is_silent; /* true if nothing responded */
+    bool is_etcd;   /* true if the server is etcd; `id` is then 0 */
     /* True if the server has a leader. Releases before 0.6.0 do not report this. */
     bool is_serving;
     enum auth_mode backup_auth;

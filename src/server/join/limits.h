@@ -30,6 +30,9 @@ _Static_assert(JOIN_BACKOFF_FIRST_MS <= JOIN_BACKOFF_WAITING_MS && JOIN_BACKOFF_
 /* At startup, a server queries all servers in its list repeatedly. This is the pause between two
  * such rounds. */
 #define JOIN_QUERY_PAUSE_MS 100
+/* Time for which a majority of the list waits for the others before it forms a cluster without
+ * them. It outlasts the restart of a member that has data. */
+#define JOIN_ABSENT_MS 5000
 /* Time without a leader before the seeker task (join.h) looks for members that have moved. The
  * delay lets their known addresses be tried first. */
 #define SEEK_AFTER_MS 2000

@@ -4,7 +4,7 @@
 #include "server/state/shared.h"
 
 /* An operator can lower the quorum by removing members that will not return. */
-static unsigned takeover_quorum(const struct members *all)
+static unsigned quorum(const struct members *all)
 {
     unsigned future_voters = 0;
 
@@ -23,30 +23,33 @@ static unsigned count_copies(const struct shared *s)
     return copies;
 }
 
+static bool is_forming(const struct shared *s)
+{
+    return s->self.is_taking_over || s->self.bootstrap_size != 0;
+}
+
 /* A member that an operator has removed in the meantime counts as having joined. */
+static unsigned count_joined(const struct members *all)
+{
+    unsigned joined = all->removed_count;
+
+    for (const struct member *m = all->list; m < all->list + all->count; m++)
+        joined += !member_is_expected(m);
+    return joined;
+}
+
 bool bootstrap_lacks_members(const struct shared *s)
 {
     const struct members *all = &s->membership.latest;
 
-    if (s->self.is_taking_over)
-        return count_copies(s) < takeover_quorum(all);
-    return all->count + all->removed_count < s->self.bootstrap_size;
+    return is_forming(s) && (count_joined(all) < s->self.bootstrap_size || count_copies(s) < quorum(all));
 }
 
 bool bootstrap_is_complete(const struct shared *s)
 {
     const struct members *all = &s->membership.latest;
-    unsigned future_voters = 0;
 
-    if (s->self.is_taking_over)
-        return member_voters(all) >= takeover_quorum(all);
-    if (s->self.bootstrap_size == 0)
-        return true;
-    if (bootstrap_lacks_members(s))
-        return false;
-    for (const struct member *m = all->list; m < all->list + all->count; m++)
-        future_voters += !m->stays_learner && !member_is_expected(m);
-    return member_voters(all) > future_voters / 2;
+    return !is_forming(s) || (!bootstrap_lacks_members(s) && member_voters(all) >= quorum(all));
 }
 
 /* Only a takeover and a replacement list a member by name before it has started. A replacement
@@ -68,12 +71,12 @@ struct why bootstrap_explain(const struct shared *s)
         why_set(&why, 0,
                 "this member has imported etcd's data, and serves no keys until %u voters have it (now: %u); check the "
                 "logs of the others, and see raftd-migration(7), MIGRATING FROM ETCD",
-                takeover_quorum(&s->membership.latest), count_copies(s));
+                quorum(&s->membership.latest), count_copies(s));
         return why;
     }
     why_set(&why, 0,
-            "the new cluster serves no keys until all %u members in %s have joined and most have caught up (joined: "
+            "the new cluster serves no keys until %u members in %s have joined and most have caught up (joined: "
             "%u); check the logs of the others, and start them again",
-            s->self.bootstrap_size, advice("-cluster"), s->membership.latest.count);
+            s->self.bootstrap_size, advice("-cluster"), count_joined(&s->membership.latest));
     return why;
 }

@@ -1,17 +1,15 @@
-/* bootstrap.h -- ensures that a new cluster that is created from a -cluster list (a bootstrap)
- * either forms completely or accepts no writes.
+/* bootstrap.h -- ensures that a new cluster of several members accepts no writes until a majority
+ * of them are voters. The members come from a -cluster list, or from etcd in a takeover.
  *
  * The first member creates the cluster alone, and the others join it. A join can still fail, for
- * example because of a duplicate name or a wrong secret. The first member therefore promotes no
- * learner until all members have joined. Until then it is the only voter, and hence the leader. The
- * first member also accepts no write until a majority of the future voters have been promoted. The
- * expected number of members is saved on disk (identity.bootstrap_size), so these rules still apply
- * after a restart.
+ * example because of a duplicate name or a wrong secret. The first member promotes no learner until
+ * a majority has caught up. Until then it is the only voter, and hence the leader, so any later
+ * leader can serve clients at once.
  *
- * The takeover of an etcd cluster is a bootstrap in which the first member begins with data, and
- * the others are listed from the start. Some of them may still run etcd, so only a majority has to
- * join (identity.is_taking_over). The first member promotes no learner until that many members
- * have the data. Any later leader can therefore serve clients at once. */
+ * A takeover lists all members from the start (identity.is_taking_over). A -cluster list lacks their
+ * peer addresses, so the size of its majority is saved instead (identity.bootstrap_size). For
+ * BOOTSTRAP_OVERDUE_MS, the first member also waits for the other servers that were present, so
+ * that a cluster normally has all its members when it becomes ready. */
 #ifndef SERVER_STATE_BOOTSTRAP_H
 #define SERVER_STATE_BOOTSTRAP_H
 

@@ -54,7 +54,7 @@ bool split_brain_is_provisional(const struct shared *s)
 {
     if (seeds_is_restored_alone(s))
         return !s->self.is_imported || is_young(s);
-    if (s->self.joined != 1 || s->membership.latest.count != 1)
+    if (s->self.joined != 1 || (s->membership.latest.count != 1 && s->self.bootstrap_size == 0))
         return false;
     /* A member that has moved did not begin at the address that is being called. */
     if (s->membership.latest_index != 1 || s->address.moved)
