@@ -4,6 +4,8 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "ctl/client/fields.h"
+#include "ctl/cluster/status_advice.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
@@ -34,6 +36,26 @@ static void await_server(struct client *client, const char *server, uint64_t dea
     give_up(EXIT_NOT_APPLIED, server, response);
 }
 
+/* This is no error, because a script may wait for several clusters at once. */
+static void warn_of_different_clusters(struct client *client)
+{
+    const struct http_request get = {.path = "/cluster/identity", .limit_ms = client_probe_ms(client)};
+    struct cluster_census census = {.first = NULL};
+    struct bytes text = {.limit = BYTES_NO_LIMIT};
+
+    for (unsigned i = 0; i < client->options.server_count; i++) {
+        client_request_member(client, (struct member_address){.address = client->options.servers[i]}, &get);
+        json_auto_t *report = client->response.status == HTTP_OK ? fields_parse(&client->body) : NULL;
+        status_count_server(&census, client->options.servers[i], report);
+    }
+    if (census.other == NULL)
+        return;
+    status_advise_on_clusters(&text, &census);
+    output_flush();
+    warnx("warning: %.*s", (int)text.size, (const char *)text.data);
+    bytes_clear(&text);
+}
+
 int run_ready(struct ctl *ctl)
 {
     const struct client_options *options = &ctl->client.options;
@@ -44,6 +66,8 @@ int run_ready(struct ctl *ctl)
         if (!ctl->args.json)
             printf("%s is ready\n", options->servers[i]);
     }
+    if (options->server_count > 1)
+        warn_of_different_clusters(&ctl->client);
     if (ctl->args.json)
         puts("{}");
     return EXIT_DONE;

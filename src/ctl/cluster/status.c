@@ -22,6 +22,7 @@ struct survey {
     json_t *of_leader;     /* only the leader knows who is active and who lags; NULL: none came */
     const json_t *witness; /* a member of `first` that answered, if possible the leader; or NULL */
     json_t *joining;       /* the servers of -servers that respond, but have not joined a cluster */
+    struct bytes warning;  /* if those servers belong to different clusters */
 };
 
 struct votes {
@@ -117,16 +118,17 @@ static bool comes_from_leader(const json_t *cluster)
     return false;
 }
 
-/* Returns whether add_status has left nothing to find out about the server at that address. */
-static bool is_surveyed(const json_t *members, const char *address)
+/* Returns the member at that address if add_status has left nothing to find out, or else NULL. */
+static const json_t *find_surveyed(const json_t *members, const char *address)
 {
     for (size_t i = 0; i < json_array_size(members); i++) {
         const json_t *member = json_array_get(members, i);
 
         if (strcmp(field_text(member, "client"), address) == 0)
-            return field_exists(member, "status") || strcmp(field_text(member, "error"), NO_RESPONSE) == 0;
+            return field_exists(member, "status") || strcmp(field_text(member, "error"), NO_RESPONSE) == 0 ? member
+                                                                                                           : NULL;
     }
-    return false;
+    return NULL;
 }
 
 /* If DNS fails here too, a member that reports it responds only at its address in -servers. */
@@ -143,33 +145,40 @@ static void keep_dns_report(const json_t *members, json_t *status)
 }
 
 /* No member lists a server that has not joined, so only the server itself can report its
- * conditions. The caller owns the result. */
-static json_t *find_joining(struct client *client, const json_t *members)
+ * conditions. The same holds for a server of another cluster. */
+static void ask_listed_servers(struct survey *survey, struct client *client)
 {
-    json_t *joining = json_array();
+    const json_t *members = members_of(survey->first);
+    struct cluster_census census = {.first = NULL};
 
     for (unsigned i = 0; i < client->options.server_count; i++) {
         const char *address = client->options.servers[i];
         json_auto_t *server = json_pack("{s:s}", "client", address);
+        const json_t *member = find_surveyed(members, address);
 
-        if (is_surveyed(members, address))
+        if (member != NULL) {
+            status_count_server(&census, address, json_object_get(member, "status"));
             continue;
+        }
         json_auto_t *status = ask_member(client, server, "/status", client_probe_ms(client));
+        status_count_server(&census, address, status);
         keep_dns_report(members, status);
         if (strcmp(field_text(status, "role"), "joining") != 0)
             continue;
         json_object_set(server, "status", status);
-        json_array_append(joining, server);
+        json_array_append(survey->joining, server);
     }
-    return joining;
+    if (census.other != NULL)
+        status_advise_on_clusters(&survey->warning, &census);
 }
 
 static void survey_init(struct survey *survey, struct client *client)
 {
     members_request_or_exit(client, "/cluster");
-    *survey = (struct survey){.first = fields_parse(&client->body)};
+    *survey = (struct survey){.first = fields_parse(&client->body), .joining = json_array()};
+    bytes_init(&survey->warning, BYTES_NO_LIMIT);
     add_statuses(client, members_of(survey->first));
-    survey->joining = find_joining(client, members_of(survey->first));
+    ask_listed_servers(survey, client);
     survey->witness = choose_witness(members_of(survey->first));
     if (says_it_leads(survey->witness)) {
         survey->of_leader = ask_member(client, survey->witness, "/cluster", client_probe_ms(client));
@@ -185,6 +194,7 @@ static void survey_clear(struct survey *survey)
     json_decref(survey->first);
     json_decref(survey->of_leader);
     json_decref(survey->joining);
+    bytes_clear(&survey->warning);
 }
 
 /* The best list that there is. */
@@ -324,6 +334,8 @@ int run_status(struct ctl *ctl)
         status_table_print(survey_members(&survey), survey.of_leader != NULL ? STATUS_FROM_LEADER : STATUS_FROM_OTHER,
                            ctl->args.invocation);
         status_print_joining(survey.joining, ctl->args.invocation);
+        if (survey.warning.size > 0)
+            printf("warning: %.*s\n", (int)survey.warning.size, (const char *)survey.warning.data);
     }
 
     const struct votes votes = count_votes(&survey);
@@ -338,6 +350,8 @@ int run_status(struct ctl *ctl)
             json_pack("{s:b, s:i, s:s%, s:O, s:O}", "writable", is_writable, "can_lose", votes.can_lose, "message",
                       verdict.data, verdict.size, "members", survey_members(&survey), "joining", survey.joining);
 
+        if (survey.warning.size > 0)
+            json_object_set_new(all, "warning", json_stringn((const char *)survey.warning.data, survey.warning.size));
         json_dumpf(all, stdout, JSON_COMPACT);
     } else {
         fwrite(verdict.data, 1, verdict.size, stdout);

@@ -81,3 +81,23 @@ void status_advise_on_missing(struct bytes *verdict, const char *invocation, con
                      name);
     }
 }
+
+void status_count_server(struct cluster_census *census, const char *server, const json_t *report)
+{
+    const json_int_t cluster = json_integer_value(json_object_get(report, "cluster"));
+
+    if (cluster == 0 || cluster == census->cluster)
+        return;
+    if (census->first == NULL)
+        *census = (struct cluster_census){.first = server, .cluster = cluster};
+    else if (census->other == NULL)
+        census->other = server;
+}
+
+void status_advise_on_clusters(struct bytes *out, const struct cluster_census *census)
+{
+    bytes_printf(out,
+                 "%s and %s belong to different clusters, which share no keys; correct the addresses, or stop the "
+                 "server that should have joined, move its data directory away, and start it with -join",
+                 census->first, census->other);
+}

@@ -17,4 +17,13 @@ void status_advise_on_joining(struct bytes *verdict, const json_t *joining);
 void status_advise_on_missing(struct bytes *verdict, const char *invocation, const json_t *members,
                               const json_t *missing);
 
+/* Finds out whether the servers that the user has listed belong to one cluster. Zero it first. */
+struct cluster_census {
+    const char *first, *other; /* two servers; `other` is NULL while all are in one cluster */
+    json_int_t cluster;        /* that of `first` */
+};
+/* `report` is the server's /status or /cluster/identity, or NULL. `server` must remain valid. */
+void status_count_server(struct cluster_census *census, const char *server, const json_t *report);
+void status_advise_on_clusters(struct bytes *out, const struct cluster_census *census);
+
 #endif

@@ -112,6 +112,11 @@ wipe 2
 
 native 4
 await 4
+for command in status 'status -json' ready; do
+    # shellcheck disable=SC2086 # two words
+    matches "raftctl $command warns of two clusters" "warning.*$(port 1) and .*$(port 4) belong to different clusters.*succeeds" \
+        "$("${raftd%/*}/raftctl" -servers "$(url 1),$(url 4)" $command 2>&1 && echo succeeds)"
+done
 check "another cluster adds its address" at 1 member add typo --peer-urls "$(peer 4)"
 eventually "a cluster of one reports that" 20 reports_condition 4 other_cluster
 stop 4
