@@ -14,6 +14,8 @@ raftd_SOURCES = \
 	src/cmd/as_etcd/flags.c \
 	src/cmd/as_etcd/flags.h \
 	src/cmd/as_etcd/flags_table.c \
+	src/cmd/as_etcd/marker.c \
+	src/cmd/as_etcd/marker.h \
 	src/cmd/as_etcd/member_dir.c \
 	src/cmd/as_etcd/member_dir.h \
 	src/cmd/as_etcd/peer_file.c \

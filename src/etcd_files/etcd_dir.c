@@ -150,6 +150,32 @@ int etcd_dir_sync(const struct etcd_dir *d, struct why *why)
     return err != 0 ? err : file_explain(why, dir_sync(d->wal_path.text), "sync", d->wal_path.text);
 }
 
+uint64_t etcd_dir_data_checksum(const struct etcd_dir *d)
+{
+    struct bbolt db;
+    uint64_t sum = bbolt_init(&db, d->db_fd, d->db.size) ? bbolt_find_number(&db, "meta", "consistent_index") : 0;
+
+    for (size_t i = 0; i < d->segment_count; i++)
+        sum = checksum(d->segments[i].data, d->segments[i].size, sum);
+    return sum;
+}
+
+bool etcd_dir_is_empty_db(const char *path)
+{
+    const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    struct bbolt_bucket keys;
+    struct stat status;
+    struct bbolt db;
+    bool is_empty = false;
+
+    if (fd < 0)
+        return false;
+    if (fstat(fd, &status) == 0 && bbolt_init(&db, fd, (uint64_t)status.st_size))
+        is_empty = !bbolt_find_bucket(&db, "key", &keys) && db.err == 0;
+    close(fd);
+    return is_empty;
+}
+
 void etcd_dir_close(struct etcd_dir *d)
 {
     wal_clear(&d->wal);

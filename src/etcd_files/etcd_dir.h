@@ -39,7 +39,13 @@ int etcd_dir_read(struct etcd_dir *d, struct why *why);
 /* Makes the database and the WAL durable as they were read. A killed etcd may have left writes that
  * a power failure would undo. */
 int etcd_dir_sync(const struct etcd_dir *d, struct why *why);
+/* Returns a checksum of the WAL and of the database's applied index. These determine the data, and
+ * a defragmentation changes neither. */
+uint64_t etcd_dir_data_checksum(const struct etcd_dir *d);
 void etcd_dir_close(struct etcd_dir *d);
+
+/* Returns whether the file at `path` is a valid database that etcd has never used. */
+bool etcd_dir_is_empty_db(const char *path);
 
 /* Works like etcd_dir_open and etcd_dir_read together, but while etcd may be running. It takes no
  * locks, and reads `snapshot` in place of the database. d->members is also set after

@@ -63,10 +63,10 @@ static struct row row_at(unsigned i)
     const bool is_member = s == STANDING_FORMING || s == STANDING_MEMBER || (s == STANDING_FENCED && !d.has_no_writes);
     const bool has_db = d.etcd == ETCD_DATABASE, joins = r.peers == PEERS_JOIN;
     const struct row rows[ROWS] = {
-        {"marker without its data Ta any Ta refuses", !start_has_data(&d) && d.marker != MARKER_NONE,
+        {"marker without its data Ta any Ta refuses", !start_has_data(&d) && d.marker == MARKER_PRESENT,
          d.data == DATA_STALE ? START_REFUSE_FOREIGN_MARKER : START_REFUSE_MISSING_DATA},
-        {"only an empty member/ Ta any Ta refuses", !start_has_data(&d) && d.etcd == ETCD_EMPTY,
-         START_REFUSE_EMPTY_MEMBER},
+        {"only an empty member/ Ta any Ta refuses",
+         !start_has_data(&d) && d.marker == MARKER_NONE && d.etcd == ETCD_EMPTY, START_REFUSE_EMPTY_MEMBER},
         {"older copy Ta no Fl rejoin Ta refuses", s == STANDING_OLD_COPY && (!r.has_rejoin || r.peers == PEERS_NONE),
          START_REFUSE_OLD_COPY},
         {"removed member Ta only Fl join Ta joins as a new member",

@@ -52,22 +52,34 @@ static int create_datadir(struct options *o, struct etcd_dir *etcd, struct why *
 
 /* ---- later starts ---- */
 
+static bool has_same_data(const struct takeover_checksum *a, const struct takeover_checksum *b)
+{
+    const size_t line = TAKEOVER_CHECKSUM_LINE;
+
+    return memcmp(a->text, b->text, line) == 0 || memcmp(a->text + line, b->text + line, line) == 0;
+}
+
+/* Updates the checksums if only one of them matches. */
 static int check_unchanged(const struct options *o, const char *datadir, const struct etcd_dir *etcd, struct why *why)
 {
     const struct path path = path_add(datadir, ETCD_TAKEOVER_FILE);
+    const struct takeover_checksum found = takeover_draft_checksum(etcd);
     struct takeover_checksum saved = {""};
     const int size = file_load(path.text, saved.text, sizeof saved.text - 1);
 
     if (size < 0 && size != ERR_NOT_FOUND)
         return file_explain(why, size, "read", path.text);
-    if (strcmp(saved.text, takeover_draft_checksum(etcd).text) == 0)
+    if (has_same_data(&saved, &found)) {
+        if (!o->check && strcmp(saved.text, found.text) != 0)
+            (void)file_replace(path.text, found.text, strlen(found.text)); /* the disk may be full */
         return 0;
+    }
     if (size >= 0 && etcd->segment_count == 0)
         return why_set(why, ERR_NOT_FOUND,
                        "etcd's WAL is missing from %.150s: set --wal-dir as at the import, or move %.150s away",
                        etcd->wal_path.text, etcd->db_path.text);
-    const struct path marker = member_dir_required_marker(o->etcd_dir, datadir);
-    const bool has_marker = marker.text[0] != '\0';
+    const struct path marker = path_add(o->etcd_dir, MEMBER_DIR_MARKER);
+    const bool has_marker = dir_contains(datadir, "/" DATADIR_MARKER_ID);
     return why_set(why, ERR_EXISTS,
                    "%s; to keep raftd's data, move %s away; to import etcd's data without raftd's writes, %s %s %s",
                    size < 0 ? "both etcd and raftd have data here"
@@ -96,15 +108,16 @@ static int resume(struct start_survey *s, struct options *o, struct etcd_dir *et
 static int take_over(struct start_survey *s, struct options *o, struct etcd_dir *etcd, struct why *why)
 {
     const bool has_own_data = access(path_add(o->datadir, "/raftd").text, F_OK) == 0;
+    const bool has_db = etcd->db_fd >= 0 && s->dir.disk.etcd == ETCD_DATABASE;
     int err = 0;
 
     if (o->check)
-        return etcd->db_fd >= 0 ? check_unchanged(o, s->dir.source.text, etcd, why) : 0;
+        return has_db ? check_unchanged(o, s->dir.source.text, etcd, why) : 0;
     if (!has_own_data && errno != ENOENT)
         return why_set(why, ERR_PERMISSION,
                        "cannot read %.200s: %s; if another user created it, change its owner with chown -R", o->datadir,
                        strerror(errno));
-    if (etcd->db_fd < 0 && (has_own_data || etcd->segment_count == 0))
+    if (!has_db && (has_own_data || etcd->segment_count == 0))
         return 0;
     err = has_own_data ? resume(s, o, etcd, why) : create_datadir(o, etcd, why);
     if (err != 0)

@@ -17,18 +17,15 @@
 #include "base/clock.h"
 #include "base/logger.h"
 #include "base/text.h"
+#include "etcd_files/etcd_dir.h"
 #include "store/datadir.h"
 #include "store/limits.h"
 #include "store/log/log_store.h"
 
-#define MARKER_FILE "/member/snap/raftd-marker"
-#define ID_FILE     "/" DATADIR_MARKER_ID
-#define OLD_PREFIX  MEMBER_DIR_DATA ".old-"
-#define ID_DIGITS   16
-#define MANUAL      "see raftd-etcd(7), The member directory"
-#define EXPLANATION                                                                                                    \
-    "raftd has this member's data, outside the directory \"member\".\n"                                                \
-    "Deleting this marker or that directory resets the member;\n" MANUAL ".\n"
+#define SNAP       "/member/snap"
+#define ID_FILE    "/" DATADIR_MARKER_ID
+#define OLD_PREFIX MEMBER_DIR_DATA ".old-"
+#define ID_DIGITS  16
 
 static struct path old_path(const struct member_dir *m, uint64_t id)
 {
@@ -52,41 +49,9 @@ static bool is_in_top(const struct member_dir *m)
  * If both have one, the operator has put a copy of the data back. */
 static bool is_partly_moved(const struct member_dir *m)
 {
-    if (!is_in_top(m) || !has_old(m, m->data_id))
+    if (!is_in_top(m) || !has_old(m, m->data.id))
         return false;
-    return !dir_contains(m->top.text, "/raftd") || !dir_contains(old_path(m, m->data_id).text, "/raftd");
-}
-
-/* ---- IDs ---- */
-
-/* Leaves *id unchanged if the file is missing. An unreadable marker must not count as deleted. */
-static int read_id(const char *directory, const char *name, uint64_t *id, struct why *why)
-{
-    const struct path path = path_add(directory, name);
-    char line[ID_DIGITS + 1] = "";
-    const int size = file_load(path.text, line, ID_DIGITS);
-
-    if (size < 0 && (errno == ENOENT || errno == ENOTDIR))
-        return 0;
-    if (size < 0)
-        return why_set(why, size, "cannot read %.200s: %s; if another user created it, change its owner with chown -R",
-                       path.text, strerror(errno));
-    if (strspn(line, "0123456789abcdef") != ID_DIGITS)
-        return why_set(why, ERR_CORRUPT, "%.200s is corrupt: it must begin with the marker's ID; " MANUAL, path.text);
-    *id = strtoull(line, NULL, 16);
-    return 0;
-}
-
-static int write_id(const char *directory, const char *name, uint64_t id, struct why *why)
-{
-    const struct path path = path_add(directory, name);
-    char text[ID_DIGITS + sizeof "\n" EXPLANATION];
-    const int err = dir_make_with_parents(path_parent(path.text).text, why);
-
-    if (err != 0)
-        return err;
-    snprintf(text, sizeof text, "%016" PRIx64 "\n" EXPLANATION, id);
-    return file_explain(why, file_replace(path.text, text, strlen(text)), "write", path.text);
+    return !dir_contains(m->top.text, "/raftd") || !dir_contains(old_path(m, m->data.id).text, "/raftd");
 }
 
 /* ---- inspecting ---- */
@@ -97,16 +62,62 @@ static bool has_files(const char *directory)
     return dir_contains(directory, "/raftd") || dir_contains(directory, "/kv") || dir_contains(directory, ID_FILE);
 }
 
+static bool is_removed(const char *datadir)
+{
+    struct datadir *d = NULL;
+    const bool found = datadir_open_read_only(datadir, &d, NULL) == 0 && datadir_identity(d)->removed;
+
+    datadir_close(d);
+    return found;
+}
+
+/* Whether the operator has deleted or replaced the marker of this data. If `member` has nothing
+ * left, the data may instead have been copied without it. */
+static bool was_reset(const struct member_dir *m)
+{
+    if (m->data.id == m->marker.id)
+        return false;
+    if (m->marker.id != 0 || m->disk.etcd == ETCD_DATABASE || dir_contains(m->top.text, MEMBER_DIR_GUARD))
+        return true;
+    return marker_is_at(m->data.data_site, m->top.text, m->current.text) || is_removed(m->current.text);
+}
+
 static enum start_data classify_data(const struct member_dir *m)
 {
     const char *current = m->current.text;
 
-    if (m->data_id != 0)
-        return m->data_id != m->marker_id || is_partly_moved(m) ? DATA_STALE : DATA_CURRENT;
+    if (m->data.id != 0)
+        return was_reset(m) || is_partly_moved(m) ? DATA_STALE : DATA_CURRENT;
     if (!has_files(current))
         return DATA_NONE;
     /* A start after a reset may have been interrupted before it created the new marker. */
     return is_in_top(m) || dir_contains(current, "/kv") || dir_contains(current, "/log") ? DATA_CURRENT : DATA_BEGUN;
+}
+
+/* An empty raftd-data or a dangling link may be a volume that is not mounted. */
+static enum start_marker classify_marker(const struct member_dir *m)
+{
+    const char *top = m->top.text;
+
+    if (m->marker.id == 0)
+        return MARKER_NONE;
+    if (has_old(m, m->marker.id))
+        return MARKER_OF_DATA_SET_ASIDE;
+    if (dir_contains(m->current.text, ""))
+        return MARKER_PRESENT;
+    return marker_is_at(m->marker.member_site, top, path_add(top, SNAP).text) ? MARKER_LEFT_BEHIND : MARKER_PRESENT;
+}
+
+/* etcdutl defrag creates an empty database in a directory that only raftd has used. */
+static enum start_etcd classify_etcd(const struct member_dir *m)
+{
+    const char *top = m->top.text;
+    const struct path db = path_add(top, SNAP "/db");
+    const bool is_raftds = m->marker.id != 0 || has_files(m->current.text);
+
+    if (access(db.text, F_OK) == 0 && !(is_raftds && etcd_dir_is_empty_db(db.text)))
+        return ETCD_DATABASE;
+    return dir_contains(top, "/member") && !dir_contains(top, MEMBER_DIR_GUARD) ? ETCD_EMPTY : ETCD_MISSING;
 }
 
 /* Returns `err`. */
@@ -114,15 +125,15 @@ static int explain_lost_marker(const struct member_dir *m, int err, const char *
 {
     return why_set(why, err,
                    "%s; to keep serving the intact data in %.60s, copy its file " DATADIR_MARKER_ID
-                   " to %.60s" MARKER_FILE,
+                   " to %.60s" MEMBER_DIR_MARKER,
                    cause, m->current.text, m->top.text);
 }
 
 int member_dir_refuse(const struct member_dir *m, enum start_action refusal, struct why *why)
 {
     const char *top = m->top.text;
-    const char *to_reset =
-        m->disk.etcd == ETCD_DATABASE ? MARKER_FILE " to import etcd's files" : "/member to start with an empty store";
+    const char *to_reset = m->disk.etcd == ETCD_DATABASE ? MEMBER_DIR_MARKER " to import etcd's files"
+                                                         : "/member to start with an empty store";
     struct why cause = {""};
 
     if (refusal == START_REFUSE_MISSING_DATA)
@@ -142,6 +153,11 @@ int member_dir_refuse(const struct member_dir *m, enum start_action refusal, str
     return why_set(why, ERR_NOT_FOUND, "%s", cause.text);
 }
 
+static int check_access(const char *path, struct why *why)
+{
+    return access(path, F_OK) == 0 || errno == ENOENT ? 0 : file_failed(why, "access", path);
+}
+
 void member_dir_inspect(struct member_dir *m, const char *top)
 {
     const struct path inner = path_add(top, MEMBER_DIR_DATA);
@@ -150,21 +166,17 @@ void member_dir_inspect(struct member_dir *m, const char *top)
     memset(m, 0, sizeof *m);
     m->top = path_add(top, "");
     m->current = has_files(top) && !dir_contains(inner.text, "/raftd") ? m->top : inner;
-    m->err = read_id(m->current.text, ID_FILE, &m->data_id, &m->why);
+    m->err = marker_load(path_add(m->current.text, ID_FILE).text, &m->data, &m->why);
     if (m->err == 0)
-        m->err = read_id(top, MARKER_FILE, &m->marker_id, &m->why);
+        m->err = marker_load(path_add(top, MEMBER_DIR_MARKER).text, &m->marker, &m->why);
+    disk->etcd = classify_etcd(m);
     disk->data = m->err == 0 ? classify_data(m) : DATA_CURRENT;
-    if (m->marker_id != 0)
-        disk->marker = has_old(m, m->marker_id) ? MARKER_OF_DATA_SET_ASIDE : MARKER_PRESENT;
-    if (access(path_add(top, "/member/snap/db").text, F_OK) == 0)
-        disk->etcd = ETCD_DATABASE;
-    else if (errno != ENOENT && !start_has_data(disk) && dir_contains(top, "/member"))
-        m->err = file_failed(&m->why, "access", path_add(top, "/member/snap/db").text);
-    else if (dir_contains(top, "/member") && !dir_contains(top, MEMBER_DIR_GUARD))
-        disk->etcd = ETCD_EMPTY;
+    disk->marker = classify_marker(m);
+    if (!start_has_data(disk) && dir_contains(top, "/member"))
+        m->err = check_access(path_add(top, SNAP "/db").text, &m->why);
     m->datadir = disk->data == DATA_CURRENT ? m->current : inner;
     if (start_has_data(disk))
-        m->source = start_brings_back(disk) ? old_path(m, m->marker_id) : m->current;
+        m->source = start_brings_back(disk) ? old_path(m, m->marker.id) : m->current;
 }
 
 static bool is_data_of(const char *path, const char *top)
@@ -208,7 +220,7 @@ static int move(const char *from, const char *to, struct why *why)
     if (rename(from, to) == 0)
         return file_explain(why, dir_sync_parent(to), "sync the directory of", to);
     return why_set(why, err_from_errno(errno), "cannot move %.100s to %.100s: %s%s", from, to, strerror(errno),
-                   errno == EBUSY ? "; if it is a mount point, move its contents yourself; " MANUAL : "");
+                   errno == EBUSY ? "; if it is a mount point, move its contents yourself; " MARKER_MANUAL : "");
 }
 
 static int is_movable(const struct dirent *e)
@@ -247,9 +259,9 @@ static int remove_durably(const char *directory, const char *name, struct why *w
 /* The name is taken if the operator has put back a copy of data that was set aside before. */
 static int free_old_name(const struct member_dir *m, struct why *why)
 {
-    if (!has_old(m, m->data_id) || is_partly_moved(m))
+    if (!has_old(m, m->data.id) || is_partly_moved(m))
         return 0;
-    return move(old_path(m, m->data_id).text, old_path(m, clock_random_id()).text, why);
+    return move(old_path(m, m->data.id).text, old_path(m, clock_random_id()).text, why);
 }
 
 /* When the data is served again, a --force-new-cluster in the flags was meant for other data. */
@@ -263,7 +275,7 @@ static int disable_force_flag(const char *directory, struct why *why)
 /* Without its ID, the data is served again if the operator renames it to raftd-data. */
 static int set_aside(const struct member_dir *m, struct why *why)
 {
-    const struct path old = old_path(m, m->data_id);
+    const struct path old = old_path(m, m->data.id);
     const char *current = m->current.text;
     int err = remove_durably(current, "/ballast", why); /* the next member needs that space */
 
@@ -342,16 +354,47 @@ static bool is_unused(const struct datadir *d)
 
 bool member_dir_predates_marker(const struct member_dir *m, const struct datadir *d)
 {
-    return m->marker_id == 0 && m->data_id == 0 && !is_unused(d);
+    return m->marker.id == 0 && m->data.id == 0 && !is_unused(d);
 }
 
-static int write_ids(const struct member_dir *m, struct why *why)
+/* Release 0.5.0 took over only single members, and its procedure ended with deleting `member`.
+ * After the takeover of a larger cluster, one member must not import etcd's files again. */
+static struct marker describe_sites(const struct member_dir *m, const struct identity *identity)
 {
-    const bool needs_new_id = m->marker_id == 0 || has_old(m, m->marker_id);
-    const uint64_t id = needs_new_id ? clock_random_id() : m->marker_id;
-    const int err = needs_new_id ? write_id(m->top.text, MARKER_FILE, id, why) : 0;
+    const char *top = m->top.text;
+    const bool has_db = m->disk.etcd == ETCD_DATABASE;
+    const bool is_single = identity->is_restored && !dir_contains(top, MEMBER_DIR_VOTE);
 
-    return err != 0 ? err : write_id(m->datadir.text, ID_FILE, id, why);
+    return (struct marker){.data_site = has_db && is_single ? 0 : marker_site(top, m->datadir.text),
+                           .member_site = has_db && !is_single ? 0 : marker_site(top, path_add(top, SNAP).text)};
+}
+
+static int write_markers(const struct member_dir *m, const struct datadir *d, uint64_t id, struct why *why)
+{
+    int err = dir_make_with_parents(path_add(m->top.text, SNAP).text, why);
+    struct marker marker = describe_sites(m, datadir_identity(d));
+
+    marker.id = id;
+    if (err == 0)
+        err = marker_save(path_add(m->top.text, MEMBER_DIR_MARKER).text, marker, why);
+    return err != 0 ? err : marker_save(path_add(m->datadir.text, ID_FILE).text, marker, why);
+}
+
+/* For data that has an ID. The member can serve without this, and reports a locked directory. */
+static void update_markers(const struct member_dir *m)
+{
+    struct datadir *d = NULL;
+    struct why cause = {""};
+
+    if (datadir_open_read_only(m->datadir.text, &d, NULL) != 0)
+        return;
+    if (m->marker.id == 0)
+        log_warn("the directory member is missing, but the data is kept: path=\"%s\" to-do=\"to reset this member, "
+                 "stop it and delete member again\"",
+                 m->datadir.text);
+    if (write_markers(m, d, m->marker.id != 0 ? m->marker.id : m->data.id, &cause) != 0)
+        log_warn("deleting the directory member will not reset this member: error=\"%s\"", cause.text);
+    datadir_close(d);
 }
 
 static int tie_to_marker(const struct member_dir *m, struct why *why)
@@ -364,8 +407,9 @@ static int tie_to_marker(const struct member_dir *m, struct why *why)
     if (err != 0)
         return err;
     const bool is_new = is_unused(d);
-    if (is_new || m->marker_id != 0)
-        err = write_ids(m, &cause);
+    const bool needs_new_id = m->marker.id == 0 || has_old(m, m->marker.id);
+    if (is_new || m->marker.id != 0)
+        err = write_markers(m, d, needs_new_id ? clock_random_id() : m->marker.id, &cause);
     datadir_close(d);
     /* etcd's files may be read-only, and an existing member must start even on a full disk. */
     if (err == ERR_PERMISSION || (err == ERR_NO_SPACE && !is_new)) {
@@ -387,17 +431,26 @@ int member_dir_guard(const char *top, struct why *why)
 
 int member_dir_mark(const struct member_dir *m, struct why *why)
 {
-    const int err = dir_contains(m->datadir.text, ID_FILE) ? 0 : tie_to_marker(m, why);
     struct why cause = {""};
+    int err = 0;
 
-    if (err == 0 && dir_contains(m->top.text, MARKER_FILE) && member_dir_guard(m->top.text, &cause) != 0)
+    if (m->disk.marker == MARKER_LEFT_BEHIND)
+        log_warn("raftd-data was moved away, so this member is reset: path=\"%s\"", m->top.text);
+    if (dir_contains(m->datadir.text, ID_FILE))
+        update_markers(m);
+    else
+        err = tie_to_marker(m, why);
+    if (err == 0 && dir_contains(m->top.text, MEMBER_DIR_MARKER) && member_dir_guard(m->top.text, &cause) != 0)
         log_warn("etcd is not kept from starting on this directory: error=\"%s\"", cause.text);
     return err;
 }
 
 struct path member_dir_required_marker(const char *top, const char *datadir)
 {
-    return dir_contains(datadir, ID_FILE) ? path_add(top, MARKER_FILE) : path_add("", "");
+    struct marker data = {.id = 0};
+
+    (void)marker_load(path_add(datadir, ID_FILE).text, &data, NULL);
+    return marker_is_at(data.data_site, top, datadir) ? path_add(top, MEMBER_DIR_MARKER) : path_add("", "");
 }
 
 /* ---- reporting ---- */
@@ -447,7 +500,7 @@ struct why member_dir_describe_old(const char *top)
     if (count > 0)
         why_set(&message, 0,
                 "the data from before %d reset%s of this member uses %" PRIu64
-                " MiB; delete raftd-data.old-* in --data-dir when you no longer need it; " MANUAL,
+                " MiB; delete raftd-data.old-* in --data-dir when you no longer need it; " MARKER_MANUAL,
                 count, text_plural((uint64_t)count), howmany(bytes, 1u << 20));
     return message;
 }

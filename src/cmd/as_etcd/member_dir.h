@@ -9,7 +9,7 @@
  *     member/snap/raftd-marker        the marker, which contains a random ID
  *     member/snap/.touch/             the guard, a directory that keeps etcd from starting
  *     raftd-data/                     raftd's data
- *     raftd-data/scratch.etcd-marker  the ID of the marker that this data belongs to
+ *     raftd-data/scratch.etcd-marker  a copy of the marker that this data belongs to
  *     raftd-data.old-ID/              data that was set aside because its marker was gone
  *
  * At startup, etcd tests whether member/snap is writable by writing a file named .touch. The guard
@@ -20,11 +20,14 @@
 
 #include <stdbool.h>
 
+#include "cmd/as_etcd/marker.h"
 #include "cmd/start/plan.h"
 #include "store/disk/file.h"
 
-#define MEMBER_DIR_DATA  "/raftd-data"
-#define MEMBER_DIR_GUARD "/member/snap/.touch"
+#define MEMBER_DIR_DATA   "/raftd-data"
+#define MEMBER_DIR_GUARD  "/member/snap/.touch"
+#define MEMBER_DIR_VOTE   MEMBER_DIR_GUARD "/vote" /* takeover_fence.h */
+#define MEMBER_DIR_MARKER "/member/snap/raftd-marker"
 /* While this file exists in raftd's data directory, --force-new-cluster has no effect. */
 #define MEMBER_DIR_FORCED "/etcd-forced"
 
@@ -36,7 +39,7 @@ struct member_dir {
     /* The directory that holds the data to be served, before the start moves anything. It is "" if
      * there is no such data. */
     struct path source;
-    uint64_t marker_id, data_id; /* the IDs in the marker and with the data; 0 if missing */
+    struct marker marker, data; /* the copies in `member` and with the data */
     struct start_disk disk;
     int err; /* 0, or the error from reading an ID, which `why` explains */
     struct why why;
@@ -52,8 +55,8 @@ bool member_dir_predates_marker(const struct member_dir *m, const struct datadir
  * on the stale data. If a crash interrupts the function, the next start completes its work. */
 int member_dir_arrange(const struct member_dir *m, struct start_plan plan, struct why *why);
 /* Ties raftd's data to the marker, by storing the marker's ID with the data. Data that already has
- * an ID keeps it. A missing marker is created only if no member has served the data yet. If the
- * marker exists, the guard is created too.
+ * an ID keeps it, and gets its marker back. Other data gets a new marker only if no member has
+ * served it yet. If the marker exists, the guard is created too.
  *
  * The function creates `datadir` if that is missing, so call it after any import of etcd's data. */
 int member_dir_mark(const struct member_dir *m, struct why *why);
@@ -65,7 +68,7 @@ int member_dir_guard(const char *top, struct why *why);
  * may be NULL. */
 struct path member_dir_find_data(const char *path, struct why *warning);
 /* Returns the path of the marker, which must not disappear while a member serves `datadir`. Returns
- * "" if the data has no ID, and so needs no marker. */
+ * "" if deleting `member` would not reset the member. */
 struct path member_dir_required_marker(const char *top, const char *datadir);
 /* Describes the data that was set aside, for the operator. The text is empty if there is none. */
 struct why member_dir_describe_old(const char *top);

@@ -182,15 +182,16 @@ int takeover_draft_empty(const struct options *o, struct why *why)
 
 struct takeover_checksum takeover_draft_checksum(const struct etcd_dir *etcd)
 {
-    struct takeover_checksum line;
+    struct takeover_checksum lines;
 
-    snprintf(line.text, sizeof line.text, "%016" PRIx64 "\n", etcd->checksum);
-    return line;
+    snprintf(lines.text, sizeof lines.text, "%016" PRIx64 "\n%016" PRIx64 "\n", etcd->checksum,
+             etcd_dir_data_checksum(etcd));
+    return lines;
 }
 
 int takeover_draft_publish(const struct options *o, const struct etcd_dir *etcd, struct why *why)
 {
-    const struct takeover_checksum line = takeover_draft_checksum(etcd);
+    const struct takeover_checksum lines = takeover_draft_checksum(etcd);
     const struct path draft = draft_path(o);
     int err = etcd_dir_sync(etcd, why);
 
@@ -198,7 +199,7 @@ int takeover_draft_publish(const struct options *o, const struct etcd_dir *etcd,
         err = peer_file_save(draft.text, o, o->peer, why);
     if (err != 0)
         return err;
-    err = file_save(path_add(draft.text, ETCD_TAKEOVER_FILE).text, line.text, strlen(line.text));
+    err = file_save(path_add(draft.text, ETCD_TAKEOVER_FILE).text, lines.text, strlen(lines.text));
     if (err == 0)
         err = dir_sync(draft.text);
     if (err == 0)

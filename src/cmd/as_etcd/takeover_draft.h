@@ -24,9 +24,11 @@ int takeover_draft_empty(const struct options *o, struct why *why);
 int takeover_draft_publish(const struct options *o, const struct etcd_dir *etcd, struct why *why);
 void takeover_draft_remove(const struct options *o); /* harmless if there is no draft */
 
-/* The content of ETCD_TAKEOVER_FILE. */
+/* The content of ETCD_TAKEOVER_FILE: a line with the checksum of etcd's files, and one with that of
+ * their data. Releases before 0.7.0 read and write only the first. */
+#define TAKEOVER_CHECKSUM_LINE (sizeof "0123456789abcdef")
 struct takeover_checksum {
-    char text[sizeof "0123456789abcdef\n"];
+    char text[2 * TAKEOVER_CHECKSUM_LINE + 1];
 };
 struct takeover_checksum takeover_draft_checksum(const struct etcd_dir *etcd);
 

@@ -8,7 +8,6 @@
 #include "cmd/as_etcd/member_dir.h"
 #include "store/disk/file.h"
 
-#define VOTE_FILE MEMBER_DIR_GUARD "/vote"
 #define VOTE_SIZE 128
 
 static void format(const struct takeover_fence *f, char text[VOTE_SIZE])
@@ -31,7 +30,7 @@ static bool parse(const char *text, struct takeover_fence *f)
 
 int takeover_fence_load(const char *top, struct takeover_fence *out, struct why *why)
 {
-    const struct path path = path_add(top, VOTE_FILE);
+    const struct path path = path_add(top, MEMBER_DIR_VOTE);
     struct takeover_fence fence = {.checksum = 0};
     char text[VOTE_SIZE] = "";
     const int size = file_load(path.text, text, sizeof text - 1);
@@ -46,7 +45,7 @@ int takeover_fence_load(const char *top, struct takeover_fence *out, struct why 
 
 int takeover_fence_save(const char *top, const struct takeover_fence *fence, struct why *why)
 {
-    const struct path path = path_add(top, VOTE_FILE);
+    const struct path path = path_add(top, MEMBER_DIR_VOTE);
     char text[VOTE_SIZE];
     const int err = member_dir_guard(top, why);
 

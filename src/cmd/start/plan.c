@@ -80,9 +80,9 @@ struct start_plan start_plan_for(const struct start_disk *d, struct start_reques
     const bool ignores_force = d->standing == STANDING_BLANK || d->was_forced || p.brings_back || d->is_restored_alone;
 
     /* A copy of `member` alone must not turn into an empty cluster without authentication. */
-    if (!start_has_data(d) && d->marker != MARKER_NONE)
+    if (!start_has_data(d) && d->marker == MARKER_PRESENT)
         return (struct start_plan){.action = p.sets_aside ? START_REFUSE_FOREIGN_MARKER : START_REFUSE_MISSING_DATA};
-    if (!start_has_data(d) && d->etcd == ETCD_EMPTY)
+    if (!start_has_data(d) && d->marker == MARKER_NONE && d->etcd == ETCD_EMPTY)
         return (struct start_plan){.action = START_REFUSE_EMPTY_MEMBER};
     p.forces = r.has_force_flag && !ignores_force;
     p.action = action_for(p.forces ? STANDING_MEMBER : d->standing, d, r);

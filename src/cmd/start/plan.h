@@ -3,11 +3,13 @@
  * Steps 1 and 2 apply only to a start as etcd. In step 3, the first matching action applies.
  *
  *  1. Choose the data by the marker, a file with an ID in etcd's directory `member`
- *     (cmd/as_etcd/member_dir.h). Data with a marker's ID is stale if that marker is gone or has
- *     changed, and is then set aside. Data without an ID, as from release 0.5.0 or raftd restore,
- *     is never stale. Unless there is current data, data that was set aside is brought back when
- *     its marker is back. If that leaves no data, a marker or an empty `member` refuses the start
- *     before anything is moved.
+ *     (cmd/as_etcd/member_dir.h). Data is stale, and is set aside, if its marker was deleted or
+ *     replaced. A missing `member` does not count as that if the data was copied or moved since its
+ *     last start, or if `member` had the files of a single etcd, unless the member was removed.
+ *     Data without an ID, as from release 0.5.0 or raftd restore, is never stale. Unless there is
+ *     current data, data that was set aside is brought back when its marker is back. If that leaves
+ *     no data, a marker or an empty `member` refuses the start before anything is moved, except
+ *     for a marker that was left behind: it has stayed in place while raftd-data was moved away.
  *  2. --force-new-cluster makes the chosen data the only member of a new cluster, even if it is
  *     fenced, removed or an old copy. The flag is ignored if the data is blank, was last started
  *     with the flag, has been set aside since its last start, or is restored and still alone.
@@ -27,7 +29,7 @@
 struct start_disk {
     /* raftd's files in --data-dir. DATA_BEGUN has an identity file, but no ID, log or store. */
     enum start_data { DATA_NONE, DATA_BEGUN, DATA_CURRENT, DATA_STALE } data;
-    enum start_marker { MARKER_NONE, MARKER_PRESENT, MARKER_OF_DATA_SET_ASIDE } marker;
+    enum start_marker { MARKER_NONE, MARKER_PRESENT, MARKER_LEFT_BEHIND, MARKER_OF_DATA_SET_ASIDE } marker;
     /* The directory `member`. It counts as missing if it has raftd's guard but no database. */
     enum start_etcd { ETCD_MISSING, ETCD_EMPTY, ETCD_DATABASE } etcd;
     /* The remaining fields describe the data that step 1 chooses. */
@@ -49,7 +51,7 @@ struct start_request {
 
 enum start_action {
     /* Step 1 has found no data. */
-    START_REFUSE_MISSING_DATA,   /* a marker alone, even beside etcd's database */
+    START_REFUSE_MISSING_DATA,   /* MARKER_PRESENT alone, even beside etcd's database */
     START_REFUSE_FOREIGN_MARKER, /* a marker beside stale data */
     START_REFUSE_EMPTY_MEMBER,   /* ETCD_EMPTY, which may be a volume that is not mounted */
     /* The data is not blank. */

@@ -52,12 +52,34 @@ etcd_refuses "it with a separate WAL" --wal-dir=wal
 check "verify accepts --data-dir" has_one_key m1
 matches "and so does recover" 'store +1 key' "$("$raftd" recover m1)"
 equals "raftd-data itself causes no warning" "" "$("$raftd" verify m1/raftd-data 2>&1 >/dev/null)"
-cp -a m1 deleted && rm -r deleted/member
+cp -a m1 deleted && rm deleted/$marker
 cp -a m1 cold
 
-mv m1/raftd-data away
-refuses "a marker without its data" 'data in raftd-data is missing'
-mv away m1/raftd-data
+# ---- one directory without the other ----
+
+rm -r m1/* && cp -a cold/member m1
+refuses "a copy of member alone" 'data in raftd-data is missing'
+rm -r m1/* && cp -a cold/raftd-data m1
+serve
+equals "a copy of raftd-data alone is served" first "$(value_at 1 a)"
+stop 1
+mv m1 old-disk && mkdir m1 && mv old-disk/raftd-data m1
+serve
+equals "raftd-data is served after a move to another --data-dir" first "$(value_at 1 a)"
+stop 1
+etcd_refuses "that directory"
+mv m1/raftd-data away && mkdir m1/raftd-data
+refuses "an unmounted raftd-data" 'data in raftd-data is missing'
+rmdir m1/raftd-data
+serve
+equals "moving raftd-data away resets the member" "" "$(value_at 1 a)"
+stop 1
+rm -r m1/raftd-data && mv away m1/raftd-data
+check "etcdctl defragments a directory without a database" etcdctl defrag --data-dir m1
+serve
+equals "the data is served when it is back, beside the empty database" first "$(value_at 1 a)"
+stop 1
+check "that database exists" rm m1/member/snap/db
 mv m1/member first-member && mkdir m1/member
 refuses "an empty mount point" "contains no etcd database.*intact data in m1/raftd-data, copy .* to m1/$marker"
 mkdir m1/member/snap && echo 0123456789abcdef >m1/$marker
@@ -108,7 +130,7 @@ check "which keeps the data" has_one_key m1/raftd-data.old-*
 
 # A copy from before a reset is put back, and is reset again.
 resets_twice() { # TEMPLATE
-    rm -rf m1 && cp -a "$1" m1 && rm -r m1/member && prepare 1 &&
+    rm -rf m1 && cp -a "$1" m1 && prepare 1 && rm -r m1/member && prepare 1 &&
         rm -r m1/member m1/raftd-data && cp -a "$1/." m1 && prepare 1 && [ "$(old_count)" = 1 ] &&
         rm -r m1/member && prepare 1 && [ "$(old_count)" = 2 ] &&
         for old in m1/raftd-data.old-*; do has_one_key "$old" || return 1; done
@@ -127,15 +149,24 @@ serve
 equals "raftd takes over" etcd "$(value_at 1 a)"
 at 1 put a raftd >/dev/null
 stop 1
+check "etcdctl defragments the imported database" etcdctl defrag --data-dir m1
 rmdir m1/$guard
 serve
 equals "a copy without dot files keeps raftd's data" raftd "$(value_at 1 a)"
 stop 1
 etcd_refuses "a directory that raftd took over"
-mv m1/raftd-data away
-refuses "a takeover that has lost its data" "delete m1/$marker to import"
-mv away m1/raftd-data
 cp -a m1 taken
+serve
+rm -r m1/member
+pause 1.5 # a member that is reset stops in this time
+equals "a single member keeps running when etcd's directory is deleted" raftd "$(value_at 1 a)"
+stop 1
+serve
+equals "it also keeps its keys at the next start" raftd "$(value_at 1 a)"
+stop 1
+rm -r m1/* && cp -a taken/member m1
+refuses "a copy of a takeover without its data" "delete m1/$marker to import"
+cp -a taken/raftd-data m1
 
 rmdir m1/$guard
 real_etcd 1
@@ -177,7 +208,7 @@ cp -a m1 flat-cold
 mv m1/member flat-member
 matches "verify warns of its lost marker" 'member was deleted or replaced' "$("$raftd" verify m1 2>&1)"
 echo notes >m1/notes
-cp -a m1 flat
+cp -a m1 flat && mkdir -p flat/$guard # a copy without member would be served
 serve
 equals "it is reset in the same way" "" "$(value_at 1 a)"
 matches "only raftd's files are moved" '^member notes raftd-data raftd-data.old-[0-9a-f]+$' "$(cd m1 && echo *)"
@@ -191,8 +222,11 @@ is_reset() { is_marked && [ "$(old_count)" = 1 ] && has_one_key m1/raftd-data.ol
 is_empty() { is_reset && [ ! -e m1/raftd-data/kv ] && [ ! -e m1/kv ]; }
 is_imported() { is_reset && has_one_key m1/raftd-data; }
 is_undone() { rm -rf m1/member && cp -r flat-member m1/member && prepare 1 && has_one_key m1; }
+is_kept() { is_marked && [ "$(old_count)" = 0 ] && has_one_key m1/raftd-data; }
 
-mkdir empty
+mkdir empty copied
+cp -a cold/raftd-data copied
+check "the start of a copy survives faults" survives_faults copied is_kept
 check "the first start survives faults" survives_faults empty is_marked
 check "so does a reset" survives_faults deleted is_empty
 check "a reset of a restored directory" survives_faults flat is_empty

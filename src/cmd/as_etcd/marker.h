@@ -1,0 +1,32 @@
+/* marker.h -- reads and writes the file that ties etcd's directory `member` to raftd's data. Each of
+ * the two has a copy (member_dir.h).
+ *
+ * A directory whose counterpart was deleted has the same files as one that was copied without it.
+ * The first is a reset, and the second must not be. The marker therefore records the "site" of each
+ * directory: a checksum of its inode and that of --data-dir, which a copy or a move changes. */
+#ifndef CMD_AS_ETCD_MARKER_H
+#define CMD_AS_ETCD_MARKER_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "base/err.h"
+
+#define MARKER_MANUAL "see raftd-etcd(7), The member directory"
+
+struct marker {
+    uint64_t id; /* random; 0 if there is no file */
+    /* The sites at the last start. Each is 0 if the loss of the other directory is no reset, or if
+     * release 0.6.0 wrote the file. */
+    uint64_t data_site, member_site;
+};
+
+/* Leaves *out unchanged if the file is missing. An unreadable file is an error. */
+int marker_load(const char *path, struct marker *out, struct why *why);
+/* Replaces the file atomically and durably, unless it has this content. */
+int marker_save(const char *path, struct marker marker, struct why *why);
+/* Returns the site of `directory` in the --data-dir `top`, or 0 if either is missing. */
+uint64_t marker_site(const char *top, const char *directory);
+bool marker_is_at(uint64_t site, const char *top, const char *directory);
+
+#endif
