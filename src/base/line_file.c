@@ -88,11 +88,17 @@ static off_t find_last_line(int fd, off_t end)
 static bool is_own_line(const struct line_file *f, off_t offset)
 {
     char start[BLOCK_BYTES];
+    ssize_t size = 0;
 
     if (f->line_start == NULL)
         return false;
-    const ssize_t size = pread(f->fd, start, MIN(strlen(f->line_start), sizeof start), offset);
-    return size > 0 && (start[0] == '\0' || start[0] == ' ' || memcmp(start, f->line_start, (size_t)size) == 0);
+    while ((size = pread(f->fd, start, sizeof start - 1, offset)) > 0) {
+        start[size] = '\0';
+        if (start[0] != ' ')
+            return start[0] == '\0' || memcmp(start, f->line_start, MIN(strlen(f->line_start), (size_t)size)) == 0;
+        offset += (off_t)strspn(start, " ");
+    }
+    return size == 0;
 }
 
 /* With O_APPEND, pwrite would append. An append-only file does not allow clearing that flag. */

@@ -53,6 +53,13 @@ check "it has erased the partial line" is_json log/audit
 check "without truncating the file" grep -q '^ \{14\}{"time"' log/audit
 matches "the crash shows as a start without a stop" 'put:b start (put:b )?put:c$' "$(events log/audit)"
 equals "a repeated line is identical" 1 "$(grep '"key":"b"' log/audit | sort -u | wc -l)"
+stop 1
+printf '  not by raftd' >log/shared
+serve log/shared
+eventually "a shared file gets a line" 10 grep -q '{"time"' log/shared
+check "another program's indented partial line is kept" grep -qx '  not by raftd' log/shared
+stop 1
+serve log/audit
 
 # ---- rotation ----
 
