@@ -17,6 +17,7 @@
 #include "base/clock.h"
 #include "base/logger.h"
 #include "base/text.h"
+#include "cmd/offline/recover.h"
 #include "etcd_files/etcd_dir.h"
 #include "store/datadir.h"
 #include "store/limits.h"
@@ -62,11 +63,15 @@ static bool has_files(const char *directory)
     return dir_contains(directory, "/raftd") || dir_contains(directory, "/kv") || dir_contains(directory, ID_FILE);
 }
 
-static bool is_removed(const char *datadir)
+/* Since the sites were recorded, the member may have been removed, or others may have joined it. */
+static bool others_have_data(const struct member_dir *m)
 {
+    const bool was_single = m->data.data_site == 0 && m->data.member_site != 0;
     struct datadir *d = NULL;
-    const bool found = datadir_open_read_only(datadir, &d, NULL) == 0 && datadir_identity(d)->removed;
 
+    if (datadir_open_read_only(m->current.text, &d, NULL) != 0)
+        return false;
+    const bool found = datadir_identity(d)->removed || (was_single && recover_count_members(d).current > 1);
     datadir_close(d);
     return found;
 }
@@ -79,7 +84,7 @@ static bool was_reset(const struct member_dir *m)
         return false;
     if (m->marker.id != 0 || m->disk.etcd == ETCD_DATABASE || dir_contains(m->top.text, MEMBER_DIR_GUARD))
         return true;
-    return marker_is_at(m->data.data_site, m->top.text, m->current.text) || is_removed(m->current.text);
+    return marker_is_at(m->data.data_site, m->top.text, m->current.text) || others_have_data(m);
 }
 
 static enum start_data classify_data(const struct member_dir *m)
@@ -359,20 +364,20 @@ bool member_dir_predates_marker(const struct member_dir *m, const struct datadir
 
 /* Release 0.5.0 took over only single members, and its procedure ended with deleting `member`.
  * After the takeover of a larger cluster, one member must not import etcd's files again. */
-static struct marker describe_sites(const struct member_dir *m, const struct identity *identity)
+static struct marker describe_sites(const struct member_dir *m, struct datadir *d)
 {
     const char *top = m->top.text;
     const bool has_db = m->disk.etcd == ETCD_DATABASE;
-    const bool is_single = identity->is_restored && !dir_contains(top, MEMBER_DIR_VOTE);
+    const bool is_single = has_db && datadir_identity(d)->is_restored && recover_count_members(d).current <= 1;
 
-    return (struct marker){.data_site = has_db && is_single ? 0 : marker_site(top, m->datadir.text),
+    return (struct marker){.data_site = is_single ? 0 : marker_site(top, m->datadir.text),
                            .member_site = has_db && !is_single ? 0 : marker_site(top, path_add(top, SNAP).text)};
 }
 
-static int write_markers(const struct member_dir *m, const struct datadir *d, uint64_t id, struct why *why)
+static int write_markers(const struct member_dir *m, struct datadir *d, uint64_t id, struct why *why)
 {
     int err = dir_make_with_parents(path_add(m->top.text, SNAP).text, why);
-    struct marker marker = describe_sites(m, datadir_identity(d));
+    struct marker marker = describe_sites(m, d);
 
     marker.id = id;
     if (err == 0)

@@ -575,18 +575,19 @@ static int read_without_changes(struct recovery *r, struct why *why)
     return err != 0 ? err : read_members(r, why);
 }
 
-bool recover_is_alone(struct datadir *d)
+struct member_counts recover_count_members(struct datadir *d)
 {
     struct recovery *r = xcalloc(1, sizeof *r);
+    struct member_counts counts = {0, 0};
     struct why ignored;
 
     r->datadir = d;
-    const bool is_alone =
-        read_without_changes(r, &ignored) == 0 && r->members.count == 1 && r->members.removed_count == 0;
+    if (read_without_changes(r, &ignored) == 0)
+        counts = (struct member_counts){r->members.count, r->members.removed_count};
     kv_salvage_close(r->corrupt);
     log_store_close(r->log);
     free(r);
-    return is_alone;
+    return counts;
 }
 
 /* ---- the command ---- */

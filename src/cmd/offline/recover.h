@@ -9,7 +9,12 @@
 /* Makes a stopped member the only member of a new cluster, like "raftd recover -force-new-cluster
  * DATADIR", but logs the result instead of printing it. The call can be repeated after a crash. */
 int recover_force_new_cluster(const char *datadir, struct why *why);
-/* Returns whether the files show that no other member has ever been added. Changes nothing. */
-bool recover_is_alone(struct datadir *d);
+
+struct member_counts {
+    unsigned current, removed;
+};
+/* Counts the members in the latest configuration of `d`, and changes no file. Both counts are 0 if
+ * it cannot be read. */
+struct member_counts recover_count_members(struct datadir *d);
 
 #endif

@@ -5,7 +5,7 @@
  *  1. Choose the data by the marker, a file with an ID in etcd's directory `member`
  *     (cmd/as_etcd/member_dir.h). Data is stale, and is set aside, if its marker was deleted or
  *     replaced. A missing `member` does not count as that if the data was copied or moved since its
- *     last start, or if `member` had the files of a single etcd, unless the member was removed.
+ *     last start and was not removed, or if `member` had etcd's database and the member is alone.
  *     Data without an ID, as from release 0.5.0 or raftd restore, is never stale. Unless there is
  *     current data, data that was set aside is brought back when its marker is back. If that leaves
  *     no data, a marker or an empty `member` refuses the start before anything is moved, except

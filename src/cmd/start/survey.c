@@ -54,7 +54,11 @@ static void read_source(struct start_survey *s, const struct options *o)
     s->identity = *datadir_identity(d);
     disk->standing = identity_standing(&s->identity);
     disk->has_no_writes = is_fenced_without_writes(d);
-    disk->is_restored_alone = o->has_force_flag && s->identity.is_restored && recover_is_alone(d);
+    if (o->has_force_flag && s->identity.is_restored) {
+        const struct member_counts members = recover_count_members(d);
+
+        disk->is_restored_alone = members.current == 1 && members.removed == 0;
+    }
     s->predates_marker = o->etcd_dir != NULL && member_dir_predates_marker(&s->dir, d);
     datadir_close(d);
 }
