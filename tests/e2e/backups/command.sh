@@ -16,6 +16,7 @@ hang) sleep 100000 & echo $! >child; wait ;;
 gzip) gzip "$1"; exit 4 ;;
 -n*) [[ $1 != *$(<mode)* ]] || exit 5 ;;
 esac
+echo "${RES_OPTIONS-none}" >resolver
 ls /proc/self/fd >descriptors
 grep -E '^Sig(Blk|Ign)' /proc/self/status >signals
 echo "$#:${1%%/raftd-2*}" >arguments
@@ -37,10 +38,12 @@ has_taken() { # SERIAL...
 }
 
 echo work >mode
+unset RES_OPTIONS
 start_sending 7</dev/null
 eventually "a new cluster has a backup" 10 has 1:0
 put 1 first
 eventually "the command gets only the first with data, which is whole" 10 has_taken 2
+equals "without raftd's RES_OPTIONS" none "$(<resolver)"
 equals "as its only argument, with an absolute path" "1:$dir/$directory" "$(<arguments)"
 check "no shell has read that" [ ! -e shell ]
 equals "it has no descriptor of the member; 3 is the list's" "0 1 2 3" "$(xargs <descriptors)"
@@ -55,10 +58,11 @@ put 1 b
 eventually "backups go on" 10 has "1:0 2:1 3:2 4:3"
 kill9 1
 echo work >mode
-start_sending
+RES_OPTIONS=ndots:2 start_sending
 eventually "after a restart it gets those that it has missed, and no other" 10 has_taken 2 3 4
 eventually "which is noted" 10 grep -qx 4 "./$directory"/.*.sent
 check "and all is well" status_has 1 '"conditions":\[\]'
+equals "the operator's RES_OPTIONS is passed on" ndots:2 "$(<resolver)"
 
 # ---- one file that fails ----
 

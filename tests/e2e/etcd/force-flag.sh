@@ -42,6 +42,7 @@ add 1 3
 eventually "the cluster has three voters" 20 has_voters "$(port 1)" 3
 for n in 1 2; do
     kill9 $n
+    matches "the check expects no new cluster" 'goes on as member' "$(dry_run $n $force)"
     as_etcd $n "$(listing_of 1 2 3)" $force
     await $n
     equals "member $n stays in its cluster" "3 0" "$(member_count $n) $(copies $n)"

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # A random member is wiped, restored from an old backup or removed, and restarted with its original
-# flags. No second cluster may acknowledge a write. SEED and ROUNDS select the cases.
+# flags. No second cluster may acknowledge a write. Conversely, no other cluster on the same
+# addresses may stop a healthy member. SEED and ROUNDS select the cases.
 . "$(dirname "$0")/servers.sh"
 need_programs etcdctl
 begin 19
@@ -100,6 +101,74 @@ for layout in join list etcd_join etcd_list; do
         [[ $layout != *join || $n != 1 || $data = kept ]] || membership=kept
         play $n "$data" "$membership"
     done
+    wipe 1 2 3
+done
+
+# ---- server 1 is a healthy cluster of one ----
+
+start_healthy() { as_etcd 1 --initial-cluster-token=healthy && await 1; }
+
+# Servers 1 to 3 form a cluster, which then loses server 1.
+start_neighbour() { # PEER-HOST FLAG...
+    local n list=
+    for n in 1 2 3; do list+=,m$n=http://$1:$(peer_port $n); done
+    for n in 1 2 3; do
+        as_etcd $n --initial-cluster="${list#,}" --initial-advertise-peer-urls="http://$1:$(peer_port $n)" "${@:2}"
+    done
+    await 1 2 3
+    wipe 1
+}
+
+# Its calls begin while the healthy member listens, or once that has data.
+beside_running() {
+    start_neighbour "$@"
+    ((RANDOM % 2)) || kill -STOP "${pids[2]}" "${pids[3]}"
+    start_healthy
+    check "the healthy member accepts a write" write_until mine 1 1
+    kill -CONT "${pids[2]}" "${pids[3]}"
+    check "the neighbour has a leader" write_until theirs 1 2 3
+    eventually "the healthy member reports its calls" 20 reports_condition 1 other_cluster
+}
+
+beside_unrelated() { beside_running 127.0.0.1 --initial-cluster-token=other; }
+# raftd takes this spelling of 127.0.0.1 for another machine.
+beside_namesake() { beside_running 0x7f.0.0.1 --advertise-client-urls="$(url 9)"; }
+
+beside_dying() {
+    start_neighbour 127.0.0.1 --initial-cluster-token=other
+    kill -TERM "${pids[2]}" "${pids[3]}"
+    start_healthy
+    check "the healthy member accepts a write" write_until mine 1 1
+}
+
+# A server joins a copy at another address, and is killed while it replays the copy's log.
+beside_copied() {
+    start_healthy
+    check "the healthy member accepts a write" write_until mine 1 1
+    head -c 900000 /dev/zero >large
+    for n in {1..12}; do http PUT 1 /db/large --data-binary @large; done
+    stop 1
+    cp -a m1 m2
+    start_healthy
+    as_etcd 2 --name=m1
+    await 2
+    eventually "the copy adds a member" 20 is_added 2 3
+    as_etcd 3 "$(listing_of 2 3)" --initial-cluster-state=existing
+    eventually "that member joins" 20 logs 3 joined:
+    pause "0.0$((RANDOM % 10))"
+    kill9 3
+    as_etcd 3
+    await 3
+}
+
+neighbours=(unrelated namesake dying copied)
+for ((round = 0; round <= rounds; round++)); do
+    neighbour=${neighbours[round % 4]}
+    "beside_$neighbour"
+    ((RANDOM % 2)) || { kill9 1 && start_healthy; }
+    check "beside the $neighbour cluster, the member serves its keys" test_value 1 mine 1
+    answers PUT 1 /db/more 201 -d 1
+    [ $not_oks = 0 ] || abort "seed $SEED passes"
     wipe 1 2 3
 done
 finish
