@@ -1,6 +1,7 @@
 #include "etcd_files/wal.h"
 
 #include <inttypes.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -30,20 +31,40 @@ struct wal_record {
 static const struct pb_field record_fields[] = {
     {.number = 1, .type = PB_INT}, {.number = 2, .type = PB_INT}, {.number = 3, .type = PB_BYTES}, {.number = 0}};
 
-uint32_t wal_crc(uint32_t previous, struct view data)
-{
-    static _Thread_local uint32_t table[256];
-    uint32_t crc = ~previous;
+#define CRC_STEP 8 /* bytes */
 
-    if (table[1] == 0) {
-        for (uint32_t i = 0; i < 256; i++) {
-            table[i] = i;
-            for (unsigned bit = 0; bit < 8; bit++)
-                table[i] = (table[i] >> 1) ^ ((table[i] & 1) * CRC_POLYNOMIAL);
+/* tables[k][b] is the CRC of the byte b followed by k zero bytes. */
+static uint32_t tables[CRC_STEP][256];
+
+static void fill_crc_tables(void)
+{
+    for (uint32_t b = 0; b < 256; b++) {
+        uint32_t crc = b;
+
+        for (unsigned bit = 0; bit < 8 * CRC_STEP; bit++) {
+            crc = (crc >> 1) ^ ((crc & 1) * CRC_POLYNOMIAL);
+            tables[bit / 8][b] = crc;
         }
     }
-    for (size_t i = 0; i < data.size; i++)
-        crc = table[(crc ^ data.data[i]) & 0xff] ^ (crc >> 8);
+}
+
+/* Clients wait while a takeover reads the WAL, so the CRC advances by CRC_STEP bytes at a time. */
+uint32_t wal_crc(uint32_t previous, struct view data)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    uint32_t crc = ~previous;
+    size_t i = 0;
+
+    pthread_once(&once, fill_crc_tables);
+    for (; i + CRC_STEP <= data.size; i += CRC_STEP) {
+        const uint8_t *b = data.data + i;
+
+        crc = tables[7][b[0] ^ (crc & 0xff)] ^ tables[6][b[1] ^ (crc >> 8 & 0xff)] ^
+              tables[5][b[2] ^ (crc >> 16 & 0xff)] ^ tables[4][b[3] ^ (crc >> 24)] ^ tables[3][b[4]] ^ tables[2][b[5]] ^
+              tables[1][b[6]] ^ tables[0][b[7]];
+    }
+    for (; i < data.size; i++)
+        crc = tables[0][(crc ^ data.data[i]) & 0xff] ^ (crc >> 8);
     return ~crc;
 }
 
