@@ -2,7 +2,11 @@
  * reported in the member's words, which nothing here looks at. */
 #include "ctl/client/advice.h"
 
+#include <err.h>
+#include <stdlib.h>
 #include <string.h>
+
+#include "ctl/io/shell.h"
 
 #define NO_LEADER "no leader is known"
 
@@ -100,4 +104,49 @@ struct why advice_for(const struct http_response *response, struct advice_contex
     if (response->reason.text[0] != '\0')
         append(&why, "; ", response->reason.text);
     return why;
+}
+
+/* Appends the assignment that gives the variable `own` the value of `theirs`, if it lacks that. */
+static void append_assignment(struct bytes *out, const char *own, const char *theirs)
+{
+    const char *wanted = getenv(theirs), *present = getenv(own);
+
+    if (wanted == NULL || wanted[0] == '\0' || (present != NULL && strcmp(present, wanted) == 0))
+        return;
+    bytes_printf(out, " %s=", own);
+    shell_quote(out, wanted);
+}
+
+/* ETCDCTL_USER may be NAME:PASSWORD, so the shell expands the credentials. */
+static void append_login(struct bytes *out)
+{
+    const char *user = getenv("ETCDCTL_USER");
+
+    if (user == NULL || user[0] == '\0')
+        return;
+    if (getenv("ETCDCTL_PASSWORD") != NULL)
+        bytes_append_text(out, " RAFTCTL_USER=\"$ETCDCTL_USER\" RAFTCTL_PASSWORD=\"$ETCDCTL_PASSWORD\"");
+    else if (strchr(user, ':') != NULL)
+        bytes_append_text(out, " RAFTCTL_USER=\"${ETCDCTL_USER%%:*}\" RAFTCTL_PASSWORD=\"${ETCDCTL_USER#*:}\"");
+    else
+        append_assignment(out, "RAFTCTL_USER", "ETCDCTL_USER");
+}
+
+void advice_suggest_variables(const struct http_response *response)
+{
+    struct bytes line = {.limit = BYTES_NO_LIMIT};
+
+    if (response->contact != CONTACT_NOT_SENT && response->contact != CONTACT_UNUSABLE)
+        return;
+    if (getenv("ETCDCTL_ENDPOINTS") == NULL)
+        return;
+    append_assignment(&line, "RAFTCTL_SERVERS", "ETCDCTL_ENDPOINTS");
+    append_assignment(&line, "RAFTCTL_CA", "ETCDCTL_CACERT");
+    append_assignment(&line, "RAFTCTL_CERT", "ETCDCTL_CERT");
+    if (line.size == 0)
+        return;
+    append_assignment(&line, "RAFTCTL_KEY", "ETCDCTL_KEY");
+    append_login(&line);
+    warnx("to use etcdctl's settings, run: export%.*s", (int)line.size, (const char *)line.data);
+    bytes_clear(&line);
 }

@@ -18,5 +18,8 @@ struct advice_context {
 /* Returns the complete message for a member's error response, including the explanation in its
  * Raftd-Reason header. */
 struct why advice_for(const struct http_response *response, struct advice_context context);
+/* If no server has responded and etcdctl is configured, prints raftctl's matching variables on
+ * stderr, unless they are set. */
+void advice_suggest_variables(const struct http_response *response);
 
 #endif

@@ -303,6 +303,7 @@ void client_exit(const struct client *c, enum outcome outcome)
     CHECK(outcome != OUTCOME_DONE);
     warnx("%s%s", outcome == OUTCOME_UNKNOWN ? "the outcome is unknown: " : "", why);
     free(why);
+    advice_suggest_variables(&c->response);
     switch (outcome) {
     case OUTCOME_DONE:
         break;

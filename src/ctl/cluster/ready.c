@@ -1,9 +1,11 @@
 /* The subcommand ready: it waits until each of the servers may be used by clients. */
 #include <err.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "ctl/client/advice.h"
 #include "ctl/client/fields.h"
 #include "ctl/cluster/status_advice.h"
 #include "ctl/ctl.h"
@@ -16,7 +18,9 @@ static _Noreturn void give_up(enum exit_status status, const char *server, const
     output_flush();
     if (response->contact == CONTACT_RESPONDED)
         errx((int)status, "%s: %s", server, response->why.text);
-    errx((int)status, "%s", response->why.text); /* it names the server */
+    warnx("%s", response->why.text); /* it names the server */
+    advice_suggest_variables(response);
+    exit((int)status);
 }
 
 /* The server is asked at least once, however long the others have taken. */
