@@ -1,18 +1,18 @@
 # Prometheus alerts: list this file in rule_files, and scrape the members as the job "raftd", or
-# as "raftd-etcd", which etcd's alerts also match.
+# as "raftd-etcd", "etcd" or "kube-etcd", which etcd's alerts also match.
 groups:
   - name: raftd
     rules:
       - alert: RaftdDown
-        expr: up{job=~"raftd(-etcd)?"} == 0
+        expr: up{job=~"raftd|(raftd-|kube-)?etcd"} == 0
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} is not responding"}
       # Every target of the job counts as a voter: give learners a job of their own.
       - alert: RaftdMajorityAtRisk
-        expr: count by (job) (up{job=~"raftd(-etcd)?"}) - count by (job) (up{job=~"raftd(-etcd)?"} == 0 or on (instance)
-          max by (job, instance) (raftd_condition{job=~"raftd(-etcd)?",code=~"no_space|little_space"}) == 1)
-          <= floor(count by (job) (up{job=~"raftd(-etcd)?"}) / 2) + 1
+        expr: count by (job) (up{job=~"raftd|(raftd-|kube-)?etcd"}) - count by (job) (up{job=~"raftd|(raftd-|kube-)?etcd"} == 0 or on (instance)
+          max by (job, instance) (raftd_condition{job=~"raftd|(raftd-|kube-)?etcd",code=~"no_space|little_space"}) == 1)
+          <= floor(count by (job) (up{job=~"raftd|(raftd-|kube-)?etcd"}) / 2) + 1
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "members are down or out of space, and the cluster cannot tolerate another failure"}

@@ -5,6 +5,7 @@ tests:
   - interval: 1m
     input_series:
       - {series: 'up{job="raftd-etcd",instance="a"}', values: 1x20 0x20}
+      - {series: 'up{job="etcd",instance="b"}', values: 1x20 0x20}
     alert_rule_test:
       - {alertname: RaftdDown, eval_time: 20m, exp_alerts: []}
       - alertname: RaftdDown
@@ -12,6 +13,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd-etcd, instance: a}
             exp_annotations: {summary: "a is not responding"}
+          - exp_labels: {severity: warning, job: etcd, instance: b}
+            exp_annotations: {summary: "b is not responding"}
   - interval: 1m
     input_series:
       - {series: 'up{job="raftd",instance="a"}', values: 1x20 0x20}

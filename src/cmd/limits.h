@@ -212,6 +212,10 @@ _Static_assert(OPTIONS_VALUE_SIZE_DEFAULT < MMAP_OPEN_BYTES, "usual values come 
 /* Bytes that a member needs beside its store in order to accept writes: the ballast, the reserve,
  * and a short log. */
 #define PREFLIGHT_WORKING_BYTES (32u << 20)
+/* The pause of a takeover is estimated as a fixed time, and a second for each so many bytes of
+ * etcd's database. raftd-migration(7) has the measurements. */
+#define PREFLIGHT_PAUSE_BASE_S    2u
+#define PREFLIGHT_PAUSE_BYTES_A_S (32u << 20)
 
 /* ---- the audit log ---- */
 

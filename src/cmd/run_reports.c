@@ -111,6 +111,19 @@ static void follow_backup_auth(struct run *r)
     warn_once(r, CONDITION_RESTORED_WITHOUT_AUTH, message);
 }
 
+/* The files are the way back until the takeover is complete. */
+static void report_etcd_files(struct run *r)
+{
+    const char *message =
+        "member/snap/db is not updated after the import, so a job that copies it or member backs up no "
+        "current data; change such jobs, and archive etcd's files; see raftd-migration(7), After the takeover";
+    const bool remain =
+        r->survey->dir.disk.etcd == ETCD_DATABASE && dir_contains(r->options->etcd_dir, "/member/snap/db");
+    const bool is_member = identity_standing(datadir_identity(r->datadir)) == STANDING_MEMBER;
+
+    warn_once(r, CONDITION_ETCD_FILES_REMAIN, remain && is_member ? message : "");
+}
+
 static void report_old_data(struct run *r)
 {
     if (r->options->etcd_dir == NULL || clock_now_ms() < r->old_data_due_ms)
@@ -118,6 +131,7 @@ static void report_old_data(struct run *r)
     r->old_data_due_ms = clock_now_ms() + ETCD_OLD_DATA_POLL_MS;
     const struct why message = member_dir_describe_old(r->options->etcd_dir);
     warn_once(r, CONDITION_DATA_SET_ASIDE, message.text);
+    report_etcd_files(r);
 }
 
 static void report_force_flag(struct run *r)

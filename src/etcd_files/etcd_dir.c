@@ -305,12 +305,17 @@ int etcd_dir_read(struct etcd_dir *d, struct why *why)
     }
     if (db.err != 0)
         return why_set(why, db.err, "cannot import %.150s: %s", d->db_path.text, db.why.text);
-    if (err == 0 && (d->applied < d->wal.snapshot.index || d->applied > wal_last_index(&d->wal)))
-        return why_set(why, ERR_CORRUPT,
-                       "%.150s is at entry %" PRIu64 ", but etcd's WAL covers entries %" PRIu64 " to %" PRIu64
-                       "; " SALVAGE,
-                       d->db_path.text, d->applied, d->wal.snapshot.index, wal_last_index(&d->wal));
-    return err;
+    return err == 0 && d->applied > wal_last_index(&d->wal) ? etcd_dir_check_complete(d, why) : err;
+}
+
+int etcd_dir_check_complete(const struct etcd_dir *d, struct why *why)
+{
+    if (d->applied >= d->wal.snapshot.index && d->applied <= wal_last_index(&d->wal))
+        return 0;
+    return why_set(why, ERR_CORRUPT,
+                   "%.150s is at entry %" PRIu64 ", but etcd's WAL covers entries %" PRIu64 " to %" PRIu64 "; %s",
+                   d->db_path.text, d->applied, d->wal.snapshot.index, wal_last_index(&d->wal),
+                   d->members.count > 1 ? "take over with the other members, and " MIGRATE : SALVAGE);
 }
 
 int etcd_dir_read_running(struct etcd_dir *d, const char *path, const char *wal_path, struct bbolt *snapshot,

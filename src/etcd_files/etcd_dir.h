@@ -36,6 +36,9 @@ struct etcd_dir {
 int etcd_dir_open(struct etcd_dir *d, const char *path, const char *wal_path, struct why *why);
 /* Reads the WAL and the members. Returns ERR_REFUSED if this etcd has v2 keys. */
 int etcd_dir_read(struct etcd_dir *d, struct why *why);
+/* Fails unless the WAL continues the database, as an import requires. The database of a follower
+ * that was killed while it installed a snapshot is older. Its WAL still has its true position. */
+int etcd_dir_check_complete(const struct etcd_dir *d, struct why *why);
 /* Makes the database and the WAL durable as they were read. A killed etcd may have left writes that
  * a power failure would undo. */
 int etcd_dir_sync(const struct etcd_dir *d, struct why *why);

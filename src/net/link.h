@@ -43,6 +43,10 @@ void link_set_expectation(struct link *l, const struct expectation *e);
  * REFUSAL_SECRET. */
 int link_open(struct link *l, const struct address *to, const struct hello *hello, int timeout_ms,
               struct refusal *refusal);
+/* Tries a handshake with each key of the secret, and closes the link again. Returns 0 if the other
+ * end speaks the protocol and accepts the credentials, even if it refuses the hello. */
+int link_probe(const struct secret *secret, const struct address *to, const struct hello *hello, int timeout_ms,
+               struct refusal *refusal);
 /* Returns the welcome from the last successful link_open, or all zeros if there has been none. */
 const struct welcome *link_welcomed(const struct link *l);
 /* Returns TCP's estimate of the link's round-trip time, or 0 if it is unknown or the link is

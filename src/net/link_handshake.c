@@ -187,6 +187,22 @@ int link_open(struct link *l, const struct address *to, const struct hello *hell
     return link_close_on_error(l, err);
 }
 
+int link_probe(const struct secret *secret, const struct address *to, const struct hello *hello, int timeout_ms,
+               struct refusal *refusal)
+{
+    struct link *l = link_new();
+    unsigned tries = 0;
+    int err = 0;
+
+    link_set_secret(l, secret);
+    do {
+        refusal->reason = 0;
+        err = link_open(l, to, hello, timeout_ms, refusal);
+    } while (refusal->reason == REFUSAL_SECRET && ++tries < secret->count);
+    link_free(l);
+    return err == ERR_REFUSED && refusal->reason != REFUSAL_SECRET ? 0 : err;
+}
+
 const struct welcome *link_welcomed(const struct link *l)
 {
     return &l->welcomed;

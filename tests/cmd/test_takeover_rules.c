@@ -1,4 +1,4 @@
-/* The election in a takeover of etcd (V1 to V5 in takeover_rules.h). tests/e2e/etcd/migration.sh
+/* The election in a takeover of etcd (V1 to V6 in takeover_rules.h). tests/e2e/etcd/migration.sh
  * runs it with real servers. */
 #include <stdlib.h>
 
@@ -142,6 +142,33 @@ START_TEST(only_committed_entries_prevent_a_join)
 }
 END_TEST
 
+START_TEST(nobody_is_fenced_without_a_peer_link)
+{
+    begin(3);
+    machines[0].view.has_draft = true;
+    machines[1].view.self.lacks_link = true;
+    ck_assert_int_eq(decide_with("2").action, TAKEOVER_AWAIT_MAJORITY);
+    machines[1].view.self.vote = machines[1].view.self.log;
+    machines[1].view.self.is_supported = true;
+    ck_assert_int_eq(decide_with("2").action, TAKEOVER_AWAIT_MAJORITY);
+}
+END_TEST
+
+START_TEST(a_member_that_abstains_only_joins)
+{
+    begin(3);
+    machines[0].view.abstains = machines[0].view.has_draft = true;
+    ck_assert_int_eq(decide_with("2").action, TAKEOVER_ABSTAIN);
+    ck_assert(!takeover_rules_may_begin_again(&machines[0].view));
+    ck_assert_int_eq(decide_with("23").action, TAKEOVER_ABSTAIN);
+    ck_assert(takeover_rules_may_begin_again(&machines[0].view));
+    machines[1].view.self.vote = machines[1].view.self.log;
+    machines[1].has_founded = true;
+    ck_assert_int_eq(decide_with("23").action, TAKEOVER_JOIN);
+    ck_assert(!takeover_rules_may_begin_again(&machines[0].view));
+}
+END_TEST
+
 /* ---- whole elections ---- */
 
 static void check_founder(const struct machine *founder)
@@ -225,7 +252,8 @@ START_TEST(random_elections_have_one_founder_that_all_join)
 }
 END_TEST
 
-TEST_MAIN("takeover_rules", only_the_most_recent_log_of_a_majority_is_imported,
-          other_clusters_learners_and_repeated_reports_do_not_count, an_uncommitted_change_needs_both_majorities,
-          a_draft_alone_fences_nobody, the_vote_of_a_more_recent_log_does_not_count,
-          only_committed_entries_prevent_a_join, random_elections_have_one_founder_that_all_join)
+TEST_MAIN("takeover_rules", nobody_is_fenced_without_a_peer_link, a_member_that_abstains_only_joins,
+          only_the_most_recent_log_of_a_majority_is_imported, other_clusters_learners_and_repeated_reports_do_not_count,
+          an_uncommitted_change_needs_both_majorities, a_draft_alone_fences_nobody,
+          the_vote_of_a_more_recent_log_does_not_count, only_committed_entries_prevent_a_join,
+          random_elections_have_one_founder_that_all_join)

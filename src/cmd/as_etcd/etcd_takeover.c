@@ -12,6 +12,7 @@
 #include "cmd/as_etcd/member_dir.h"
 #include "cmd/as_etcd/takeover_draft.h"
 #include "cmd/as_etcd/takeover_election.h"
+#include "cmd/as_etcd/takeover_fence.h"
 #include "etcd_files/etcd_dir.h"
 #include "etcd_files/redo.h"
 
@@ -120,10 +121,12 @@ static int take_over(struct start_survey *s, struct options *o, struct etcd_dir 
     if (!has_db && (has_own_data || etcd->segment_count == 0))
         return 0;
     err = has_own_data ? resume(s, o, etcd, why) : create_datadir(o, etcd, why);
+    if (err == 0)
+        err = takeover_fence_mark_used(o->etcd_dir, etcd, why);
     if (err != 0)
         return err;
     log_warn("etcd's files are no longer updated: going back to etcd loses all writes since the import; when you no "
-             "longer need them, delete only the database and the WAL db=\"%s\" wal=\"%s\"",
+             "longer need them, archive only the database and the WAL db=\"%s\" wal=\"%s\"",
              etcd->db_path.text, etcd->wal_path.text);
     etcd->db_fd = -1; /* stays open, for its lock */
     return 0;

@@ -26,7 +26,6 @@
 
 #define MEMBER_DIR_DATA   "/raftd-data"
 #define MEMBER_DIR_GUARD  "/member/snap/.touch"
-#define MEMBER_DIR_VOTE   MEMBER_DIR_GUARD "/vote" /* takeover_fence.h */
 #define MEMBER_DIR_MARKER "/member/snap/raftd-marker"
 /* While this file exists in raftd's data directory, --force-new-cluster has no effect. */
 #define MEMBER_DIR_FORCED "/etcd-forced"

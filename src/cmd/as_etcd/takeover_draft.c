@@ -152,8 +152,10 @@ int takeover_draft_import(const struct options *o, const struct etcd_dir *etcd, 
 {
     struct import_info facts = {0};
     struct datadir *datadir = NULL;
-    int err = 0;
+    int err = etcd_dir_check_complete(etcd, why);
 
+    if (err != 0)
+        return err;
     log_info("importing etcd's data: db_bytes=%zu wal_entries=%" PRIu64 " torn_tail=%s", etcd->db.size,
              wal_last_index(&etcd->wal) - etcd->applied, etcd->wal.has_torn_tail ? "yes" : "no");
     err = create(o, &datadir, why);

@@ -13,11 +13,13 @@
 #include "base/sd_notify.h"
 #include "base/text.h"
 #include "base/thread.h"
+#include "cmd/as_etcd/member_dir.h"
 #include "cmd/as_etcd/peer_file.h"
 #include "cmd/as_etcd/takeover_draft.h"
 #include "cmd/as_etcd/takeover_fence.h"
 #include "cmd/as_etcd/takeover_rules.h"
 #include "cmd/limits.h"
+#include "cmd/preflight/preflight.h"
 #include "cmd/run.h"
 #include "server/node.h"
 
@@ -31,6 +33,7 @@ struct peer_list {
 struct peer_state {
     struct why description; /* for the operator */
     bool has_reported;      /* true if the peer has sent a report since this member started */
+    bool is_linked;         /* true if a peer link was opened since it last failed to report */
     raft_time poll_at;      /* the earliest time of the next poll */
 };
 
@@ -46,7 +49,10 @@ struct election {
     unsigned senders[RAFT_MEMBERS_MAX];
     enum takeover_action action; /* the latest decision */
     raft_time patient_until;
-    struct why status; /* the message that was logged last */
+    struct why status;   /* the message that was logged last */
+    struct why obstacle; /* the check that this member has failed, or "" */
+    struct why own_link; /* a remark for the status, or "" */
+    struct takeover_fence fence;
     bool is_done;
 };
 
@@ -149,7 +155,7 @@ static void describe_self(struct election *e)
         if (m->committed_role == ETCD_ROLE_VOTER)
             v->committed_voters.ids[v->committed_voters.count++] = id;
         if (id == v->self.log.member)
-            v->self.is_voter = m->role == ETCD_ROLE_VOTER;
+            v->self.is_voter = m->role == ETCD_ROLE_VOTER && etcd_dir_check_complete(etcd, NULL) == 0;
     }
     v->reports = e->reports;
 }
@@ -168,18 +174,44 @@ static const char *name_of(const struct election *e, raft_id id)
 
 static bool is_excluded_by(const struct election *e, const struct takeover_report *r)
 {
-    return r->has_cluster && !takeover_rules_is_outdated(&e->view, r);
+    return r->has_cluster && !r->lacks_link && !takeover_rules_is_outdated(&e->view, r);
 }
 
 static const char *describe_report(const struct election *e, const struct takeover_report *r)
 {
     if (r->etcd_cluster == e->view.self.etcd_cluster)
-        return "runs raftd";
+        return r->lacks_link ? "has no peer link to this member" : "runs raftd";
     if (r->etcd_cluster != 0)
         return "belongs to another etcd cluster";
+    if (r->log.member != 0)
+        return "cannot take part, as its status explains";
     if (takeover_rules_is_outdated(&e->view, r))
         return "has taken over older data, which lacks committed writes";
     return r->has_cluster ? "is in a raftd cluster" : "is waiting to join a raftd cluster";
+}
+
+/* A server that has left the election polls nobody. */
+static bool has_linked_back(const struct election *e, const struct takeover_report *r)
+{
+    for (unsigned i = 0; i < r->linked_count; i++)
+        if (r->linked[i] == e->view.self.log.member)
+            return true;
+    return !r->reports_links || r->log.member == 0;
+}
+
+static void check_link(struct election *e, struct peer_state *state, struct address to, struct takeover_report *r)
+{
+    struct takeover_report *self = &e->view.self;
+    struct why cause = {""};
+
+    state->is_linked = state->is_linked || takeover_report_try_link(e->node, to, &cause) == 0;
+    r->lacks_link = !state->is_linked || !has_linked_back(e, r);
+    if (!state->is_linked) {
+        why_set(&state->description, 0, "accepts no peer link (%s)", cause.text);
+        return;
+    }
+    self->linked[self->linked_count++] = r->log.member;
+    why_set(&state->description, 0, "%s", describe_report(e, r));
 }
 
 static void poll_peer(struct election *e, unsigned i)
@@ -193,10 +225,11 @@ static void poll_peer(struct election *e, unsigned i)
 
     if (err == 0)
         err = takeover_report_fetch(e->node, to, report, &cause);
+    state->is_linked = state->is_linked && err == 0;
     if (err == 0) {
         e->senders[e->view.report_count++] = i;
         state->has_reported = true;
-        why_set(&state->description, 0, "%s", describe_report(e, report));
+        check_link(e, state, to, report);
     } else if (err == ERR_PERMISSION) {
         why_set(&state->description, 0, "fails peer authentication (%s)", cause.text);
     } else {
@@ -206,13 +239,22 @@ static void poll_peer(struct election *e, unsigned i)
         state->poll_at = clock_now_ms() + TAKEOVER_SLOW_PAUSE_MS;
 }
 
+static bool must_abstain(const struct election *e)
+{
+    return e->fence.is_used || e->obstacle.text[0] != '\0';
+}
+
 /* Once a majority is present, a machine that is down must not delay every poll by a timeout. */
 static void poll_peers(struct election *e)
 {
     e->view.report_count = 0;
+    e->view.self.linked_count = 0;
     for (unsigned i = 0; i < e->peers.count; i++)
         if (e->action == TAKEOVER_AWAIT_MAJORITY || clock_now_ms() >= e->states[i].poll_at)
             poll_peer(e, i);
+    if (e->fence.is_used && takeover_rules_may_begin_again(&e->view))
+        e->fence.is_used = false;
+    e->view.abstains = must_abstain(e);
     e->view.self.is_supported = takeover_rules_is_supported(&e->view);
     e->view.is_impatient = clock_now_ms() >= e->patient_until;
 }
@@ -234,7 +276,14 @@ static struct why describe_wait(const struct election *e, struct takeover_decisi
             return wait;
         }
     }
-    if (d.action == TAKEOVER_AWAIT_MAJORITY)
+    if (e->fence.is_used)
+        why_set(&wait, 0,
+                "this member was reset after a takeover, so etcd's files are outdated; replace it in the raftd "
+                "cluster, or reset all members to import those files again");
+    else if (d.action == TAKEOVER_ABSTAIN)
+        why_set(&wait, 0, "this member cannot take over: %.250s; correct that and restart it; %s", e->obstacle.text,
+                fence);
+    else if (d.action == TAKEOVER_AWAIT_MAJORITY)
         why_set(&wait, 0, "waiting until %u of etcd's %u voters are ready to take over; %s", voters / 2 + 1, voters,
                 fence);
     else if (d.action == TAKEOVER_AWAIT_VOTES)
@@ -252,7 +301,8 @@ static void report_wait(struct election *e, struct takeover_decision d)
 
     for (unsigned i = 0; i < e->peers.count; i++)
         bytes_printf(&peers, "; %s %s", e->peers.addresses[i], e->states[i].description.text);
-    why_set(&status, 0, "%s%.*s; " MANUAL, describe_wait(e, d).text, (int)peers.size, (const char *)peers.data);
+    why_set(&status, 0, "%s%s%.*s; " MANUAL, describe_wait(e, d).text, e->own_link.text, (int)peers.size,
+            (const char *)peers.data);
     bytes_clear(&peers);
     if (strcmp(status.text, e->status.text) == 0)
         return;
@@ -264,11 +314,20 @@ static void report_wait(struct election *e, struct takeover_decision d)
 
 /* ---- acting ---- */
 
+static void publish(const struct election *e)
+{
+    struct takeover_report report = e->view.self;
+
+    if (e->view.abstains)
+        report.etcd_cluster = 0;
+    takeover_report_publish(e->node, &report);
+}
+
 /* is_importing stays set until the next decision, so that no other member begins in between. */
 static int import(struct election *e, struct why *why)
 {
     e->view.self.is_importing = true;
-    takeover_report_publish(e->node, &e->view.self);
+    publish(e);
     (void)node_set_condition(e->node, CONDITION_TAKEOVER_WAITING, "this member is importing etcd's data");
     e->status.text[0] = '\0';
     const int err = takeover_draft_import(e->o, e->etcd, why);
@@ -281,11 +340,11 @@ static int import(struct election *e, struct why *why)
 
 static int vote(struct election *e, struct takeover_log candidate, struct why *why)
 {
-    const struct takeover_fence fence = {.vote = candidate, .checksum = e->etcd->checksum};
     int err = etcd_dir_sync(e->etcd, why);
 
+    e->fence.vote = candidate;
     if (err == 0)
-        err = takeover_fence_save(e->o->etcd_dir, &fence, why);
+        err = takeover_fence_save(e->o->etcd_dir, &e->fence, why);
     if (err != 0)
         return err;
     if (candidate.member != e->view.self.vote.member)
@@ -323,8 +382,9 @@ static int act(struct election *e, struct takeover_decision d, struct why *why)
         return 0;
     case TAKEOVER_VOTE:
         err = vote(e, d.other, why);
-        takeover_report_publish(e->node, &e->view.self);
+        publish(e);
         return err;
+    case TAKEOVER_ABSTAIN:
     case TAKEOVER_AWAIT_MAJORITY:
     case TAKEOVER_AWAIT_BETTER:
     case TAKEOVER_AWAIT_IMPORT:
@@ -332,10 +392,24 @@ static int act(struct election *e, struct takeover_decision d, struct why *why)
     case TAKEOVER_AWAIT_VOTES:
         break;
     }
-    takeover_report_publish(e->node, &e->view.self);
+    publish(e);
     report_wait(e, d);
     nanosleep(&(struct timespec){.tv_nsec = TAKEOVER_POLL_MS * 1000000L}, NULL);
     return 0;
+}
+
+/* This finds a proxy at the first member, while etcd still has a quorum. A member need not be able
+ * to reach its own address, so the result is only reported. */
+static void check_own_link(struct election *e)
+{
+    struct takeover_report report;
+    struct why cause = {""};
+    struct address own;
+
+    if (address_parse(e->o->peer, &own) != 0 || takeover_report_fetch(e->node, own, &report, &cause) != 0)
+        return;
+    if (takeover_report_try_link(e->node, own, &cause) != 0)
+        why_set(&e->own_link, 0, "; its own address accepts no peer link (%s)", cause.text);
 }
 
 static int elect(void *election, struct node *node, struct why *why)
@@ -345,7 +419,9 @@ static int elect(void *election, struct node *node, struct why *why)
 
     e->node = node;
     e->patient_until = clock_now_ms() + TAKEOVER_PATIENCE_MS;
-    takeover_report_publish(node, &e->view.self);
+    check_own_link(e);
+    e->view.abstains = must_abstain(e);
+    publish(e);
     while (err == 0 && !e->is_done) {
         poll_peers(e);
         err = thread_stop_is_requested() ? ERR_STOPPED : act(e, takeover_rules_decide(&e->view), why);
@@ -359,8 +435,15 @@ static int recover_vote(struct election *e, struct why *why)
     struct takeover_fence fence;
     const int err = takeover_fence_load(e->o->etcd_dir, &fence, why);
 
-    if (err != 0 || fence.vote.member == 0 || fence.checksum != e->etcd->checksum)
+    e->fence = (struct takeover_fence){.checksum = e->etcd->checksum, .data_checksum = etcd_dir_data_checksum(e->etcd)};
+    if (err != 0 || fence.vote.member == 0)
         return err;
+    if (fence.data_checksum == e->fence.data_checksum)
+        e->fence.is_used = fence.is_used;
+    else if (fence.checksum == e->fence.checksum) /* release 0.6.0 does not record the use */
+        e->fence.is_used = member_dir_describe_old(e->o->etcd_dir).text[0] != '\0';
+    else
+        return 0;
     return vote(e, fence.vote, why);
 }
 
@@ -385,6 +468,7 @@ int takeover_election_run(struct options *o, const struct etcd_dir *etcd, struct
     struct election *e = xcalloc(1, sizeof *e);
     e->o = o;
     e->etcd = etcd;
+    e->action = TAKEOVER_AWAIT_MAJORITY;
     add_peers(&e->peers, o, etcd);
     if (e->peers.count == 0)
         err = why_set(why, ERR_REFUSED,
@@ -393,6 +477,10 @@ int takeover_election_run(struct options *o, const struct etcd_dir *etcd, struct
     if (err == 0) {
         describe_self(e);
         err = recover_vote(e, why);
+    }
+    if (err == 0 && e->view.self.vote.member == 0) {
+        takeover_draft_remove(o); /* its space counts as free */
+        e->obstacle = preflight_rehearse(o, etcd);
     }
     if (err == 0)
         err = run_server_without_data(e, why);

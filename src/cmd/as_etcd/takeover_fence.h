@@ -7,6 +7,7 @@
 #ifndef CMD_AS_ETCD_TAKEOVER_FENCE_H
 #define CMD_AS_ETCD_TAKEOVER_FENCE_H
 
+#include "etcd_files/etcd_dir.h"
 #include "server/join/takeover_report.h"
 
 struct takeover_fence {
@@ -14,11 +15,17 @@ struct takeover_fence {
     /* The checksum of etcd's files at the time of the vote. If an operator has replaced those
      * files, the vote belongs to an earlier takeover. */
     uint64_t checksum;
+    /* A second file has these fields, because release 0.6.0 accepts no others in the first. They are
+     * zero if it is missing. A defragmentation changes `checksum`, but not `data_checksum`. */
+    uint64_t data_checksum;
+    bool is_used;
 };
 
 /* Reads the vote, or zeroes *out if there is none. */
 int takeover_fence_load(const char *top, struct takeover_fence *out, struct why *why);
 /* Creates the guard, and replaces the vote atomically and durably. */
 int takeover_fence_save(const char *top, const struct takeover_fence *fence, struct why *why);
+/* Marks the vote as used, if there is one. */
+int takeover_fence_mark_used(const char *top, const struct etcd_dir *etcd, struct why *why);
 
 #endif

@@ -60,6 +60,11 @@ static bool could_vote_for_self(const struct takeover_view *v, const struct take
     return !is_newer(r->log.last, v->self.log.last); /* V2 */
 }
 
+static bool supports_self(const struct takeover_view *v, const struct takeover_report *r)
+{
+    return could_vote_for_self(v, r) && !r->lacks_link;
+}
+
 static bool has_voted_for_self(const struct takeover_view *v, const struct takeover_report *r)
 {
     return r->vote.member == v->self.log.member && could_vote_for_self(v, r);
@@ -85,7 +90,26 @@ static bool is_majority(const struct takeover_view *v, report_test *counts)
 
 bool takeover_rules_is_supported(const struct takeover_view *v)
 {
-    return v->self.is_voter && is_majority(v, could_vote_for_self);
+    return v->self.is_voter && is_majority(v, supports_self);
+}
+
+static bool is_without_cluster(const struct takeover_view *v, raft_id member)
+{
+    for (unsigned i = 0; i < v->report_count; i++)
+        if (v->reports[i].log.member == member)
+            return true;
+    return member == v->self.log.member;
+}
+
+bool takeover_rules_may_begin_again(const struct takeover_view *v)
+{
+    for (unsigned i = 0; i < v->report_count; i++)
+        if (v->reports[i].has_cluster)
+            return false;
+    for (unsigned i = 0; i < v->voters.count; i++)
+        if (!is_without_cluster(v, v->voters.ids[i]))
+            return false;
+    return true;
 }
 
 /* ---- deciding ---- */
@@ -112,7 +136,7 @@ static struct takeover_decision decision(enum takeover_action action, struct tak
  * this member while etcd still has a quorum. */
 static bool deserves_first_vote(const struct takeover_view *v, const struct takeover_report *r)
 {
-    return is_candidate(r) && r->is_supported && !is_newer(v->self.log.last, r->log.last);
+    return is_candidate(r) && r->is_supported && !r->lacks_link && !is_newer(v->self.log.last, r->log.last);
 }
 
 static bool is_better_candidate(const struct takeover_view *v, const struct takeover_report *r)
@@ -179,9 +203,11 @@ struct takeover_decision takeover_rules_decide(const struct takeover_view *v)
     for (unsigned i = 0; i < v->report_count; i++) {
         const struct takeover_report *r = &v->reports[i];
 
-        if (expects_self(v, r) && !takeover_rules_is_outdated(v, r))
+        if (expects_self(v, r) && !takeover_rules_is_outdated(v, r) && !r->lacks_link)
             return (struct takeover_decision){.action = TAKEOVER_JOIN, .other = r->vote, .report = i};
     }
+    if (v->abstains)
+        return decision(TAKEOVER_ABSTAIN, v->self.log);
     if (v->self.vote.member == 0)
         return decide_without_vote(v);
     return is_candidate(&v->self) ? decide_as_candidate(v) : decide_as_follower(v);

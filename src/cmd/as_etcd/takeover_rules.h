@@ -2,7 +2,8 @@
  * whose etcd log becomes raftd's data. This module does no I/O.
  *
  * Each member polls the others for their reports (server/join/takeover_report.h), and then acts:
- *  1. It waits, and changes none of etcd's files, until a majority of etcd's voters run raftd.
+ *  1. It waits, and changes none of etcd's files, until a majority of etcd's voters run raftd. A
+ *     member counts only if it has passed preflight's checks, and peer links work both ways.
  *  2. If its log is the most up to date among them [paper 5.4.1], it imports the log into a draft.
  *     It then votes for itself, which makes it a candidate. The other members vote for it.
  *  3. With the votes of a majority, the candidate founds a raftd cluster from its draft. All other
@@ -24,6 +25,9 @@
  *     voters have received the data (server/state/bootstrap.h).
  * V5  A member does not join if it knows of a committed entry that the founder's log lacks. That
  *     can happen only if an operator has removed the fences of some members, but not of all.
+ * V6  A vote is marked as used before its member first serves in the raftd cluster. If the member
+ *     then loses raftd's data, it abstains, unless it has seen that all of etcd's voters have lost
+ *     theirs. An operator has then reset every member in order to import etcd's files again.
  *
  * No acknowledged write is lost. etcd commits an entry on a majority of the current or the previous
  * configuration, and either majority includes a member that voted for the founder. That member has
@@ -39,7 +43,9 @@
  *
  * There is at most one founder. Each founder's log has the last configuration that etcd committed,
  * and each has the votes of a majority of that configuration. Two founders would share a voter,
- * which can leave a candidate only after that candidate has given up (V3).
+ * which can leave a candidate only after that candidate has given up (V3). That founder may found
+ * again after a reset, but only one of its clusters can serve. A cluster that serves has a majority
+ * of etcd's voters (V4), whose votes are used (V6), so the others are too few for an election.
  *
  * A crash is harmless. A draft counts for nothing, and is made again. The vote and the founding of
  * the cluster are each one rename. */
@@ -61,6 +67,7 @@ struct takeover_view {
      * ones. */
     struct takeover_voters voters, committed_voters;
     bool has_draft;
+    bool abstains; /* true if it has failed a check, or by V6; it can still join */
     /* True if this member has waited long enough for a member that should import in its place. That
      * member may be unable to reach a majority. */
     bool is_impatient;
@@ -70,6 +77,7 @@ struct takeover_view {
 };
 
 enum takeover_action {
+    TAKEOVER_ABSTAIN,         /* wait for a cluster to join */
     TAKEOVER_AWAIT_MAJORITY,  /* too few voters run raftd */
     TAKEOVER_AWAIT_BETTER,    /* `other` should import, but has not begun */
     TAKEOVER_AWAIT_IMPORT,    /* `other` is importing */
@@ -90,6 +98,8 @@ struct takeover_decision {
 struct takeover_decision takeover_rules_decide(const struct takeover_view *v);
 /* Returns the value for the field `is_supported` of this member's report. */
 bool takeover_rules_is_supported(const struct takeover_view *v);
+/* Returns whether a used vote counts again (V6). */
+bool takeover_rules_may_begin_again(const struct takeover_view *v);
 /* Returns whether `report` is from a raftd cluster that expects this member, but that this member
  * must not join (V5). */
 bool takeover_rules_is_outdated(const struct takeover_view *v, const struct takeover_report *report);

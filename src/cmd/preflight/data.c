@@ -141,10 +141,9 @@ static void read_dump(struct reader *dump, struct totals *current)
 
 bool preflight_check_data(struct preflight *p)
 {
-    const struct path scratch = path_add(dir_temporary(), "/raftd-preflight");
     struct import *import = import_new(&(struct import_options){.fd = p->snapshot.fd,
                                                                 .size = p->snapshot_size,
-                                                                .scratch = scratch.text,
+                                                                .scratch = p->scratch.text,
                                                                 .on_over_limit = report_over_limit,
                                                                 .context = p});
     struct reader *dump = import_reader(import);

@@ -69,6 +69,8 @@ static void check_cluster(struct preflight *p, const struct etcd_dir *d)
     if (takeover_election_check(&p->options, d, &why) != 0)
         preflight_report(p, FINDING_REFUSED, "%s", why.text);
     preflight_report(p, FINDING_NOTE, "the cluster has %zu members; run this check on each of them", p->members);
+    preflight_report(p, FINDING_DIFFERENT,
+                     "a proxy between the peers must pass TCP, not HTTP; members test that before they fence etcd");
 }
 
 void preflight_check_members(struct preflight *p)

@@ -24,8 +24,13 @@ void preflight_report(struct preflight *p, enum finding kind, const char *format
                                          [FINDING_NOTE] = "note"};
     va_list args;
 
-    if (kind == FINDING_REFUSED)
-        p->refusals++;
+    if (kind == FINDING_REFUSED && p->refusals++ == 0) {
+        va_start(args, format);
+        vsnprintf(p->first_refusal.text, sizeof p->first_refusal.text, format, args);
+        va_end(args);
+    }
+    if (p->etcd == NULL)
+        return;
     printf("%s: ", labels[kind]);
     va_start(args, format);
     vprintf(format, args);
@@ -74,6 +79,9 @@ static void report_differences(struct preflight *p)
         preflight_report(p, FINDING_DIFFERENT, "the v2 API is not served");
     if (o->has_force_flag)
         preflight_report(p, FINDING_DIFFERENT, "--force-new-cluster makes this server the only member");
+    preflight_report(p, FINDING_DIFFERENT,
+                     "member/snap/db is no longer updated, and a copy of member is no backup; change jobs that copy "
+                     "them to etcdctl snapshot save");
     if (!has_retention)
         preflight_report(p, FINDING_DIFFERENT,
                          "revisions are compacted automatically after %.4g hours; RAFTD_HISTORY_TIME changes that",
@@ -146,6 +154,28 @@ static int open_snapshot(struct preflight *p, int fd, struct why *why)
     return 0;
 }
 
+static void check_machine(struct preflight *p)
+{
+    if (preflight_check_data(p))
+        preflight_check_space(p);
+}
+
+struct why preflight_rehearse(const struct options *o, const struct etcd_dir *etcd)
+{
+    struct preflight *p = xcalloc(1, sizeof *p);
+
+    p->options = *o;
+    p->snapshot_path = etcd->db_path.text;
+    p->snapshot_size = etcd->db.size;
+    p->scratch = path_add(o->datadir, ".check");
+    p->members = etcd->members.count;
+    (void)bbolt_init(&p->snapshot, etcd->db_fd, etcd->db.size); /* its errors are sticky */
+    check_machine(p);
+    const struct why refusal = p->first_refusal;
+    free(p);
+    return refusal;
+}
+
 static void check_snapshot(struct preflight *p)
 {
     const int fd = open(p->snapshot_path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
@@ -155,8 +185,7 @@ static void check_snapshot(struct preflight *p)
         preflight_report(p, FINDING_REFUSED, "cannot read the snapshot %s: %s", p->snapshot_path, why.text);
     } else {
         preflight_check_members(p);
-        if (preflight_check_data(p))
-            preflight_check_space(p);
+        check_machine(p);
     }
     if (fd >= 0)
         close(fd);
@@ -184,6 +213,9 @@ static void check_all(struct preflight *p, char *const *words)
     check_directory(p);
     report_ignored(p, "flags without effect", &p->etcd->ignored);
     report_ignored(p, "unknown settings", &p->etcd->flags.unknown);
+    if (p->options.unknown_variables[0] != '\0')
+        preflight_report(p, FINDING_IGNORED, "variables that are no options of raftd: %s",
+                         p->options.unknown_variables);
     report_differences(p);
     check_snapshot(p);
     if (unsuitable.text[0] != '\0') /* a member without peers only reports it */
@@ -210,6 +242,7 @@ int preflight_main(int argc, char **argv)
 
     p->etcd = as_etcd_new();
     p->snapshot_path = path;
+    p->scratch = path_add(dir_temporary(), "/raftd-preflight");
     check_all(p, argv + 2);
     const unsigned refusals = p->refusals;
     as_etcd_free(p->etcd);

@@ -8,6 +8,7 @@
 
 #include "cmd/as_etcd/as_etcd.h"
 #include "etcd_files/bbolt.h"
+#include "etcd_files/etcd_dir.h"
 
 enum finding {
     FINDING_REFUSED,   /* the takeover would fail, or the member would accept no writes */
@@ -26,17 +27,23 @@ struct preflight_sizes {
 };
 
 struct preflight {
-    struct as_etcd *etcd;
+    struct as_etcd *etcd; /* NULL in a rehearsal, which prints nothing */
     struct options options;
     const char *snapshot_path;
     uint64_t snapshot_size;
     struct bbolt snapshot;
+    struct path scratch; /* the prefix of temporary files */
     unsigned refusals;
+    struct why first_refusal;
 
     /* The number of etcd's members, or 0 if it is unknown. Set by preflight_check_members. */
     size_t members;
     struct preflight_sizes sizes; /* set by preflight_check_data */
 };
+
+/* Runs the checks of the data and the disk on a stopped etcd's own database, as a member does before
+ * it counts for a takeover. Returns the first refusal, or an empty text. */
+struct why preflight_rehearse(const struct options *o, const struct etcd_dir *etcd);
 
 /* Prints one finding as a line on stdout. */
 void preflight_report(struct preflight *p, enum finding kind, const char *format, ...)
@@ -47,7 +54,7 @@ void preflight_check_members(struct preflight *p);
 /* Runs the import on the snapshot and discards the result. Returns false if the snapshot cannot be
  * read to its end; p->sizes is then unknown. */
 bool preflight_check_data(struct preflight *p);
-/* Compares p->sizes with the quota and with the free space of --data-dir. */
+/* Compares p->sizes with the quota and with the free space, and estimates the pause. */
 void preflight_check_space(struct preflight *p);
 
 #endif

@@ -46,7 +46,7 @@ static void check_disk(struct preflight *p)
     const uint64_t history = MIN(p->sizes.history, p->options.history_size);
     const uint64_t store = mib(p->sizes.store + history), temporary = mib(p->sizes.temporary);
     const uint64_t file = p->members == 1 ? 0 : mib(p->sizes.dump + history), working = mib(PREFLIGHT_WORKING_BYTES);
-    const uint64_t needed = store + temporary + file + working, available = dir_free(p->etcd->etcd_dir);
+    const uint64_t needed = store + temporary + file + working, available = dir_free(p->options.etcd_dir);
 
     preflight_report(p, FINDING_NOTE,
                      "the member that imports needs up to %" PRIu64 " MiB beside etcd's files: store %" PRIu64
@@ -59,12 +59,12 @@ static void check_disk(struct preflight *p)
                          ", log and reserve %" PRIu64,
                          store + file + working, store, file, working);
     if (available == UINT64_MAX)
-        preflight_report(p, FINDING_NOTE, "the free space of %s is unknown", p->etcd->etcd_dir);
+        preflight_report(p, FINDING_NOTE, "the free space of %s is unknown", p->options.etcd_dir);
     else if (available / MIB < needed)
         preflight_report(p, FINDING_REFUSED, "%s has only %" PRIu64 " MiB free, and needs %" PRIu64 " MiB",
-                         p->etcd->etcd_dir, available / MIB, needed);
+                         p->options.etcd_dir, available / MIB, needed);
     else
-        preflight_report(p, FINDING_NOTE, "%s has %" PRIu64 " MiB free, which is enough", p->etcd->etcd_dir,
+        preflight_report(p, FINDING_NOTE, "%s has %" PRIu64 " MiB free, which is enough", p->options.etcd_dir,
                          available / MIB);
 }
 
@@ -72,4 +72,8 @@ void preflight_check_space(struct preflight *p)
 {
     check_quota(p);
     check_disk(p);
+    preflight_report(p, FINDING_NOTE,
+                     "expect a pause of roughly %" PRIu64
+                     " s, or more with a slow disk or network; clients give up locks whose TTL is not well above that",
+                     PREFLIGHT_PAUSE_BASE_S + p->snapshot_size / PREFLIGHT_PAUSE_BYTES_A_S);
 }

@@ -7,9 +7,11 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "net/http_call.h"
+#include "net/link.h"
 #include "net/peer_tls.h"
 #include "server/join/limits.h"
 #include "server/node.h"
+#include "server/state/deliver.h"
 
 void takeover_report_publish(struct node *n, const struct takeover_report *report)
 {
@@ -42,17 +44,23 @@ static json_t *encode_log(struct takeover_log log)
                      (json_int_t)log.last.index);
 }
 
+static json_t *encode_ids(const raft_id *ids, unsigned count)
+{
+    json_t *array = json_array();
+
+    for (unsigned i = 0; i < count; i++)
+        CHECK(json_array_append_new(array, json_integer((json_int_t)ids[i])) == 0);
+    return array;
+}
+
 json_t *takeover_report_json(struct node *n)
 {
     const struct takeover_report r = current_report(n);
-    json_t *unstarted = json_array();
 
-    for (unsigned i = 0; i < r.unstarted_count; i++)
-        CHECK(json_array_append_new(unstarted, json_integer((json_int_t)r.unstarted[i])) == 0);
-    return json_pack("{s:I, s:o, s:b, s:b, s:b, s:o, s:b, s:o}", "etcd_cluster", (json_int_t)r.etcd_cluster, "log",
+    return json_pack("{s:I, s:o, s:b, s:b, s:b, s:o, s:b, s:o, s:o}", "etcd_cluster", (json_int_t)r.etcd_cluster, "log",
                      encode_log(r.log), "voter", (int)r.is_voter, "supported", (int)r.is_supported, "importing",
                      (int)r.is_importing, "vote", encode_log(r.vote), "has_cluster", (int)r.has_cluster, "unstarted",
-                     unstarted);
+                     encode_ids(r.unstarted, r.unstarted_count), "linked", encode_ids(r.linked, r.linked_count));
 }
 
 /* ---- requesting ---- */
@@ -67,6 +75,15 @@ static struct takeover_log decode_log(const json_t *log)
     return (struct takeover_log){
         .member = number_of(json_object_get(log, "member")),
         .last = {.index = number_of(json_object_get(log, "index")), .term = number_of(json_object_get(log, "term"))}};
+}
+
+static unsigned decode_ids(const json_t *array, raft_id ids[RAFT_MEMBERS_MAX])
+{
+    unsigned count = 0;
+
+    for (; count < json_array_size(array) && count < RAFT_MEMBERS_MAX; count++)
+        ids[count] = number_of(json_array_get(array, count));
+    return count;
 }
 
 static int decode(struct view body, struct takeover_report *out)
@@ -85,9 +102,9 @@ static int decode(struct view body, struct takeover_report *out)
                                     .is_importing = json_is_true(json_object_get(json, "importing")),
                                     .vote = decode_log(json_object_get(json, "vote")),
                                     .has_cluster = json_is_true(json_object_get(json, "has_cluster")),
-                                    .unstarted_count = (unsigned)json_array_size(unstarted)};
-    for (unsigned i = 0; i < out->unstarted_count; i++)
-        out->unstarted[i] = number_of(json_array_get(unstarted, i));
+                                    .reports_links = json_object_get(json, "linked") != NULL};
+    out->unstarted_count = decode_ids(unstarted, out->unstarted);
+    out->linked_count = decode_ids(json_object_get(json, "linked"), out->linked);
     return 0;
 }
 
@@ -113,4 +130,19 @@ int takeover_report_fetch(struct node *n, struct address to, struct takeover_rep
         err = status < 0 ? status : ERR_NOT_FOUND;
     bytes_clear(&body);
     return err;
+}
+
+int takeover_report_try_link(struct node *n, struct address to, struct why *why)
+{
+    const struct secret secret = node_secret(n);
+    struct shared *s = node_lock(n);
+    struct refusal refusal;
+    struct hello hello;
+
+    deliver_our_hello(s, 0, &hello);
+    node_unlock_unchanged(n, &s);
+    const int err = link_probe(&secret, &to, &hello, JOIN_QUERY_MS, &refusal);
+    if (err == 0)
+        return 0;
+    return why_set(why, err, "%s", err == ERR_REFUSED ? refusal.text : "a proxy must pass TCP, not HTTP");
 }

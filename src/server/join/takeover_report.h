@@ -24,12 +24,18 @@ struct takeover_log {
 
 struct takeover_report {
     /* These fields are 0 once the server has left the election, to found or join raftd's
-     * cluster. */
+     * cluster. `etcd_cluster` alone is 0 while the server abstains. */
     uint64_t etcd_cluster;
     struct takeover_log log;
-    bool is_voter;     /* true if the member is a voter according to its own log */
+    bool is_voter;     /* true if the member is a voter by its own log, and can import that */
     bool is_supported; /* true if it is in contact with a majority that could vote for it */
     bool is_importing;
+    /* The members to which it has opened a peer link. Release 0.6.0 does not report them. */
+    bool reports_links;
+    unsigned linked_count;
+    raft_id linked[RAFT_MEMBERS_MAX];
+    /* Set by the receiver, unless links have been opened in both directions. */
+    bool lacks_link;
 
     /* The candidate that this member has voted for. The member ID is 0 if it has not voted. */
     struct takeover_log vote;
@@ -49,5 +55,7 @@ struct json_t *takeover_report_json(struct node *n);
  * ERR_PERMISSION if that server would also reject a request to join. Returns ERR_NOT_FOUND if it
  * responds without a report, as etcd does. The other errors are those of http_call_peer. */
 int takeover_report_fetch(struct node *n, struct address to, struct takeover_report *out, struct why *why);
+/* Opens a peer link to that server, and closes it. An HTTP proxy passes reports, but no links. */
+int takeover_report_try_link(struct node *n, struct address to, struct why *why);
 
 #endif

@@ -265,7 +265,6 @@ static bool complete_from(struct service_reconfig *c, const struct member *m)
 static enum service_code check_credentials(struct attempt *a, const struct service_reconfig *c)
 {
     struct refusal refusal = {.reason = REFUSAL_SECRET};
-    struct link *link = NULL;
     struct address to;
     struct hello hello;
 
@@ -273,14 +272,7 @@ static enum service_code check_credentials(struct attempt *a, const struct servi
         return SERVICE_OK;
     deliver_our_hello(a->s, c->id, &hello);
     node_unlock(a->n, &a->s);
-    link = link_new();
-    link_set_secret(link, &a->secret);
-    /* After a refusal the link tries the next key of the secret. Without a secret it tries once. */
-    for (unsigned i = 0; i < MAX(a->secret.count, 1) && refusal.reason == REFUSAL_SECRET; i++) {
-        refusal.reason = 0;
-        (void)link_open(link, &to, &hello, SERVICE_IDENTITY_MS, &refusal);
-    }
-    link_free(link);
+    (void)link_probe(&a->secret, &to, &hello, SERVICE_IDENTITY_MS, &refusal);
     a->s = node_lock(a->n);
     if (refusal.reason != REFUSAL_SECRET)
         return SERVICE_OK;

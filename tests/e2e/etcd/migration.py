@@ -1,5 +1,6 @@
 """A cluster of real etcd members becomes a raftd cluster when its members are restarted."""
 import contextlib
+import http.server
 import json
 import os
 import random
@@ -8,9 +9,10 @@ import shutil
 import signal
 import subprocess
 import sys
+import threading
 import time
 
-from cases import TIMEOUT, case, run, same, until
+from cases import TIMEOUT, case, plain, run, same, until
 from client import MIB, Failure, Grpc
 from several import ETCD, HOME, RAFTD, Clients, Cluster, await_ready, etcdctl, listing, member_list, succeeds
 
@@ -104,7 +106,7 @@ def one_at_a_time():
         third.start(RAFTD)
         await_members(cluster, expected)
         until(lambda: all(one["voter"] for one in cluster_of(first)))
-        until(lambda: not any(member.conditions() for member in cluster))
+        until(lambda: all(member.conditions() == {"etcd_files_remain"} for member in cluster))
         second.stop()
         clients.await_writes()
         etcd_refuses(third)
@@ -305,6 +307,92 @@ def refusals_change_nothing():
         second.abandon()  # it would come back without its votes
         second.start(RAFTD)
         until(lambda: second.says("does not expect this member"))
+
+
+@case()
+def a_member_that_fails_a_check_does_not_count():
+    with Cluster(3) as cluster:
+        first, second, third = cluster
+        for number in range(17):
+            succeeds(first.call, "put", key=b"large/%d" % number, value=bytes(MIB))
+        first.stop(signal.SIGTERM)
+        first.start(RAFTD, env={**os.environ, "RAFTD_MAX_DB_SIZE": "16M"})
+        until(lambda: first.says("cannot take over: the data needs up to"))
+        second.start(RAFTD)
+        until(lambda: second.says("cannot take part") and second.says(WAITS))
+        assert not first.guard.exists() and not second.guard.exists()
+        first.start(ETCD)
+        succeeds(third.call, "put", key=b"etcd serves again")
+
+
+@case()
+def an_http_proxy_before_one_member_fences_nobody():
+    class Proxy(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):
+            with contextlib.suppress(OSError):
+                answer = plain(first.port + 30, "POST", self.path, self.rfile.read(int(self.headers["Content-Length"])),
+                               {"Content-Type": "application/json"})
+                self.wfile.write(b"HTTP/1.1 %d -\r\nContent-Length: %d\r\n\r\n%s"
+                                 % (answer.status, len(answer.body), answer.body))
+
+    with Cluster(3) as cluster:
+        first, second, third = cluster
+        second.stop()
+        succeeds(first.call, "put", key=b"the first member would import")
+        cluster.stop()
+        with http.server.ThreadingHTTPServer(("127.0.0.1", first.port + 20), Proxy) as proxy:
+            threading.Thread(target=proxy.serve_forever, daemon=True).start()
+            first.start(RAFTD, f"--listen-peer-urls=http://127.0.0.1:{first.port + 30}")
+            until(lambda: first.says("its own address accepts no peer link"))
+            second.start(RAFTD)
+            until(lambda: second.says("a proxy must pass TCP") and first.says("has no peer link to this member"))
+            proxy.shutdown()
+        assert not first.guard.exists() and not second.guard.exists()
+        first.start(RAFTD)
+        await_ready([first, second])
+
+
+@case()
+def a_vote_is_used_once():
+    with Cluster(3) as cluster:
+        first, second, third = cluster
+        third.stop()
+        succeeds(first.call, "put", key=b"in etcd")
+        for member in first, second:
+            member.start(RAFTD)
+        succeeds(first.call, "put", key=b"in raftd")
+        founder, other = sorted([first, second], key=lambda member: " joined: " in member.output())
+        cluster.stop()
+        (founder.data / "member/snap/raftd-marker").unlink()
+        subprocess.run(["etcdctl", "defrag", "--data-dir", founder.data], check=True, capture_output=True)
+        for member in founder, third:
+            member.start(RAFTD)
+        until(lambda: founder.says("was reset after a takeover") and third.says("cannot take part"))
+        assert not third.guard.exists()
+        (other.data / "member/snap/raftd-marker").unlink()  # the reset of all members imports again
+        other.start(RAFTD)
+        await_ready(cluster)
+        same([kv.key for kv in succeeds(third.call, "range", key=b"in", range_end=b"io").kvs], [b"in etcd"])
+
+
+@case()
+def a_follower_that_has_not_installed_its_snapshot():
+    """Its WAL has the snapshot's position, and its database is the previous one."""
+    with Cluster(3, "--snapshot-count=5") as cluster:
+        first, second, _ = cluster
+        first.stop(signal.SIGTERM)
+        previous = (first.data / "member/snap/db").read_bytes()
+        first.start(ETCD)
+        for number in range(30):
+            succeeds(first.call, "put", key=b"%d" % number)
+        first.stop()
+        succeeds(second.call, "put", key=b"last")
+        cluster.stop()
+        (first.data / "member/snap/db").write_bytes(previous)
+        exits(first, "take over with the other members", "--force-new-cluster")
+        for member in first, second:
+            member.start(RAFTD)
+        same(succeeds(first.call, "range", key=b"0", range_end=b"z").count, 31)
 
 
 def restart_at_random(member):

@@ -32,11 +32,15 @@ check "etcd grants a lease" at 1 lease grant 3600
 save 1
 kill -STOP "${pids[1]}" # it keeps its ports and locks, but changes no file
 before=$(files)
-ETCD_SNAPSHOT_COUNT=5 ETCD_UNHEARD_OF=1 preflight 0 1 --quota-backend-bytes=$((16 << 20)) --max-request-bytes=500000
+ETCD_SNAPSHOT_COUNT=5 ETCD_UNHEARD_OF=1 RAFTD_BACKUPDIR=a \
+    preflight 0 1 --quota-backend-bytes=$((16 << 20)) --max-request-bytes=500000
 equals "etcd's directory is unchanged" "$before" "$(files)"
 kill -CONT "${pids[1]}"
 finds '^ignored: flags without effect: snapshot-count$'
 finds '^ignored: unknown settings: ETCD_UNHEARD_OF$'
+finds '^ignored: variables that are no options of raftd: .*RAFTD_BACKUPDIR'
+finds '^different: member/snap/db is no longer updated'
+finds '^note: .*pause of roughly [0-9]+ s'
 finds '^different: the TTL of 1 lease restarts'
 finds '^different: a value has 1000000 bytes'
 finds '^different: the quota is 60 MiB, of which the data uses up to 6 MiB'
