@@ -164,6 +164,7 @@ struct options {
     unsigned peer_listener_count;
     const char *full_name;       /* --name, from which `name` is derived (member_name_shorten) */
     const char *initial_cluster; /* --initial-cluster as given; may be invalid */
+    bool is_token_unchecked;     /* true with --initial-cluster-state=existing, which accepts any */
     uint32_t cluster_token;      /* a checksum of --initial-cluster-token, or 0 */
     struct tls_policy tls_policy;
     /* The following fields are derived from the other options. */

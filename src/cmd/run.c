@@ -330,6 +330,9 @@ static int await_founders(struct run *r, struct why *why)
     /* raftexample's first member accepts writes before the others have joined. */
     const bool needs_all = is_raftexample || datadir_identity(r->datadir)->has_seen_cluster;
 
+    if (datadir_identity(r->datadir)->has_seen_cluster)
+        log_warn("this server has seen an earlier cluster, so a new one needs all listed members: to-do=\"start them; "
+                 "if no data is left, use a new data directory\"");
     sd_notify_send(advice("%sSTATUS=waiting for the other members of -cluster"), is_raftexample ? "READY=1\n" : "");
     const int err = join_poll_others(&r->join, needs_all ? listed : listed / 2 + 1, &r->poll, why);
     if (err != 0)

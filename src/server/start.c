@@ -207,7 +207,7 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
     s->self.has_etcd_data = self->has_etcd_data;
     s->join_policy.initial_peers = o->initial_peers;
     s->join_policy.options_need_credentials = auth_mode_of_options(o) != AUTH_MODE_NONE;
-    s->split_brain.cluster_token = o->cluster_token;
+    s->split_brain.cluster_token = o->is_token_unchecked ? 0 : o->cluster_token;
     s->split_brain.is_fenced = self->is_fenced;
     s->split_brain.recent_ms = MAX(CALL_RECENT_TIMEOUTS * o->election_ms, CALL_RECENT_MIN_MS);
     s->seeds = seeds_of_options(o);

@@ -133,6 +133,20 @@ START_TEST(only_a_leader_or_candidate_proves_an_old_copy)
 }
 END_TEST
 
+START_TEST(a_joiner_is_not_removed_at_once_by_an_old_address)
+{
+    const struct refusal r = {.reason = REFUSAL_NOT_A_MEMBER, .config_index = 9};
+
+    open_cluster_of(2);
+    m.s.self.joined = 5;
+    deliver_refusal(&m.s, 2, &r, 0, 0);
+    ck_assert(!m.s.lifecycle.removed);
+    deliver_refusal(&m.s, 2, &r, r.reason, DUPLICATE_TIMEOUT_MS);
+    ck_assert(m.s.lifecycle.removed);
+    member_destroy(&m);
+}
+END_TEST
+
 START_TEST(an_added_address_stops_a_restored_member_only_at_an_early_start)
 {
     for (unsigned is_old = 0; is_old < 2; is_old++) {
@@ -191,8 +205,8 @@ START_TEST(a_leader_that_has_yielded_attracts_no_writes)
 }
 END_TEST
 
-TEST_MAIN("split brain", a_leader_that_has_yielded_attracts_no_writes,
-          an_added_address_stops_a_restored_member_only_at_an_early_start,
+TEST_MAIN("split brain", a_joiner_is_not_removed_at_once_by_an_old_address,
+          a_leader_that_has_yielded_attracts_no_writes, an_added_address_stops_a_restored_member_only_at_an_early_start,
           a_cluster_is_established_by_age_members_or_a_move, a_new_cluster_yields_only_to_a_caller_that_means_it,
           a_leader_describes_a_member_unless_it_is_stopping, only_a_leader_or_candidate_proves_an_old_copy,
           an_imported_cluster_yields_to_raftd_but_not_to_etcd, a_restored_member_can_be_joined_when_the_calls_end)

@@ -272,7 +272,7 @@ static struct why describe_wait(const struct election *e, struct takeover_decisi
         if (is_excluded_by(e, &e->reports[i])) {
             why_set(&wait, 0,
                     "a raftd cluster has taken over, and does not expect this member; to join it, add this member "
-                    "again with an empty --data-dir");
+                    "again with a new --data-dir");
             return wait;
         }
     }

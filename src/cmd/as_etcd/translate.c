@@ -227,6 +227,7 @@ int as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why)
                                         .sends_stale_snapshots = true,
                                         .tolerates_weak_tls = true};
     o->name = "default";
+    o->is_token_unchecked = flags_get(f, "initial-cluster-state") != NULL;
     o->cluster_token = token != NULL ? (uint32_t)checksum(token, strlen(token), 0) : 0;
     o->election_ms = ETCD_ELECTION_MS;
     options_set_nearest(o, "join-timeout", UINT64_MAX); /* etcd waits indefinitely */

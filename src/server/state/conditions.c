@@ -203,7 +203,7 @@ static void add_old_copy(const struct shared *s, struct conditions *out)
     for (const struct member *m = all->list; m < all->list + all->count; m++)
         if (peer_is_old_copy(s, m->id))
             conditions_raise(out, CONDITION_OLD_COPY,
-                             "member %s was started on an older copy of its DATADIR, and is not counted; empty its "
+                             "member %s was started on an older copy of its DATADIR, and is not counted; move away its "
                              "DATADIR, run \"raftctl members replace %s %s\", and start it again",
                              m->name, m->name, m->client);
 }
@@ -235,11 +235,13 @@ static void add_displaced(const struct shared *s, struct conditions *out)
         if (member_is_expected(m)) /* it has no client address, and nothing to replace */
             conditions_raise(out, CONDITION_OTHER_CLUSTER,
                              "a server of another cluster responded at %s, where member %s is expected to join; "
-                             "correct the address, or start that server with a new data directory and %s",
+                             "correct the address or, if its data are not needed, start that server with a new data "
+                             "directory and %s",
                              m->peer, m->name, advice("-join or -cluster"));
         else
             conditions_raise(out, CONDITION_OTHER_CLUSTER,
-                             "a server of another cluster responded instead of member %s; move its DATADIR away, run "
+                             "a server of another cluster responded instead of member %s; if its data are not needed, "
+                             "move its DATADIR away, run "
                              "\"raftctl members replace %s %s\", and start it with -join or -cluster",
                              m->name, m->name, m->client);
     }

@@ -346,6 +346,11 @@ void deliver_refusal(struct shared *s, raft_id from, const struct refusal *r, en
 
     if (r->reason != before && r->reason != REFUSAL_NOT_A_MEMBER)
         log_refusal(s, from, r);
+    /* An old configuration may lead to another copy of the cluster, until the leader calls. */
+    const bool is_replaying = s->membership.latest.count > 0 && s->membership.latest_index < s->self.joined;
+
+    if (r->reason == REFUSAL_NOT_A_MEMBER && is_replaying && lasts < DUPLICATE_TIMEOUT_MS)
+        return;
     /* A member that has not applied our joining yet does not know us; one with a newer
      * configuration does. */
     if (r->reason == REFUSAL_NOT_A_MEMBER && r->config_index > config_index(s) && !s->lifecycle.removed) {
@@ -364,7 +369,7 @@ void deliver_refusal(struct shared *s, raft_id from, const struct refusal *r, en
         snprintf(
             text, sizeof text,
             advice("%.140s: this is another process with the same identity; a copy of a DATADIR must never run beside "
-                   "its original: delete the copy, and start a new member with -join"),
+                   "its original: stop the copy, and see raftd-recovery(7), Copying a cluster"),
             r->text);
         shared_fail(s, ERR_LOCKED, text);
     }

@@ -278,7 +278,7 @@ _Static_assert(SNAPSHOT_WINDOW_MIN <= SNAPSHOT_WINDOW_FIRST && SNAPSHOT_WINDOW_F
  * an election. */
 #define DELIVER_BULK_MIN_BYTES 1024u
 /* Time after which a process exits if its peers keep rejecting it because another process is
- * running as the same member. */
+ * running as the same member, or as a non-member while it still replays old configurations. */
 #define DUPLICATE_TIMEOUT_MS 3000
 /* Minimum interval between log lines about a peer whose term is implausibly far ahead. */
 #define ABSURD_TERM_LOG_MS 10000

@@ -81,13 +81,13 @@ enum service_code rejoin_judge(const struct shared *s, raft_time now, struct rec
     /* A server asks only until it has saved the response, and it gets its vote after that. */
     if (same != NULL && same->role == RAFT_VOTER)
         return reconfig_refuse(c->r, SERVICE_CONFLICT,
-                               "this DATADIR is a copy from before member %s joined: empty it, or use another",
+                               "this DATADIR is a copy from before member %s joined: move it away, or use another",
                                same->name);
     if (same != NULL)
         return SERVICE_OK; /* the response to an earlier request was lost */
     if (members_find_removed(&c->next, "", asked->id) != NULL)
         return reconfig_refuse(c->r, SERVICE_CONFLICT,
-                               "the member of this DATADIR was removed or replaced: empty it, or use another");
+                               "the member of this DATADIR was removed or replaced: move it away, or use another");
     if (old == NULL && members_find_removed(&c->next, asked->name, 0) != NULL)
         return reconfig_refuse(
             c->r, SERVICE_CONFLICT,

@@ -15,8 +15,8 @@ start_original() { # N
     join.1) native 1 ;;
     join.*) native "$1" -join "$(url 1)" ;;
     list.*) native "$1" -cluster "$(url 1),$(url 2),$(url 3)" ;;
-    etcd_join.1) as_etcd 1 "$(listing_of 1)" ;;
-    etcd_join.*) as_etcd "$1" "$(listing_of 1 "$1")" --initial-cluster-state=existing ;;
+    etcd_join.1) as_etcd 1 "$(listing_of 1)" --initial-cluster-token=a ;;
+    etcd_join.*) as_etcd "$1" "$(listing_of 1 "$1")" --initial-cluster-state=existing --initial-cluster-token=b ;;
     etcd_list.*) as_etcd "$1" "$(listing_of 1 2 3)" ;;
     esac
 }
