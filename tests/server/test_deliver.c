@@ -236,12 +236,12 @@ START_TEST(only_a_newer_configuration_removes_us)
 
     member_open(&m, 1, 3, CLOSED_PORT);
     m.s.self.joined = 5;
-    deliver_refusal(&m.s, 2, &r, 0, 0);
+    deliver_refusal(&m.s, 2, &r, 0, DUPLICATE_TIMEOUT_MS);
     ck_assert(!m.s.lifecycle.removed); /* it is older than the entry that added us */
 
     r.config_index = 6;
     /* The same reason as before, but now it counts. */
-    deliver_refusal(&m.s, 2, &r, REFUSAL_NOT_A_MEMBER, 0);
+    deliver_refusal(&m.s, 2, &r, REFUSAL_NOT_A_MEMBER, DUPLICATE_TIMEOUT_MS);
     ck_assert(m.s.lifecycle.removed);
     member_destroy(&m);
 }

@@ -72,7 +72,7 @@ static int check_unchanged(const struct options *o, const char *datadir, const s
         return file_explain(why, size, "read", path.text);
     if (has_same_data(&saved, &found)) {
         if (!o->check && strcmp(saved.text, found.text) != 0)
-            (void)file_replace(path.text, found.text, strlen(found.text)); /* the disk may be full */
+            (void)file_replace(path.text, found.text, strlen(found.text)); /* optional */
         return 0;
     }
     if (size >= 0 && etcd->segment_count == 0)

@@ -1,5 +1,5 @@
-/* marker.h -- reads and writes the file that ties etcd's directory `member` to raftd's data. Each of
- * the two has a copy (member_dir.h).
+/* marker.h -- reads and writes the file that ties etcd's directory `member` to raftd's data. Each
+ * of the two has a copy (member_dir.h).
  *
  * A directory whose counterpart was deleted has the same files as one that was copied without it.
  * The first is a reset, and the second must not be. The marker therefore records the "site" of each

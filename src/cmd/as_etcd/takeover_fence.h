@@ -15,7 +15,7 @@ struct takeover_fence {
     /* The checksum of etcd's files at the time of the vote. If an operator has replaced those
      * files, the vote belongs to an earlier takeover. */
     uint64_t checksum;
-    /* A second file has these fields, because release 0.6.0 accepts no others in the first. They are
+    /* A second file has these fields, because release 0.6.0 accepts none in the first. They are
      * zero if it is missing. A defragmentation changes `checksum`, but not `data_checksum`. */
     uint64_t data_checksum;
     bool is_used;

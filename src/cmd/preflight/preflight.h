@@ -41,7 +41,7 @@ struct preflight {
     struct preflight_sizes sizes; /* set by preflight_check_data */
 };
 
-/* Runs the checks of the data and the disk on a stopped etcd's own database, as a member does before
+/* Runs the checks of the data and the disk on a stopped etcd's database, as a member does before
  * it counts for a takeover. Returns the first refusal, or an empty text. */
 struct why preflight_rehearse(const struct options *o, const struct etcd_dir *etcd);
 

@@ -36,7 +36,7 @@ struct start_disk {
     bool has_identity;
     enum identity_standing standing;
     bool was_forced, is_restored_alone;
-    bool has_no_writes; /* it is fenced, and its log shows that no client has ever written */
+    bool has_no_writes; /* it is fenced, and its log shows that no client has written */
     bool lacks_auth;    /* it stems from a backup that needs credentials, and the options need fewer */
 };
 

@@ -122,8 +122,8 @@ static bool take_turn_to_verify(struct node *n)
     return has_turn;
 }
 
-/* Any etcd member counts as a leader. With a cluster secret, the request is unauthenticated, and the
- * address in it is not contacted. */
+/* Any etcd member counts as a leader. With a cluster secret, the request is unauthenticated, and
+ * the address in it is not contacted. */
 void etcd_peer_record_request(struct node *n, const struct http_peer_request *q)
 {
     const bool is_trusted = node_secret(n).count == 0;

@@ -6,7 +6,7 @@
  * a majority has caught up. Until then it is the only voter, and hence the leader, so any later
  * leader can serve clients at once.
  *
- * A takeover lists all members from the start (identity.is_taking_over). A -cluster list lacks their
+ * A takeover lists all members from the start (identity.is_taking_over). A -cluster list has no
  * peer addresses, so the size of its majority is saved instead (identity.bootstrap_size). For
  * BOOTSTRAP_OVERDUE_MS, the first member also waits for the other servers that were present, so
  * that a cluster normally has all its members when it becomes ready. */

@@ -111,9 +111,9 @@ start_healthy() { as_etcd 1 --initial-cluster-token=healthy && await 1; }
 # Servers 1 to 3 form a cluster, which then loses server 1.
 start_neighbour() { # PEER-HOST FLAG...
     local n list=
-    for n in 1 2 3; do list+=,m$n=http://$1:$(peer_port $n); done
+    for n in 1 2 3; do list+=,m$n=http://$1:$(peer_port "$n"); done
     for n in 1 2 3; do
-        as_etcd $n --initial-cluster="${list#,}" --initial-advertise-peer-urls="http://$1:$(peer_port $n)" "${@:2}"
+        as_etcd "$n" --initial-cluster="${list#,}" --initial-advertise-peer-urls="http://$1:$(peer_port "$n")" "${@:2}"
     done
     await 1 2 3
     wipe 1
