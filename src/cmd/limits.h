@@ -199,6 +199,8 @@ _Static_assert(OPTIONS_VALUE_SIZE_DEFAULT < MMAP_OPEN_BYTES, "usual values come 
 #define TAKEOVER_SLOW_PAUSE_MS 5000
 /* Time for which a member that could import leaves the import to a more up-to-date member. */
 #define TAKEOVER_PATIENCE_MS 1500
+/* Disk space that a waiting member releases before it receives the data: mainly its ballast. */
+#define TAKEOVER_WAITING_MIB 24u
 
 /* ---- raftd preflight: estimates of disk space, which err on the high side ---- */
 

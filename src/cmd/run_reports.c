@@ -111,7 +111,7 @@ static void follow_backup_auth(struct run *r)
     warn_once(r, CONDITION_RESTORED_WITHOUT_AUTH, message);
 }
 
-/* The files are the way back until the takeover is complete. */
+/* The files are the way back at least until this member serves. */
 static void report_etcd_files(struct run *r)
 {
     const char *message =
@@ -119,9 +119,8 @@ static void report_etcd_files(struct run *r)
         "current data; change such jobs, and archive etcd's files; see raftd-migration(7), After the takeover";
     const bool remain =
         r->survey->dir.disk.etcd == ETCD_DATABASE && dir_contains(r->options->etcd_dir, "/member/snap/db");
-    const bool is_member = identity_standing(datadir_identity(r->datadir)) == STANDING_MEMBER;
 
-    warn_once(r, CONDITION_ETCD_FILES_REMAIN, remain && is_member ? message : "");
+    warn_once(r, CONDITION_ETCD_FILES_REMAIN, remain && r->has_reported_ready ? message : "");
 }
 
 static void report_old_data(struct run *r)
@@ -131,7 +130,6 @@ static void report_old_data(struct run *r)
     r->old_data_due_ms = clock_now_ms() + ETCD_OLD_DATA_POLL_MS;
     const struct why message = member_dir_describe_old(r->options->etcd_dir);
     warn_once(r, CONDITION_DATA_SET_ASIDE, message.text);
-    report_etcd_files(r);
 }
 
 static void report_force_flag(struct run *r)
@@ -339,4 +337,5 @@ void run_report_changes(struct run *r)
     follow_peer_url(r);
     follow_peer_names(r);
     log_limits_report(clock_now_ms());
+    report_etcd_files(r);
 }

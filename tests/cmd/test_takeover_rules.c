@@ -39,7 +39,7 @@ static void begin(unsigned count)
 
 static struct takeover_report report_of(const struct machine *m)
 {
-    struct takeover_report r = {.vote = m->view.self.vote};
+    struct takeover_report r = {.vote = m->view.self.vote, .has_cluster = true};
 
     if (!m->has_founded && !m->has_joined)
         return m->view.self;
@@ -161,6 +161,7 @@ START_TEST(a_member_that_abstains_only_joins)
     ck_assert_int_eq(decide_with("2").action, TAKEOVER_ABSTAIN);
     ck_assert(!takeover_rules_may_begin_again(&machines[0].view));
     ck_assert_int_eq(decide_with("23").action, TAKEOVER_ABSTAIN);
+    machines[0].view.have_voters_responded = true;
     ck_assert(takeover_rules_may_begin_again(&machines[0].view));
     machines[1].view.self.vote = machines[1].view.self.log;
     machines[1].has_founded = true;

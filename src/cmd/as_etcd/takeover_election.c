@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/param.h>
 #include <time.h>
 
@@ -51,6 +52,7 @@ struct election {
     raft_time patient_until;
     struct why status;   /* the message that was logged last */
     struct why obstacle; /* the check that this member has failed, or "" */
+    struct why shortage; /* the same for the disk space at the latest poll */
     struct why own_link; /* a remark for the status, or "" */
     struct takeover_fence fence;
     bool is_done;
@@ -239,9 +241,42 @@ static void poll_peer(struct election *e, unsigned i)
         state->poll_at = clock_now_ms() + TAKEOVER_SLOW_PAUSE_MS;
 }
 
+static bool has_responded(const struct election *e, const char *address)
+{
+    for (unsigned i = 0; i < e->view.report_count; i++)
+        if (strcasecmp(e->peers.addresses[e->senders[i]], address) == 0)
+            return true;
+    return false;
+}
+
+/* A member that has joined with an empty directory reports no ID, so addresses are compared. */
+static bool have_voters_responded(const struct election *e)
+{
+    const struct etcd_membership *all = &e->etcd->members;
+
+    for (const struct etcd_listed_member *m = all->list; m < all->list + all->count; m++)
+        if (m->role == ETCD_ROLE_VOTER && m->id != e->etcd->wal.member && !has_responded(e, m->peer))
+            return false;
+    return true;
+}
+
+/* etcd may have grown, or the disk may have filled, since this member checked its own database. */
+static void check_space(struct election *e)
+{
+    const uint64_t free_mib = (dir_free(e->o->etcd_dir) >> 20) + TAKEOVER_WAITING_MIB;
+    uint64_t needed_mib = e->view.self.needed_mib;
+
+    for (unsigned i = 0; i < e->view.report_count; i++)
+        if (e->reports[i].etcd_cluster == e->view.self.etcd_cluster)
+            needed_mib = MAX(needed_mib, e->reports[i].needed_mib);
+    e->shortage.text[0] = '\0';
+    if (free_mib < needed_mib && e->view.self.vote.member == 0 && !e->view.has_draft)
+        why_set(&e->shortage, 0, "the data needs %" PRIu64 " MiB of free disk space", needed_mib);
+}
+
 static bool must_abstain(const struct election *e)
 {
-    return e->fence.is_used || e->obstacle.text[0] != '\0';
+    return e->fence.is_used || e->obstacle.text[0] != '\0' || e->shortage.text[0] != '\0';
 }
 
 /* Once a majority is present, a machine that is down must not delay every poll by a timeout. */
@@ -252,6 +287,8 @@ static void poll_peers(struct election *e)
     for (unsigned i = 0; i < e->peers.count; i++)
         if (e->action == TAKEOVER_AWAIT_MAJORITY || clock_now_ms() >= e->states[i].poll_at)
             poll_peer(e, i);
+    check_space(e);
+    e->view.have_voters_responded = have_voters_responded(e);
     if (e->fence.is_used && takeover_rules_may_begin_again(&e->view))
         e->fence.is_used = false;
     e->view.abstains = must_abstain(e);
@@ -279,10 +316,12 @@ static struct why describe_wait(const struct election *e, struct takeover_decisi
     if (e->fence.is_used)
         why_set(&wait, 0,
                 "this member was reset after a takeover, so etcd's files are outdated; replace it in the raftd "
-                "cluster, or reset all members to import those files again");
+                "cluster, or abandon the takeover on all members");
+    else if (e->obstacle.text[0] != '\0')
+        why_set(&wait, 0, "this member cannot take over: %.250s; change it back to etcd, and correct that",
+                e->obstacle.text);
     else if (d.action == TAKEOVER_ABSTAIN)
-        why_set(&wait, 0, "this member cannot take over: %.250s; correct that and restart it; %s", e->obstacle.text,
-                fence);
+        why_set(&wait, 0, "this member cannot take over: %s; %s", e->shortage.text, fence);
     else if (d.action == TAKEOVER_AWAIT_MAJORITY)
         why_set(&wait, 0, "waiting until %u of etcd's %u voters are ready to take over; %s", voters / 2 + 1, voters,
                 fence);
@@ -480,7 +519,7 @@ int takeover_election_run(struct options *o, const struct etcd_dir *etcd, struct
     }
     if (err == 0 && e->view.self.vote.member == 0) {
         takeover_draft_remove(o); /* its space counts as free */
-        e->obstacle = preflight_rehearse(o, etcd);
+        e->obstacle = preflight_rehearse(o, etcd, &e->view.self.needed_mib);
     }
     if (err == 0)
         err = run_server_without_data(e, why);

@@ -93,23 +93,12 @@ bool takeover_rules_is_supported(const struct takeover_view *v)
     return v->self.is_voter && is_majority(v, supports_self);
 }
 
-static bool is_without_cluster(const struct takeover_view *v, raft_id member)
-{
-    for (unsigned i = 0; i < v->report_count; i++)
-        if (v->reports[i].log.member == member)
-            return true;
-    return member == v->self.log.member;
-}
-
 bool takeover_rules_may_begin_again(const struct takeover_view *v)
 {
     for (unsigned i = 0; i < v->report_count; i++)
         if (v->reports[i].has_cluster)
             return false;
-    for (unsigned i = 0; i < v->voters.count; i++)
-        if (!is_without_cluster(v, v->voters.ids[i]))
-            return false;
-    return true;
+    return v->have_voters_responded;
 }
 
 /* ---- deciding ---- */

@@ -28,6 +28,8 @@
  * V6  A vote is marked as used before its member first serves in the raftd cluster. If the member
  *     then loses raftd's data, it abstains, unless it has seen that all of etcd's voters have lost
  *     theirs. An operator has then reset every member in order to import etcd's files again.
+ *     Abandoning a takeover removes the mark, so it must include all members. Release 0.6.0 writes
+ *     no mark; data that was set aside then serves as one.
  *
  * No acknowledged write is lost. etcd commits an entry on a majority of the current or the previous
  * configuration, and either majority includes a member that voted for the founder. That member has
@@ -67,7 +69,8 @@ struct takeover_view {
      * ones. */
     struct takeover_voters voters, committed_voters;
     bool has_draft;
-    bool abstains; /* true if it has failed a check, or by V6; it can still join */
+    bool have_voters_responded; /* true if each other voter's address has sent a report */
+    bool abstains;              /* true if it has failed a check, or by V6; it can still join */
     /* True if this member has waited long enough for a member that should import in its place. That
      * member may be unable to reach a majority. */
     bool is_impatient;

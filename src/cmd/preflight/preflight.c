@@ -160,7 +160,7 @@ static void check_machine(struct preflight *p)
         preflight_check_space(p);
 }
 
-struct why preflight_rehearse(const struct options *o, const struct etcd_dir *etcd)
+struct why preflight_rehearse(const struct options *o, const struct etcd_dir *etcd, uint64_t *needed_mib)
 {
     struct preflight *p = xcalloc(1, sizeof *p);
 
@@ -171,6 +171,7 @@ struct why preflight_rehearse(const struct options *o, const struct etcd_dir *et
     p->members = etcd->members.count;
     (void)bbolt_init(&p->snapshot, etcd->db_fd, etcd->db.size); /* its errors are sticky */
     check_machine(p);
+    *needed_mib = p->needed_mib;
     const struct why refusal = p->first_refusal;
     free(p);
     return refusal;

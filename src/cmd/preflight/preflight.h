@@ -39,11 +39,12 @@ struct preflight {
     /* The number of etcd's members, or 0 if it is unknown. Set by preflight_check_members. */
     size_t members;
     struct preflight_sizes sizes; /* set by preflight_check_data */
+    uint64_t needed_mib;          /* set by preflight_check_space */
 };
 
 /* Runs the checks of the data and the disk on a stopped etcd's database, as a member does before
  * it counts for a takeover. Returns the first refusal, or an empty text. */
-struct why preflight_rehearse(const struct options *o, const struct etcd_dir *etcd);
+struct why preflight_rehearse(const struct options *o, const struct etcd_dir *etcd, uint64_t *needed_mib);
 
 /* Prints one finding as a line on stdout. */
 void preflight_report(struct preflight *p, enum finding kind, const char *format, ...)

@@ -4,6 +4,7 @@
 
 #include "cmd/limits.h"
 #include "cmd/preflight/preflight.h"
+#include "etcd_files/limits.h"
 #include "store/disk/limits.h"
 #include "store/kv/kv_store.h"
 #include "store/kv/limits.h"
@@ -43,11 +44,14 @@ static void check_quota(struct preflight *p)
 /* Any member may be the one that imports, so each needs the larger of the two amounts. */
 static void check_disk(struct preflight *p)
 {
-    const uint64_t history = MIN(p->sizes.history, p->options.history_size);
+    const uint64_t available = dir_free(p->options.etcd_dir), spare = available - MIN(available, p->sizes.store);
+    const uint64_t history_max = MIN(p->options.history_size, spare / IMPORT_HISTORY_SPACE_PART);
+    const uint64_t history = MIN(p->sizes.history, history_max);
     const uint64_t store = mib(p->sizes.store + history), temporary = mib(p->sizes.temporary);
     const uint64_t file = p->members == 1 ? 0 : mib(p->sizes.dump + history), working = mib(PREFLIGHT_WORKING_BYTES);
-    const uint64_t needed = store + temporary + file + working, available = dir_free(p->options.etcd_dir);
+    const uint64_t needed = store + temporary + file + working;
 
+    p->needed_mib = needed;
     preflight_report(p, FINDING_NOTE,
                      "the member that imports needs up to %" PRIu64 " MiB beside etcd's files: store %" PRIu64
                      ", temporary files %" PRIu64 ", snapshot for other members %" PRIu64 ", log and reserve %" PRIu64,

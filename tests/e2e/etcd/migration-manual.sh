@@ -101,6 +101,8 @@ status_has_files() { "${raftd%/*}/raftctl" status | grep -q 'm1: .*\[etcd_files_
 eventually "raftctl works with the suggested variables, and reports etcd's files" 20 status_has_files
 [ -z "${MEGABYTES:-}" ] || { pids=() && finish; }
 check "the manual's command archives them" env -C m1 HOME="$dir" sh -ec "$(named_example takeover-archive)"
+env -C m1 HOME="$dir" sh -c "$(named_example takeover-archive)" 2>/dev/null
+check "a repetition keeps the archive" tar -tf etcd-files.tar member/snap/db
 eventually "the condition ends" 20 eval '! status_has_files'
 n=1 && systemctl kill -s KILL etcd && systemctl restart etcd
 await 1

@@ -10,6 +10,7 @@ status_of() { "${raftd%/*}/raftctl" -servers "$1" status "${@:2}" 2>&1; } # SERV
 says() { [[ $(ctl 1 status) =~ $1 ]]; }
 restart="restart m3 as raftd with its usual flags"
 
+! may_mount || small_disk m1 300
 for n in 1 2 3; do real_etcd $n "$(listing_of 1 2 3)" --election-timeout=500; done
 eventually "etcd accepts a write" 20 at 1 put a etcd
 
@@ -24,8 +25,21 @@ eventually "another server waits to join" 20 curl -sf -m "$patience" "$(url 4)/l
 equals "-json has both" '[false,["m4"],["m1","takeover_waiting"]]' "$(status_of "$(url 4),$(url 1)" -json |
     jq -c '[.writable, (.joining[].status | [.name, .conditions[].code])]')"
 
+if may_mount; then
+    fallocate -l $(($(df -m --output=avail m1 | tail -n 1) - 16))M m1/filler
+    head -c 1000000 /dev/zero >value
+    put_value() { at 2 put "$1" <value; }
+    for n in {1..8}; do eventually "etcd grows meanwhile" 20 put_value "large$n"; done
+    check "and commits its database" at 2 defrag
+fi
 kill9 2
 as_etcd 2
+if may_mount; then
+    eventually "the first member lacks space for the newer data" 20 says 'cannot take over: the data needs'
+    eventually "so it does not count" 20 logs 2 'cannot take part'
+    equals "and nobody fences etcd" '' "$(compgen -G 'm?/member/snap/.touch')"
+    rm m1/filler
+fi
 await 1 2
 eventually "the member that still runs etcd needs a restart" 20 says "\[takeover_incomplete\].*$restart"
 matches "a server that has not joined follows the members" 'MEMBER.*m4 at [0-9.:]+ has not joined.*can lose' \
