@@ -1,7 +1,6 @@
 #include "etcd_files/wal.h"
 
 #include <inttypes.h>
-#include <pthread.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -36,7 +35,7 @@ static const struct pb_field record_fields[] = {
 /* tables[k][b] is the CRC of the byte b followed by k zero bytes. */
 static uint32_t tables[CRC_STEP][256];
 
-static void fill_crc_tables(void)
+__attribute__((constructor)) static void fill_crc_tables(void)
 {
     for (uint32_t b = 0; b < 256; b++) {
         uint32_t crc = b;
@@ -51,11 +50,9 @@ static void fill_crc_tables(void)
 /* Clients wait while a takeover reads the WAL, so the CRC advances by CRC_STEP bytes at a time. */
 uint32_t wal_crc(uint32_t previous, struct view data)
 {
-    static pthread_once_t once = PTHREAD_ONCE_INIT;
     uint32_t crc = ~previous;
     size_t i = 0;
 
-    pthread_once(&once, fill_crc_tables);
     for (; i + CRC_STEP <= data.size; i += CRC_STEP) {
         const uint8_t *b = data.data + i;
 

@@ -21,6 +21,7 @@
 #include "server/incoming.h"
 #include "server/join/join.h"
 #include "server/start.h"
+#include "server/state/deliver.h"
 #include "server/state/successor.h"
 #include "server/tasks/recorder.h"
 #include "store/disk/ballast.h"
@@ -327,6 +328,16 @@ static void update_identity(struct node *n)
     if (err != 0)
         log_limited(LOG_LEVEL_WARN, "failed writes of the identity", "the identity cannot be saved: error=\"%s\"",
                     why.text);
+}
+
+struct hello node_probe_hello(struct node *n)
+{
+    struct shared *s = node_lock(n);
+    struct hello hello;
+
+    deliver_our_hello(s, 0, &hello);
+    node_unlock_unchanged(n, &s);
+    return hello;
 }
 
 int node_listen_for_old_cluster(struct node *n)

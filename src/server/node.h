@@ -178,6 +178,8 @@ void node_await_own_leadership(struct node *n, unsigned timeout_ms);
  * this address (state/split_brain.h). Clients must not be served before the function returns. A
  * pending SIGTERM or SIGINT ends the wait with ERR_STOPPED. */
 int node_listen_for_old_cluster(struct node *n);
+/* Returns a hello for no particular member, which only tests a link. */
+struct hello node_probe_hello(struct node *n);
 /* Starts the task that asks each server in -cluster or -join which cluster that server belongs to
  * (join/join.h). Call it only once this server's client port is open, so that this server can
  * respond to the same query. If two servers start together and query each other, at least one then

@@ -489,6 +489,16 @@ int datadir_check_files(struct datadir *d, bool store_is_replaced, struct why *w
     return 0;
 }
 
+int datadir_record_sighting(struct datadir *d, struct why *why)
+{
+    struct identity next = d->identity;
+
+    CHECK(identity_standing(&next) == STANDING_BLANK);
+    next.has_seen_cluster = true;
+    const int err = datadir_check_files(d, false, why); /* an operator may have put the data back */
+    return err != 0 ? err : datadir_save(d, &next, why);
+}
+
 /* ---- closing ---- */
 
 static bool was_emptied_while_serving(const struct datadir *d)

@@ -215,16 +215,6 @@ static int save_member(struct datadir *d, const struct identity *i, struct why *
     return datadir_save(d, i, why);
 }
 
-int datadir_record_sighting(struct datadir *d, struct why *why)
-{
-    struct identity next = d->identity;
-
-    CHECK(identity_standing(&next) == STANDING_BLANK);
-    next.has_seen_cluster = true;
-    const int err = datadir_check_files(d, false, why); /* an operator may have put the data back */
-    return err != 0 ? err : datadir_save(d, &next, why);
-}
-
 int datadir_record_bootstrap(struct datadir *d, unsigned quorum, struct why *why)
 {
     struct identity next = d->identity;

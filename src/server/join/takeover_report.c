@@ -11,7 +11,6 @@
 #include "net/peer_tls.h"
 #include "server/join/limits.h"
 #include "server/node.h"
-#include "server/state/deliver.h"
 
 void takeover_report_publish(struct node *n, const struct takeover_report *report)
 {
@@ -137,13 +136,10 @@ int takeover_report_fetch(struct node *n, struct address to, struct takeover_rep
 int takeover_report_try_link(struct node *n, struct address to, struct why *why)
 {
     const struct secret secret = node_secret(n);
-    struct shared *s = node_lock(n);
+    const struct hello hello = node_probe_hello(n);
     struct refusal refusal;
-    struct hello hello;
-
-    deliver_our_hello(s, 0, &hello);
-    node_unlock_unchanged(n, &s);
     const int err = link_probe(&secret, &to, &hello, JOIN_QUERY_MS, &refusal);
+
     if (err == 0)
         return 0;
     return why_set(why, err, "%s", err == ERR_REFUSED ? refusal.text : "a proxy must pass TCP, not HTTP");
