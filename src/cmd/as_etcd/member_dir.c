@@ -378,9 +378,11 @@ static int write_markers(const struct member_dir *m, struct datadir *d, uint64_t
 {
     int err = dir_make_with_parents(path_add(m->top.text, SNAP).text, why);
     struct marker marker = describe_sites(m, d);
+    /* A single etcd's directory stays as the import has left it. */
+    const bool keeps_marker = marker.data_site == 0 && m->marker.id == id;
 
     marker.id = id;
-    if (err == 0)
+    if (err == 0 && !keeps_marker)
         err = marker_save(path_add(m->top.text, MEMBER_DIR_MARKER).text, marker, why);
     return err != 0 ? err : marker_save(path_add(m->datadir.text, ID_FILE).text, marker, why);
 }
