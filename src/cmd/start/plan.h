@@ -37,7 +37,7 @@ struct start_disk {
     enum identity_standing standing;
     bool was_forced, is_restored_alone;
     bool has_no_writes; /* it is fenced, and its log shows that no client has written */
-    bool lacks_auth;    /* it stems from a backup that needs credentials, and the options need fewer */
+    bool lacks_auth;    /* its backup needs credentials, and the options need fewer */
 };
 
 struct start_request {
