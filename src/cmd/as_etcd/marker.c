@@ -38,7 +38,10 @@ int marker_load(const char *path, struct marker *out, struct why *why)
                        path, strerror(errno));
     if (strspn(text, "0123456789abcdef") != ID_DIGITS)
         return why_set(why, ERR_CORRUPT, "%.200s is corrupt: it must begin with the marker's ID; " MARKER_MANUAL, path);
-    *out = (struct marker){strtoull(text, NULL, 16), number_after(text, "\ndata="), number_after(text, "\nmember=")};
+    *out = (struct marker){.id = strtoull(text, NULL, 16),
+                           .data_site = number_after(text, "\ndata="),
+                           .member_site = number_after(text, "\nmember="),
+                           .lacks_sites = strstr(text, "\ndata=") == NULL};
     return 0;
 }
 
@@ -81,4 +84,21 @@ uint64_t marker_site(const char *top, const char *directory)
 bool marker_is_at(uint64_t site, const char *top, const char *directory)
 {
     return site != 0 && site == marker_site(top, directory);
+}
+
+static bool is_before(struct statx_timestamp a, struct statx_timestamp b)
+{
+    return a.tv_sec != b.tv_sec ? a.tv_sec < b.tv_sec : a.tv_nsec < b.tv_nsec;
+}
+
+bool marker_seems_unmoved(const char *top, const char *path)
+{
+    struct statx outer, inner;
+
+    if (statx(AT_FDCWD, top, 0, STATX_MTIME, &outer) != 0)
+        return false;
+    if (statx(AT_FDCWD, path, 0, STATX_MTIME | STATX_CTIME | STATX_BTIME, &inner) != 0)
+        return false;
+    const bool is_copy = (inner.stx_mask & STATX_BTIME) != 0 && is_before(inner.stx_mtime, inner.stx_btime);
+    return !is_copy && is_before(inner.stx_ctime, outer.stx_mtime);
 }

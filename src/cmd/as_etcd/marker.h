@@ -16,9 +16,9 @@
 
 struct marker {
     uint64_t id; /* random; 0 if there is no file */
-    /* The sites at the last start. Each is 0 if the loss of the other directory is no reset, or if
-     * release 0.6.0 wrote the file. */
+    /* The sites at the last start. Each is 0 if the loss of the other directory is no reset. */
     uint64_t data_site, member_site;
+    bool lacks_sites; /* true if release 0.6.0 wrote the file */
 };
 
 /* Leaves *out unchanged if the file is missing. An unreadable file is an error. */
@@ -28,5 +28,8 @@ int marker_save(const char *path, struct marker marker, struct why *why);
 /* Returns the site of `directory` in the --data-dir `top`, or 0 if either is missing. */
 uint64_t marker_site(const char *top, const char *directory);
 bool marker_is_at(uint64_t site, const char *top, const char *directory);
+/* Replaces marker_is_at for a marker that lacks sites. Returns whether timestamps show that `path`
+ * is no fresh copy, and that `top` has changed after `path` arrived in it. */
+bool marker_seems_unmoved(const char *top, const char *path);
 
 #endif

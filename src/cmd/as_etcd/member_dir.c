@@ -17,6 +17,7 @@
 #include "base/clock.h"
 #include "base/logger.h"
 #include "base/text.h"
+#include "cmd/as_etcd/etcd_takeover.h"
 #include "cmd/offline/recover.h"
 #include "etcd_files/etcd_dir.h"
 #include "store/datadir.h"
@@ -63,10 +64,17 @@ static bool has_files(const char *directory)
     return dir_contains(directory, "/raftd") || dir_contains(directory, "/kv") || dir_contains(directory, ID_FILE);
 }
 
+static bool is_unmoved(const struct member_dir *m)
+{
+    if (m->data.lacks_sites)
+        return marker_seems_unmoved(m->top.text, path_add(m->current.text, is_in_top(m) ? ID_FILE : "").text);
+    return marker_is_at(m->data.data_site, m->top.text, m->current.text);
+}
+
 /* Since the sites were recorded, the member may have been removed, or others may have joined it. */
 static bool others_have_data(const struct member_dir *m)
 {
-    const bool was_single = m->data.data_site == 0 && m->data.member_site != 0;
+    const bool was_single = m->data.lacks_sites ? is_unmoved(m) : m->data.data_site == 0 && m->data.member_site != 0;
     struct datadir *d = NULL;
 
     if (datadir_open_read_only(m->current.text, &d, NULL) != 0)
@@ -84,7 +92,9 @@ static bool was_reset(const struct member_dir *m)
         return false;
     if (m->marker.id != 0 || m->disk.etcd == ETCD_DATABASE || dir_contains(m->top.text, MEMBER_DIR_GUARD))
         return true;
-    return marker_is_at(m->data.data_site, m->top.text, m->current.text) || others_have_data(m);
+    if (m->data.lacks_sites && dir_contains(m->current.text, ETCD_TAKEOVER_FILE))
+        return others_have_data(m); /* see describe_sites */
+    return is_unmoved(m) || others_have_data(m);
 }
 
 static enum start_data classify_data(const struct member_dir *m)

@@ -128,6 +128,18 @@ rm m1/member/snap/*
 check "deleting the visible files is a reset too" prepare 1
 check "which keeps the data" has_one_key m1/raftd-data.old-*
 
+# Release 0.6.0 recorded no sites.
+resets_old_marker() { # COMMAND: prints the number of resets that it causes
+    rm -rf m1 old && cp -a cold old && sed -i '/=/d' old/$marker old/raftd-data/scratch.etcd-marker &&
+        pause 0.02 && sh -c "$1" && prepare 1 && old_count # the pause exceeds a timestamp's resolution
+}
+for removal in 'rm -r m1/member' 'mv m1/member m1/member.bak'; do
+    equals "$removal resets 0.6.0's directory" 1 "$(resets_old_marker "mv old m1 && $removal")"
+done
+for copy in 'cp -a' 'cp -r' mv; do
+    equals "its raftd-data is kept after $copy" 0 "$(resets_old_marker "mkdir m1 && $copy old/raftd-data m1")"
+done
+
 # A copy from before a reset is put back, and is reset again.
 resets_twice() { # TEMPLATE
     rm -rf m1 && cp -a "$1" m1 && prepare 1 && rm -r m1/member && prepare 1 &&
