@@ -51,6 +51,8 @@ struct etcd_conventions {
     bool follows_member_update;
     /* A server joins only after MemberAdd, or if --initial-cluster lists it (join_policy.h). */
     bool requires_member_add;
+    /* A majority of the list can form a new cluster. -bootstrap overrides this default. */
+    bool forms_with_majority;
     /* A joining server treats a peer that still runs etcd as unreachable, instead of reporting an
      * error. */
     bool waits_for_etcd_peers;
@@ -128,6 +130,7 @@ struct options {
     bool verbose, debug, trace;
     const char *log_format_name;
     const char *snapshot_format; /* "raftd" or "etcd"; NULL means the default */
+    const char *bootstrap;       /* "all" or "majority"; NULL means the default */
     const char *env_file;        /* NULL: none */
     bool version, help, check;
     const char *datadir;

@@ -327,18 +327,17 @@ static int await_founders(struct run *r, struct why *why)
 {
     const unsigned listed = (unsigned)r->options->cluster_size;
     const bool is_raftexample = r->options->profile == PROFILE_RAFTEXAMPLE;
-    /* raftexample's first member accepts writes before the others have joined. */
-    const bool needs_all = is_raftexample || datadir_identity(r->datadir)->has_seen_cluster;
+    const unsigned needed = node_bootstrap_size(r->options, datadir_identity(r->datadir));
 
-    if (datadir_identity(r->datadir)->has_seen_cluster)
+    if (r->options->etcd.forms_with_majority && datadir_identity(r->datadir)->has_seen_cluster)
         log_warn("this server has seen an earlier cluster, so a new one needs all listed members: to-do=\"start them; "
                  "if no data is left, use a new data directory\"");
     sd_notify_send(advice("%sSTATUS=waiting for the other members of -cluster"), is_raftexample ? "READY=1\n" : "");
-    const int err = join_poll_others(&r->join, needs_all ? listed : listed / 2 + 1, &r->poll, why);
+    const int err = join_poll_others(&r->join, needed, &r->poll, why);
     if (err != 0)
         return err;
     if (r->poll.is_taken)
-        return r->options->id == 1 && !needs_all ? datadir_record_sighting(r->datadir, why) : 0;
+        return r->options->id == 1 && needed < listed ? datadir_record_sighting(r->datadir, why) : 0;
     if (r->poll.present < listed)
         log_warn("a majority forms the cluster, and the others can join later: absent=%s", r->poll.absent);
     return 0;

@@ -319,8 +319,11 @@ static void update_identity(struct node *n)
         s->self.bootstrap_size = 0;
         s->self.is_taking_over = false;
     }
-    const bool is_forming = s->self.bootstrap_size != 0 || s->self.is_taking_over;
-    node_unlock(n, &s);
+    const bool is_forming = bootstrap_is_forming(s);
+    if (saved == STANDING_FORMING)
+        node_unlock(n, &s);
+    else
+        node_unlock_unchanged(n, &s);
     if (is_usable && is_fenced && saved != STANDING_FENCED)
         err = datadir_record_fence(n->datadir, &why);
     else if (is_usable && !is_forming && saved == STANDING_FORMING)
@@ -512,6 +515,13 @@ static struct entry *first_configuration(const struct options *o, const char *ab
     return members_entry(&all, FORMAT_OLDEST); /* it precedes the format upgrade */
 }
 
+unsigned node_bootstrap_size(const struct options *o, const struct identity *self)
+{
+    const unsigned listed = (unsigned)o->cluster_size;
+
+    return o->etcd.forms_with_majority && !self->has_seen_cluster ? listed / 2 + 1 : listed;
+}
+
 int node_bootstrap(const struct options *o, const char *absent, struct datadir *d, struct why *why)
 {
     struct log_store *log = NULL;
@@ -531,7 +541,7 @@ int node_bootstrap(const struct options *o, const char *absent, struct datadir *
     log_store_close(log);
     if (err != 0)
         return why_set(why, err, "the first entry of the log cannot be written: %s", err_text(err));
-    return datadir_record_bootstrap(d, o->forming != NULL ? (unsigned)o->cluster_size / 2 + 1 : 0, why);
+    return datadir_record_bootstrap(d, o->forming != NULL ? node_bootstrap_size(o, datadir_identity(d)) : 0, why);
 }
 
 int node_joined(struct node *n, uint64_t cluster, raft_index index, struct why *why)

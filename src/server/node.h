@@ -196,6 +196,8 @@ void node_drain(struct node *n, unsigned timeout_ms);
 /* Stops all threads in order, and syncs and closes the log and the store. `n` may be NULL. */
 void node_close(struct node *n);
 
+/* Returns the number of listed servers that a new cluster needs. */
+unsigned node_bootstrap_size(const struct options *o, const struct identity *self);
 #define BOOTSTRAP_ENTRIES 2 /* the configuration and the format */
 /* Creates a new cluster, by writing its first entries into the empty log and store of `d`. The file
  * that records the cluster's ID is written last, so a crash in between leaves `d` without a

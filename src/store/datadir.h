@@ -60,8 +60,7 @@ struct identity {
     /* True if this member was started empty at an address where another cluster still expects one
      * of its own members. A fenced member serves no keys (server/state/split_brain.h). */
     bool is_fenced;
-    /* The number of members that the cluster needs while this member is forming it, or 0. It is a
-     * majority of the -cluster list, or all of it if release 0.6.0 began the bootstrap. */
+    /* The number of members that the cluster needs while this member is forming it, or 0. */
     unsigned bootstrap_size;
     /* True if this blank server has found that its cluster exists. It has then lost its data, and
      * an absent member may have the only copy, so a majority does not suffice for a bootstrap. */

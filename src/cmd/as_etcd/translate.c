@@ -220,6 +220,7 @@ int as_etcd_translate(struct as_etcd *e, struct options *o, struct why *why)
                                         .uses_only_peer_urls = true,
                                         .follows_member_update = true,
                                         .requires_member_add = true,
+                                        .forms_with_majority = true,
                                         .waits_for_etcd_peers = true,
                                         .logs_for_scripts = true,
                                         .has_health_parameters = true,

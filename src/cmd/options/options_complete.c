@@ -502,6 +502,14 @@ static int take_snapshot_format(struct options *o, struct why *why)
     return 0;
 }
 
+static int take_bootstrap(struct options *o, struct why *why)
+{
+    o->etcd.forms_with_majority = strcmp(o->bootstrap, "majority") == 0;
+    if (!o->etcd.forms_with_majority && strcmp(o->bootstrap, "all") != 0)
+        return why_set(why, ERR_INVALID, "-bootstrap must be all or majority, not \"%s\"", o->bootstrap);
+    return 0;
+}
+
 int options_complete(struct options *o, struct why *why)
 {
     static int (*const complete[PROFILES])(struct options * o, struct why * why) = {
@@ -537,6 +545,8 @@ int options_complete(struct options *o, struct why *why)
     if (o->cors != NULL && take_origins(o, why) != 0)
         return ERR_INVALID;
     if (o->snapshot_format != NULL && take_snapshot_format(o, why) != 0)
+        return ERR_INVALID;
+    if (o->bootstrap != NULL && take_bootstrap(o, why) != 0)
         return ERR_INVALID;
     if (take_backups(o, why) != 0)
         return ERR_INVALID;

@@ -62,6 +62,8 @@ static const struct option options[] = {
      .text = "join the cluster of any of these members, by client (4001) or peer port"},
     {RAFTD, KIND_TEXT, "cluster", AT(cluster), "HOST[:PORT][,...]",
      .text = "bootstrap a cluster of exactly these members (client ports, 4001), all started with the same list"},
+    {RAFTD, KIND_TEXT, "bootstrap", AT(bootstrap), "all|majority",
+     .text = "members that a new -cluster needs; by default all, or a majority if started as etcd"},
     {RAFTD, KIND_TIME, "join-timeout", AT(join_timeout_ms), "MS", 100, 86400000, JOIN_TIMEOUT_MS,
      .text = "timeout for joining or bootstrapping a cluster"},
     {RAFTD, KIND_FLAG, "rejoin", AT(rejoin),

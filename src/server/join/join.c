@@ -550,10 +550,9 @@ static bool poll_once(const struct join_request *j, struct join_poll *out, struc
 
 /* The first member of the list bootstraps the cluster, and the others join. There is only one
  * cluster then, unless the first member loses its data and bootstraps again. So it joins if any
- * other server belongs to a cluster. It bootstraps only if a majority of the list belongs to none,
- * so that the absent servers are no majority. They may still have data, so the first member gives
- * them time to respond, waits for all once it has seen a cluster, and listens for their calls
- * (state/split_brain.h). */
+ * other server belongs to a cluster. It bootstraps only if `quorum` servers belong to none, so
+ * that the absent ones are no majority. They may still have data, so the first member gives them
+ * time to respond, and listens for their calls (state/split_brain.h). */
 int join_poll_others(const struct join_request *j, unsigned quorum, struct join_poll *out, struct why *why)
 {
     const struct options *o = j->options;

@@ -23,7 +23,7 @@ static unsigned count_copies(const struct shared *s)
     return copies;
 }
 
-static bool is_forming(const struct shared *s)
+bool bootstrap_is_forming(const struct shared *s)
 {
     return s->self.is_taking_over || s->self.bootstrap_size != 0;
 }
@@ -42,14 +42,14 @@ bool bootstrap_lacks_members(const struct shared *s)
 {
     const struct members *all = &s->membership.latest;
 
-    return is_forming(s) && (count_joined(all) < s->self.bootstrap_size || count_copies(s) < quorum(all));
+    return bootstrap_is_forming(s) && (count_joined(all) < s->self.bootstrap_size || count_copies(s) < quorum(all));
 }
 
 bool bootstrap_is_complete(const struct shared *s)
 {
     const struct members *all = &s->membership.latest;
 
-    return !is_forming(s) || (!bootstrap_lacks_members(s) && member_voters(all) >= quorum(all));
+    return !bootstrap_is_forming(s) || (!bootstrap_lacks_members(s) && member_voters(all) >= quorum(all));
 }
 
 /* Only a takeover and a replacement list a member by name before it has started. A replacement

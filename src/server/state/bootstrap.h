@@ -7,9 +7,10 @@
  * leader can serve clients at once.
  *
  * A takeover lists all members from the start (identity.is_taking_over). A -cluster list has no
- * peer addresses, so the size of its majority is saved instead (identity.bootstrap_size). For
- * BOOTSTRAP_OVERDUE_MS, the first member also waits for the other servers that were present, so
- * that a cluster normally has all its members when it becomes ready. */
+ * peer addresses, so the number of members that must join is saved instead
+ * (identity.bootstrap_size). If that is only a majority, the first member still waits
+ * BOOTSTRAP_OVERDUE_MS for the other servers that were present, so that a cluster normally has all
+ * its members when it becomes ready. */
 #ifndef SERVER_STATE_BOOTSTRAP_H
 #define SERVER_STATE_BOOTSTRAP_H
 
@@ -20,6 +21,7 @@
 struct member;
 struct shared;
 
+bool bootstrap_is_forming(const struct shared *s);
 bool bootstrap_lacks_members(const struct shared *s);
 bool bootstrap_is_complete(const struct shared *s);
 /* Returns whether `m` was a member of etcd, and has not joined since the takeover. */

@@ -298,7 +298,7 @@ _Static_assert(SNAPSHOT_WINDOW_MIN <= SNAPSHOT_WINDOW_FIRST && SNAPSHOT_WINDOW_F
 /* Minimum time for which a connection from another cluster counts as recent. */
 #define CALL_RECENT_MIN_MS 3000
 /* Time after startup at which a condition is raised if a new cluster is still waiting for servers
- * in its -cluster list. From then on a majority suffices (bootstrap.h). */
+ * in its -cluster list. From then on a majority may suffice (bootstrap.h). */
 #define BOOTSTRAP_OVERDUE_MS 5000
 
 /* Maximum number of events that a member keeps for GET /events, at about 0.5 KB each. Events are

@@ -16,9 +16,27 @@ remove() { # N
     wipe "$1"
 }
 
-# ---- a bootstrap needs a majority ----
+# ---- a bootstrap is all or nothing ----
 
 list=$(url 1),$(url 2),$(url 3)
+for n in 1 2; do native $n -cluster "$list"; done
+native 3 -cluster "$list" -name m1
+eventually "a member with a duplicate name exits" 20 ended 3
+eventually "the second has joined" 20 logs 2 joined:
+kill9 1
+native 1 -cluster "$list"
+eventually "the first responds after a restart" 20 look 1 /livez
+answers PUT 1 /db/a 503 -d 1
+eventually "it reports the cause" 20 reports_condition 1 bootstrap_incomplete
+answers GET 2 /readyz 503
+native 3 -cluster "$list"
+await 1 2 3
+check "the complete cluster accepts writes" write_until a 1 1
+wipe 1 2 3
+
+# ---- a majority suffices on request, and as etcd ----
+
+export RAFTD_BOOTSTRAP=majority
 for n in 1 2 3; do native $n -cluster "$list" -name m1; done
 for n in 2 3; do eventually "member $n exits with a duplicate name" 20 ended $n; done
 eventually "the first member reports that it is alone" 20 reports_condition 1 bootstrap_incomplete
@@ -35,6 +53,11 @@ for n in 1 2; do kill9 $n; done
 native 1 -cluster "$list"
 eventually "a majority no longer suffices for it" 20 logs 1 '3 of the 3 listed members must be running'
 wipe 1 2 3
+unset RAFTD_BOOTSTRAP
+
+RAFTD_BOOTSTRAP=all as_etcd 1 "$(listing_of 1 2 3)"
+eventually "as etcd, a server can wait for all members" 20 logs 1 '3 of the 3 listed members must be running'
+wipe 1
 
 as_etcd 2 "$(listing_of 1 2 3)"
 eventually "a member says that it needs the first" 20 logs 2 "must be running, including 127.0.0.1:$(peer_port 1)"
