@@ -267,7 +267,7 @@ struct raft {
     /* Reads up to this ticket fail if they are still waiting at expire_at. */
     uint64_t expire_ticket;
     raft_time expire_at;
-    uint64_t requested; /* on a follower, the ticket of the ReadIndex request in flight */
+    uint64_t requested; /* on a follower, the ticket of the last ReadIndex request in flight */
     raft_time request_at;
 
     unsigned peer_count;
@@ -452,6 +452,9 @@ void reads_confirm(struct raft *r);
 /* Issues the ticket for a new read. No message has carried that ticket yet, so only a later read
  * round can confirm the read. Returns 0 if no leader is known. */
 uint64_t reads_new_ticket(struct raft *r);
+/* Returns when newer tickets may follow a message whose repetition is due at `repeat_at`, one
+ * heartbeat interval after it was sent. */
+raft_time reads_overlap_at(const struct raft *r, raft_time repeat_at);
 void reads_tick(struct raft *r);
 raft_time reads_tick_due(const struct raft *r);
 /* Handles a ReadIndex request from `p` on the leader. */

@@ -51,6 +51,9 @@ _Static_assert(RAFT_UNFINISHED_MAX < RAFT_BUMP_MIN / 2, "voters tell by its leng
 /* Minimum interval between AppendEntries requests to a voter, while the leader can reach a quorum
  * without that voter (thrifty.c). */
 #define THRIFTY_MS 5
+/* Minimum interval between overlapping read rounds, or ReadIndex requests (reads.c). Nearby members
+ * respond within this time, so their reads still share one round. */
+#define READ_OVERLAP_MS 1
 
 /* ---- compaction: entries that are kept although the store contains them (store.c) ---- */
 

@@ -273,6 +273,11 @@ static bool lacks_read_round(const struct raft *r, const struct progress *p)
     return p->round_sent < r->round && peer_is_voter(r, p);
 }
 
+static bool lacks_newest_ticket(const struct raft *r, const struct progress *p)
+{
+    return max(p->round_sent, r->confirmed) < r->ticket && peer_is_voter(r, p);
+}
+
 static bool lacks_entries(const struct raft *r, const struct progress *p)
 {
     return p->next <= r->terms.last;
@@ -297,6 +302,8 @@ raft_time progress_due(const struct raft *r, const struct progress *p)
         return p->append_at;
     if (lacks_entries(r, p) && window_open(&p->window))
         return min(p->append_at, thrifty_due(p));
+    if (lacks_newest_ticket(r, p))
+        return min(p->append_at, max(min(reads_overlap_at(r, p->append_at), p->commit_at), thrifty_due(p)));
     if (lacks_commit(r, p))
         return min(p->append_at, max(p->commit_at, thrifty_due(p)));
     return p->append_at;

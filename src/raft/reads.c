@@ -15,8 +15,9 @@
  * Batches of ready tickets keep their own indexes until those are applied: if each later round
  * raised the index that a waiting read needs, the store would never reach it under load.
  *
- * Appends that are due anyway carry the newest ticket. The leader sends an append just for reads
- * only when no read round is in flight. */
+ * Appends that are due anyway carry the newest ticket. A message just for reads is sent at once if
+ * none is in flight, and otherwise READ_OVERLAP_MS after the last. Waiting for the response instead
+ * would cost a read half a round trip on average. */
 #include "raft/core.h"
 #include "raft/limits.h"
 
@@ -121,6 +122,11 @@ enum raft_read_state raft_read_poll(const struct raft *r, uint64_t ticket, raft_
     return RAFT_READ_LOST;
 }
 
+raft_time reads_overlap_at(const struct raft *r, raft_time repeat_at)
+{
+    return max(repeat_at, r->heartbeat_ms) - r->heartbeat_ms + READ_OVERLAP_MS;
+}
+
 /* ---- a leader ---- */
 
 static uint64_t responded_round(const struct progress *p)
@@ -166,14 +172,15 @@ enum raft_read_state reads_request_state(const struct raft *r, const struct prog
 }
 
 /* The leader handles one ReadIndex request per peer at a time. If the peer repeats its request
- * meanwhile, it receives the response to the first one. */
+ * meanwhile, it receives the response to the first one, unless that needed no read round. */
 void reads_handle_request(struct raft *r, struct progress *p, uint64_t ticket)
 {
     raft_index index;
 
     if (!p->member || p->forgot || ticket == 0)
         return;
-    if (p->read_ticket != 0 && reads_request_state(r, p, &index) != RAFT_READ_LOST)
+    const bool supersedes = p->read_index != 0 && ticket > p->read_ticket;
+    if (p->read_ticket != 0 && !supersedes && reads_request_state(r, p, &index) != RAFT_READ_LOST)
         return;
     p->read_ticket = ticket;
     p->read_index = 0;
@@ -199,14 +206,18 @@ raft_time reads_request_due(const struct raft *r, const struct progress *p)
 {
     if (r->role == RAFT_LEADER || p->id != r->leader || !waiting(r))
         return RAFT_NEVER;
-    /* If a request is still in flight, repeat it only at request_at. */
-    return r->requested > resolved_until(r) ? r->request_at : 0;
+    if (r->requested <= resolved_until(r))
+        return 0;
+    return r->requested < r->ticket ? reads_overlap_at(r, r->request_at) : r->request_at;
 }
 
 void reads_handle_response(struct raft *r, const struct raft_message *m)
 {
     if (r->role == RAFT_LEADER || m->from != r->leader || m->read.ticket > r->ticket)
         return;
+    /* The leader may have ignored a later request while it handled this one. */
+    if (m->read.ticket > resolved_until(r) && m->read.ticket < r->requested)
+        r->requested = 0;
     ready(r, MUTANT(READ_OLD_RESPONSE) ? r->ticket : m->read.ticket, m->read.index);
 }
 

@@ -1,5 +1,6 @@
 /* test_reads.c -- linearizable reads by rounds, on the leader and on followers [dissertation
  * 6.4]. */
+#include "raft/limits.h"
 #include "world.h"
 
 static enum raft_read_state poll_at(struct raft *r, uint64_t ticket, raft_index *index)
@@ -320,8 +321,7 @@ START_TEST(follower_sends_read_index)
 }
 END_TEST
 
-/* One request at a time, with the newest ticket for all reads; it is repeated if there is no
- * response. */
+/* One request has the newest ticket for all reads; it is repeated if there is no response. */
 START_TEST(follower_sends_one_read_index_for_all_reads)
 {
     struct raft *r = a_follower_of_2();
@@ -331,7 +331,7 @@ START_TEST(follower_sends_one_read_index_for_all_reads)
     second = raft_read(r, now);
     third = raft_read(r, now);
     ck_assert_int_eq(sent(r, 2).type, 0);
-    ck_assert_uint_eq(raft_send_due(r, 2), now + HEARTBEAT);
+    ck_assert_uint_eq(raft_send_due(r, 2), now + READ_OVERLAP_MS);
     receive(r, read_message(RAFT_READ_INDEX_RESPONSE, 2, 1, first, 5));
     ck_assert_int_eq(poll(r, first), RAFT_READ_READY);
     ck_assert_int_eq(poll(r, second), RAFT_READ_WAIT);
@@ -343,6 +343,24 @@ START_TEST(follower_sends_one_read_index_for_all_reads)
     ck_assert_int_eq(poll(r, second), RAFT_READ_READY);
     ck_assert_int_eq(poll(r, third), RAFT_READ_READY);
     ck_assert_uint_eq(raft_send_due(r, 2), RAFT_NEVER);
+    raft_free(r);
+}
+END_TEST
+
+/* A leader ignores a request while it handles an earlier one. */
+START_TEST(follower_repeats_an_overlapping_read_index)
+{
+    struct raft *r = a_follower_of_2();
+    const uint64_t first = raft_read(r, now);
+
+    sent(r, 2);
+    wait_ms(READ_OVERLAP_MS);
+    const uint64_t second = raft_read(r, now);
+    ck_assert_uint_eq(sent(r, 2).read.ticket, second);
+    ck_assert_uint_eq(raft_send_due(r, 2), now + HEARTBEAT);
+    receive(r, read_message(RAFT_READ_INDEX_RESPONSE, 2, 1, first, 5));
+    ck_assert_int_eq(poll(r, second), RAFT_READ_WAIT);
+    ck_assert_uint_eq(sent(r, 2).read.ticket, second);
     raft_free(r);
 }
 END_TEST
@@ -508,7 +526,8 @@ TEST_MAIN("reads", read_waits_for_a_quorum, older_round_does_not_confirm, reads_
           no_read_before_the_first_commit_of_the_term, single_voter_reads_at_once, learners_confirm_nothing,
           change_of_leader_loses_reads, ready_stays_ready, index_of_a_ready_read_does_not_rise,
           unconfirmed_read_is_lost, later_read_has_its_own_timeout, no_leader_no_read, follower_sends_read_index,
-          follower_sends_one_read_index_for_all_reads, follower_ignores_read_index_responses_of_others,
-          follower_read_is_lost, leader_responds_to_read_index, read_index_of_half_a_quorum_is_its_own_round,
-          read_index_waits_for_a_commit_of_the_term, repeated_read_index_does_not_delay_the_response,
-          only_members_get_a_read_index_response, tickets_differ_after_a_restart, paused_leader_serves_no_reads)
+          follower_sends_one_read_index_for_all_reads, follower_repeats_an_overlapping_read_index,
+          follower_ignores_read_index_responses_of_others, follower_read_is_lost, leader_responds_to_read_index,
+          read_index_of_half_a_quorum_is_its_own_round, read_index_waits_for_a_commit_of_the_term,
+          repeated_read_index_does_not_delay_the_response, only_members_get_a_read_index_response,
+          tickets_differ_after_a_restart, paused_leader_serves_no_reads)

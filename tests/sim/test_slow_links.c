@@ -213,5 +213,35 @@ START_TEST(a_long_entry_is_committed_although_elections_interrupt_it)
 }
 END_TEST
 
-TEST_MAIN("slow links", a_long_entry_is_committed_although_elections_interrupt_it,
+/* The clients choose any of three members, so this covers the leader and its followers. */
+START_TEST(most_reads_take_one_round_trip)
+{
+    const uint64_t round_trip = 30000;
+    unsigned reads = 0, quick = 0;
+    struct sim_config c;
+
+    config_default(&c, 1);
+    c.voters = 3;
+    c.election_ms = 300;
+    c.heartbeat_ms = 100;
+    c.delay_min = c.delay_max = round_trip / 2;
+    c.clients = 8;
+    c.think_max = round_trip;
+    c.reads = 1000;
+    struct world *w = world_new(&c);
+
+    world_run_for(w, 10 * SECOND);
+    for (const struct op *op = w->ops; op < w->ops + w->op_count; op++) {
+        if (op->kind != OP_READ || op->outcome != OP_OK)
+            continue;
+        reads++;
+        quick += op->returned - op->invoked <= round_trip * 6 / 5;
+    }
+    require(w, reads > 500, "too few reads succeed");
+    ck_assert_uint_gt(quick, reads * 9 / 10);
+    world_free(w);
+}
+END_TEST
+
+TEST_MAIN("slow links", most_reads_take_one_round_trip, a_long_entry_is_committed_although_elections_interrupt_it,
           large_requests_do_not_stop_a_bare_majority, the_mutant_that_ignores_contact_causes_elections)
