@@ -10,7 +10,7 @@ home=$scratch/members
 pki=$scratch/pki
 declare -A ports=([raftd]=$(seq -s ' ' "$first_port" $((first_port + 2)))
     [$other]=$(seq -s ' ' $((first_port + 21)) $((first_port + 23))))
-pids=() disk_pids=() # by client port
+pids=() disk_pids=() link_pids=() # by client port
 
 # The package of Debian's unstable release, from the mirror that this machine uses. apt keeps its
 # lists for that apart from those of the machine, and installs nothing.
@@ -46,13 +46,15 @@ make_certificates() {
 
 exec_with_etcd_flags() { # SYSTEM PORT COMMAND...
     local port list='' tls=() client=$scheme://127.0.0.1:$2 peer=$scheme://127.0.0.1:$(($2 + peer_offset))
+    local listen=$peer
+    [ -z "${link_pids[$2]:-}" ] || listen=${peer/127.0.0.1/127.0.0.3}
     for port in ${ports[$1]}; do list+=${list:+,}m$port=$scheme://127.0.0.1:$((port + peer_offset)); done
     [ "$scheme" = http ] || tls=(--client-cert-auth --peer-client-cert-auth
         --cert-file "$pki/server.crt" --key-file "$pki/server.key" --trusted-ca-file "$pki/ca.crt"
         --peer-cert-file "$pki/peer.crt" --peer-key-file "$pki/peer.key" --peer-trusted-ca-file "$pki/ca.crt")
     exec "${@:3}" --name "m$2" --data-dir "$home/$2/data" --log-level error --initial-cluster "$list" \
         --quota-backend-bytes $((8 << 30)) --listen-client-urls "$client" --advertise-client-urls "$client" \
-        --listen-peer-urls "$peer" --initial-advertise-peer-urls "$peer" "${tls[@]}"
+        --listen-peer-urls "$listen" --initial-advertise-peer-urls "$peer" "${tls[@]}"
 }
 
 # raftd 0.4.0 has neither etcd's flags nor peer certificates. A shared secret protects its links.
@@ -99,6 +101,16 @@ remove_disks() {
     disk_pids=()
 }
 
+# Puts each member's peer port behind a link with a delay of 1 ms in each direction.
+create_links() { # PORT...
+    local port
+    for port; do
+        "$build/tests/e2e/tools/slow_link" 127.0.0.1 $((port + peer_offset)) 127.0.0.3 $((port + peer_offset)) 1e9 1 &
+        link_pids[port]=$!
+        disown
+    done
+}
+
 start_members() { # SYSTEM PORT...
     local port
     for port in "${@:2}"; do
@@ -126,6 +138,8 @@ kill_members() { # PORT...
 
 remove_clusters() {
     kill_members "${!pids[@]}"
+    kill "${link_pids[@]}" 2>/dev/null || true
+    link_pids=()
     remove_disks
     rm -rf "$home"
 }

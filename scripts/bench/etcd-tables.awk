@@ -131,7 +131,7 @@ function file_table(    i) {
 
 END {
     compared_names = "^(rate|p99|ms)$"
-    table("rate p99 max", "calls per second|p99 ms|slowest ms")
+    table("rate p99 max p50", "calls per second|p99 ms|slowest ms|median ms")
     table("ms", "ms to first read")
     table("kb writes switches cpu_us instructions", "KB written|disk writes|switches|CPU us|instructions")
     file_table()

@@ -26,7 +26,8 @@ usage() {
     exit "$1"
 }
 
-declare -A contents=([small]='keys=10000 value=256' [objects]='keys=30000 value=4000' [million]='keys=1000000 value=256')
+declare -A contents=([small]='keys=10000 value=256' [objects]='keys=30000 value=4000' [million]='keys=1000000 value=256'
+    [distant]='keys=10000 value=256' [idle]='keys=2000 value=2000')
 # The store, the name of the line, "cloud" if it is a default line on cloud disks, its measure_
 # function, and the two arguments of that function.
 lines='small|put|cloud|leader|put
@@ -35,20 +36,22 @@ small|put-single|cloud|leader|put calls=1
 small|bare-single||bare|put calls=1
 small|put-beside-list|cloud|leader|put|list calls=1
 small|range||leader|get
-small|range-spread||spread|get
 small|put-10000-watches||leader|put key_watches=10000
-small|put-lease||leader|put lease=1
 objects|update-500|cloud|leader|update watches=64 rate=500
 objects|update-64-watches|cloud|leader|update watches=64
-objects|update-skewed|cloud|leader|update watches=64 skew=1
 objects|list||leader|list calls=1
 objects|list-beside-update|cloud|leader|list calls=1|update calls=8
+objects|churn|cloud|leader|churn
+objects|create|cloud|leader|create
 million|put-million|cloud|leader|put
-million|put-million-skewed|cloud|leader|put skew=1
-million|range-million||leader|get
 million|list-million||leader|list calls=1
 million|restart-follower||restart|follower
-million|restart-all||restart|all'
+million|restart-all||restart|all
+million|churn-million|cloud|leader|churn
+million|create-million|cloud|leader|create
+distant|put-distant||leader|put rate=700
+distant|range-distant||leader|get rate=700
+idle|quiet|cloud|once|put calls=1 rate=2 keys=12 value=500 warm_up=15 seconds=60'
 
 # A shorter warm-up would flatter raftd, which postpones work until its update queue has filled.
 declare -A long_warm_ups=([update-64-watches]=20 [put-million]=60)
@@ -104,10 +107,11 @@ trap 'remove_clusters; rm -rf "$scratch"' EXIT
 # As a batch process the generator does not take the processor from a server that has just answered:
 # clients elsewhere could not.
 generate() { # PORTS 'MODE [OPTION...]' [OPTION...]
+    local mode=${2%% *}
     [ $scheme = http ] || set -- "$@" tls="$pki"
     # shellcheck disable=SC2086 # lists of words
-    chrt -b 0 "$build/tests/bench/etcd_load" "$1" $2 ${contents[$store]} seconds="$seconds" \
-        warm_up="${long_warm_ups[$measured_line]:-$warm_up}" "${@:3}"
+    chrt -b 0 "$build/tests/bench/etcd_load" "$1" $mode ${contents[$store]} seconds="$seconds" \
+        warm_up="${long_warm_ups[$measured_line]:-$warm_up}" ${2#"$mode"} "${@:3}"
 }
 
 # Each compaction discards the history before the latest writes, so that the store reuses scattered
@@ -131,6 +135,7 @@ create_clusters() {
     local system job jobs=()
     create_disks ${ports[raftd]} ${ports[$other]}
     set_disks unlimited
+    [ "$store" != distant ] || create_links ${ports[raftd]} ${ports[$other]}
     for system in raftd $other; do
         start_members $system ${ports[$system]}
         fill_and_age $system &
@@ -173,6 +178,10 @@ run_load() { # PORTS LOAD CONCURRENT-LOAD
 
 measure_leader() {
     run_load "$leader" "$@"
+}
+
+measure_once() {
+    [ "$round" -gt 1 ] || measure_leader "$@"
 }
 
 measure_spread() {

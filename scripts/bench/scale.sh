@@ -6,8 +6,9 @@
 #
 #   scripts/bench/scale.sh [-rounds N] [-seconds N] [-keys N] [-json FILE] [WHAT...]
 #
-# WHAT: values members idle keys bulk far failover ttl watches (all). -rounds (1), -seconds of each
-# measurement (5), -keys in the large store (10000000), -json: the medians as JSON, too.
+# WHAT: values members idle keys bulk far failover ttl watches (all of these), or large, which needs
+# 35 GB of disk space. -rounds (1), -seconds of each measurement (5), -keys in the store of "keys"
+# (10000000), -json: the medians as JSON, too.
 set -eu
 . "$(dirname "$0")/../lib.sh"
 
@@ -25,7 +26,7 @@ while [ $# -gt 0 ]; do
         shift
         ;;
     -h | -help | --help) usage 0 ;;
-    values | members | idle | keys | bulk | far | failover | ttl | watches) break ;;
+    values | members | idle | keys | bulk | far | failover | ttl | watches | large) break ;;
     *) usage 64 >&2 ;;
     esac
     shift
@@ -63,7 +64,7 @@ trap clean_up EXIT
 # shellcheck disable=SC2086 # lists of words
 install_packages $packages_to_build $packages_to_run
 build_tree "$build"
-quietly "make slow_link and load" make -C "$build" tests/e2e/tools/slow_link tests/bench/load
+quietly "make slow_link and load" make -C "$build" tests/e2e/tools/slow_link tests/bench/load tests/bench/etcd_load
 
 # start_cluster COUNT [OPTION...]: sets leader_port.
 start_cluster() {
@@ -226,6 +227,28 @@ measure_keys() {
         load PUT "$count-keys" PUT/s 1 64 put "$count"
         end_cluster
     done
+}
+
+large_load() { # MODE
+    "$build/tests/bench/etcd_load" "$leader_port" "$@" keys=1700000 value=4000 warm_up=0 seconds="$seconds"
+}
+note_start() { # WHICH N
+    local began=${EPOCHREALTIME//[!0-9]/}
+    start_member "$2"
+    wait_for 900 member_is_ready "$2" || die "member $2 is not ready"
+    note cost "$1" ms $(((${EPOCHREALTIME//[!0-9]/} - began) / 1000))
+}
+measure_large() {
+    start_cluster 1
+    [[ $(large_load fill calls=4) == *' 0' ]] || die "the keys were not taken"
+    end_member 1 KILL
+    dd if="$home/node.1/kv/data.mdb" iflag=nocache count=0 status=none # empties its page cache
+    note_start 7-GB-restart 1
+    # shellcheck disable=SC2046 # numbers
+    note Range 7-GB-cold-cache Range/s $(large_load get)
+    note_start 7-GB-new-member 2
+    note cost 7-GB-stalls count "$(cat "$home"/node.*.log | grep -c stalled)"
+    end_cluster
 }
 
 measure_bulk() {

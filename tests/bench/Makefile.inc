@@ -1,7 +1,7 @@
 # Programs for scripts/bench/etcd.sh and its like (tests/bench/README).
 
 EXTRA_DIST += tests/bench/README tests/bench/paced.py
-bench-tools: tests/bench/etcd_load$(EXEEXT) tests/bench/bare_write$(EXEEXT) $(POWER_DISK)
+bench-tools: tests/bench/etcd_load$(EXEEXT) tests/bench/bare_write$(EXEEXT) tests/e2e/tools/slow_link$(EXEEXT) $(POWER_DISK)
 .PHONY: bench-tools
 EXTRA_PROGRAMS += tests/bench/bare
 tests_bench_bare_SOURCES = tests/bench/bare.c

@@ -33,6 +33,8 @@ static const char usage[] =
     "  get     linearizable Range of a key at random\n"
     "  first   one such Range; prints nothing, and exits with 0 if the response is right\n"
     "  update  Txn as Kubernetes makes it: if mod_revision is as known then Put, else Range\n"
+    "  create  Txn that creates a new key at a random place\n"
+    "  churn   Txn that creates or deletes one of twice the keys; get, update and list fail afterwards\n"
     "  list    all keys in pages of 500 at the revision of the first page, again and again\n"
     "The calls are concurrent, and are spread over the ports. Options:\n"
     "  warm_up=N      seconds of load before the measurement (1)\n"

@@ -172,6 +172,37 @@ static bool check_update(struct caller *c, struct view message)
     return true;
 }
 
+/* Creates a key unless it exists, and otherwise deletes it. Its name is that of a random filled key,
+ * followed by `suffix`. */
+static void make_toggle(const char *suffix, struct bytes *out)
+{
+    struct key_name name;
+    struct etcd_put_request put = put_of(choose_below(dataset.keys), &name);
+    char key[2 * KEY_SIZE];
+
+    snprintf(key, sizeof key, "%s%s", name.text, suffix);
+    put.key = view_of_text(key);
+    pb_nest(out, pb_field(etcd_txn_request, "compare"),
+            &(struct etcd_compare){.result = ETCD_EQUAL, .target = ETCD_TARGET_MOD, .key = put.key});
+    add_op(out, "success", "request_put", &put);
+    add_op(out, "failure", "request_delete_range", &(struct etcd_delete_request){.key = put.key});
+}
+
+static void make_create(struct caller *c, struct bytes *out)
+{
+    char suffix[16];
+
+    (void)c;
+    snprintf(suffix, sizeof suffix, "-%08x", (unsigned)random());
+    make_toggle(suffix, out);
+}
+
+static void make_churn(struct caller *c, struct bytes *out)
+{
+    (void)c;
+    make_toggle(random() % 2 == 0 ? "" : "-", out);
+}
+
 static void make_page(struct caller *c, struct bytes *out)
 {
     struct etcd_range_request page = {
@@ -221,5 +252,7 @@ const struct mode modes[MODES] = {
     [GET] = {"get", "/etcdserverpb.KV/Range", make_get, check_get, .writes_one_key = false},
     [FIRST] = {"first", "/etcdserverpb.KV/Range", make_get, check_get, .writes_one_key = false},
     [UPDATE] = {"update", "/etcdserverpb.KV/Txn", make_update, check_update, .writes_one_key = true},
+    [CREATE] = {"create", "/etcdserverpb.KV/Txn", make_create, check_update, .writes_one_key = false},
+    [CHURN] = {"churn", "/etcdserverpb.KV/Txn", make_churn, has_revision, .writes_one_key = false},
     [LIST] = {"list", "/etcdserverpb.KV/Range", make_page, check_page, .writes_one_key = false},
 };

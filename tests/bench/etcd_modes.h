@@ -41,7 +41,7 @@ struct mode {
     bool writes_one_key;
 };
 
-enum { FILL, PUT, GET, FIRST, UPDATE, LIST, MODES };
+enum { FILL, PUT, GET, FIRST, UPDATE, CREATE, CHURN, LIST, MODES };
 
 extern const struct mode modes[MODES];
 

@@ -42,6 +42,8 @@ eventually "the first read after a restart succeeds over TLS" 20 generate first 
 matches "a list over TLS has no errors, and reports memory but no figures for an unknown disk" \
     ' 0 - - ([-0-9.]+ ){3}([1-9][0-9.]+ ){2}[0-9.]+ - [0-9.]+$' \
     "$(generate list tls="$dir" pid="${pids[1]}" | paste -s -d ' ')"
+equals "new keys are created" 0 "$(errors_of create count=200 tls="$dir")"
+equals "and others deleted" 0 "$(errors_of churn count=200 tls="$dir")"
 
 tables=$(printf 'put %s %s load %s 1 2 3 4 %s\n' raftd 1 900 0 etcd 1 100 0 raftd 2 1000 0 etcd 2 500 7 \
     raftd 3 800 0 etcd 3 200 0 | LC_ALL=C awk -f "$top/scripts/bench/etcd-tables.awk" || echo "status $?")

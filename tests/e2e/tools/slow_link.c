@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -32,6 +33,7 @@ struct piece {
 struct pair {
     int from, to;         /* -1: none */
     bool slow;            /* its bandwidth is limited */
+    bool has_ended;       /* only the delayed pieces are left */
     struct piece *pieces; /* delayed: a ring */
     unsigned first, count;
     struct pair *other; /* the other direction: both end together */
@@ -67,8 +69,10 @@ static int new_socket(void)
     const int size = BUFFER;
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 
-    if (delay > 0)
+    if (delay > 0) {
+        setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
         return fd;
+    }
     setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &size, sizeof size); /* accepted sockets inherit both */
     setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &size, sizeof size);
     return fd;
@@ -172,16 +176,17 @@ static bool give_pieces(struct pair *p)
 
 static bool carry(struct pair *p)
 {
-    return take_pieces(p) && give_pieces(p);
+    p->has_ended = p->has_ended || !take_pieces(p);
+    return give_pieces(p) && (!p->has_ended || p->count > 0);
 }
 
 /* When a waiting piece may be sent, in ms from now; 0: when its receiver has space. */
-static int held_back(const struct pair *p)
+static double held_back(const struct pair *p)
 {
     const struct piece *first = &p->pieces[p->first];
 
     if (first->due > now)
-        return 1 + (int)(first->due - now);
+        return first->due - now;
     return p->slow && budget < 1 ? BURST_MS : 0;
 }
 
@@ -189,25 +194,26 @@ static void wait_for_work(int listener)
 {
     struct pollfd fds[1 + 2 * PAIRS_MAX] = {{.fd = listener, .events = POLLIN}};
     nfds_t count = 1;
-    int timeout = -1;
+    double timeout = -1;
 
     for (unsigned i = 0; i < PAIRS_MAX; i++) {
         const struct pair *p = &pairs[i];
-        int held = 0;
+        double held = 0;
 
         if (p->from < 0)
             continue;
-        if (p->count < room)
+        if (p->count < room && !p->has_ended)
             fds[count++] = (struct pollfd){.fd = p->from, .events = POLLIN};
         if (p->count == 0)
             continue;
         held = held_back(p);
-        if (held == 0)
+        if (held <= 0)
             fds[count++] = (struct pollfd){.fd = p->to, .events = POLLOUT};
         else if (timeout < 0 || held < timeout)
             timeout = held;
     }
-    poll(fds, count, timeout);
+    const long ns = (long)(timeout * 1e6);
+    ppoll(fds, count, timeout < 0 ? NULL : &(struct timespec){ns / 1000000000, ns % 1000000000}, NULL);
 }
 
 int main(int argc, char **argv)
