@@ -44,8 +44,6 @@ raftd_SOURCES = \
 	src/cmd/offline/datadir_backup.h \
 	src/cmd/offline/etcd_file.c \
 	src/cmd/offline/etcd_file.h \
-	src/cmd/offline/log_apply.c \
-	src/cmd/offline/log_apply.h \
 	src/cmd/offline/new_cluster.c \
 	src/cmd/offline/new_cluster.h \
 	src/cmd/offline/progress.c \

@@ -140,10 +140,6 @@ _Static_assert(OPTIONS_VALUE_SIZE_DEFAULT < MMAP_OPEN_BYTES, "usual values come 
 
 /* Maximum number of concurrent LMDB read transactions on the store in an offline command. */
 #define OFFLINE_READERS 8
-/* Maximum number of log entries that an offline command applies to the store in one transaction. */
-#define RECOVER_BATCH_ENTRIES 128u
-/* Maximum bytes of log entries that an offline command applies in one transaction. */
-#define RECOVER_BATCH_BYTES (4u << 20)
 
 /* Maximum bytes that raftd convert writes to its output file at a time. */
 #define CONVERT_PIECE_BYTES (1u << 20)

@@ -17,6 +17,8 @@ libserver_a_SOURCES = \
 	src/server/join/takeover_report.c \
 	src/server/join/takeover_report.h \
 	src/server/limits.h \
+	src/server/log_apply.c \
+	src/server/log_apply.h \
 	src/server/node.c \
 	src/server/node.h \
 	src/server/receiver.c \
@@ -136,6 +138,8 @@ libserver_a_SOURCES = \
 	src/server/tasks/backup_queue.h \
 	src/server/tasks/backup_task.c \
 	src/server/tasks/checkpointer.c \
+	src/server/tasks/commit_policy.c \
+	src/server/tasks/commit_policy.h \
 	src/server/tasks/expirer.c \
 	src/server/tasks/housekeeping.c \
 	src/server/tasks/housekeeping.h \

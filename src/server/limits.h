@@ -98,4 +98,8 @@ _Static_assert(RETENTION_FREEING_MS < SERVICE_DEADLINE_MS, "a write can wait for
 
 _Static_assert(EVENT_SERVERS_MAX < LOG_MESSAGE_SIZE, "the list leaves space in its message");
 
+/* Maximum number and total bytes of the entries in one transaction of log_apply. */
+#define RECOVER_BATCH_ENTRIES 128u
+#define RECOVER_BATCH_BYTES   (4u << 20)
+
 #endif

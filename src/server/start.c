@@ -10,7 +10,9 @@
 #include "base/logger.h"
 #include "base/text.h"
 #include "server/limits.h"
+#include "server/log_apply.h"
 #include "server/state/shared.h"
+#include "server/tasks/limits.h"
 #include "store/kv/auth_mirror.h"
 #include "store/kv/kv_store.h"
 #include "store/kv/limits.h"
@@ -117,6 +119,25 @@ static int recover_users(struct shared *s, struct kv_store *kv, struct why *why)
     return 0;
 }
 
+/* Makes up for a deferred commit that a crash has prevented (tasks/commit_policy.h). Stale reads and
+ * backups would otherwise lack acknowledged writes until there is a quorum. A store that lacks more
+ * than that is left to the applier, which also handles a full disk and corruption. */
+static int apply_deferred(struct log_store *log, struct kv_store *kv, struct kv_position *position, struct why *why)
+{
+    struct log_state state;
+
+    if (kv_store_position(kv, position) != 0 || log_store_state(log, &state) != 0)
+        return 0;
+    if (position->quarantined || !log_holds(&state, position->applied))
+        return 0;
+    const struct log_apply deferred = {.log = log, .kv = kv, .last = log_store_applied(log, position->applied.index)};
+    if (deferred.last > state.last)
+        return refuse_stores(&state, (struct raft_pos){.index = deferred.last}, why);
+    if (deferred.last > position->applied.index + COMMIT_DEFERRED_BYTES / COMMIT_PAGE_BYTES)
+        return 0;
+    return log_apply(&deferred, position, why) == ERR_IO ? ERR_IO : 0;
+}
+
 static int restore(struct shared *s, struct log_store *log, struct kv_store *kv, struct kv_position *position,
                    raft_time now, struct why *why)
 {
@@ -203,6 +224,7 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
     s->self.backup_auth = self->backup_auth;
     s->self.bootstrap_size = self->bootstrap_size;
     s->self.is_taking_over = self->is_taking_over;
+    s->self.has_users_file = o->users != NULL;
     s->self.etcd = o->etcd;
     s->self.has_etcd_data = self->has_etcd_data;
     s->join_policy.initial_peers = o->initial_peers;
@@ -222,6 +244,7 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
     s->rejoin_after_ms = o->rejoin_after_ms;
     s->report_ms = NODE_REPORT_MS;
     s->scrub_ms = NODE_SCRUB_MS;
+    s->deferral_ms = COMMIT_DEFERRED_MS;
     s->short_ttl_ms = COUNTDOWNS_SHORT_MS;
     s->elapsed_period_ms = ELAPSED_PERIOD_MS;
     s->lifecycle.phase = self->cluster == 0 ? PHASE_JOINING : PHASE_SERVING;
@@ -229,8 +252,12 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
     if (s->raft == NULL)
         DIE(NO_MEMORY);
     s->auth = auth_mirror_new();
-    err = restore(s, log, kv, position, now, why);
-    if (err == 0 && kv_store_find_corrupt_page(kv, KV_STARTUP_CHECK_BYTES, &page))
+    const bool is_corrupt = kv_store_find_corrupt_page(kv, KV_STARTUP_CHECK_BYTES, &page);
+    if (!is_corrupt)
+        err = apply_deferred(log, kv, position, why);
+    if (err == 0)
+        err = restore(s, log, kv, position, now, why);
+    if (err == 0 && is_corrupt)
         integrity_found_corrupt_page(s, page);
     if (err == 0)
         err = recover_users(s, kv, why);

@@ -20,14 +20,17 @@
 #include "store/kv/kv_store.h"
 #include "store/limits.h"
 #include "store/lmdb/env.h"
+#include "store/log/log_store.h"
 
 #define IDENTITY_FRESH "raftd.new"
 #define LOCK_FILE      "lock"
 #define BALLAST_FILE   "ballast"
+#define APPLIED_FILE   ("log" LOG_APPLIED_SUFFIX)
 #define SCRATCH_FILE   "scratch"
 
 static const char *const file_names[DATADIR_PATHS] = {
     [DATADIR_LOG] = "log",
+    [DATADIR_APPLIED] = APPLIED_FILE,
     [DATADIR_KV] = "kv",
     [DATADIR_BALLAST] = BALLAST_FILE,
     [DATADIR_DUMP] = "dump",
@@ -90,7 +93,8 @@ static int refuse_any(const char *path, const char *name, struct why *why)
 
 static bool holds_no_data(const char *name)
 {
-    return strcmp(name, LOCK_FILE) == 0 || strcmp(name, IDENTITY_FRESH) == 0 || strcmp(name, BALLAST_FILE) == 0;
+    return strcmp(name, LOCK_FILE) == 0 || strcmp(name, IDENTITY_FRESH) == 0 || strcmp(name, BALLAST_FILE) == 0 ||
+           strcmp(name, APPLIED_FILE) == 0;
 }
 
 /* "log" and "kv" are made after the identity: where they exist without one, it was lost. */
@@ -515,6 +519,7 @@ void datadir_close(struct datadir *d)
         (void)remove_dumps(d, NULL);
         (void)remove_file(d, DATADIR_INCOMING, NULL);
         (void)remove_file(d, DATADIR_BALLAST, NULL);
+        (void)remove_file(d, DATADIR_APPLIED, NULL);
     }
     if (d->lock >= 0)
         close(d->lock);

@@ -5,6 +5,7 @@
  *       lock            process id, host and port of the owner
  *       ballast         reserved space for the log and store on a full disk (ballast.h)
  *       log/            LMDB environment of the log (log_store.h)
+ *       log.applied     the last applied entry, which the store may lack (log_store.h)
  *       kv/             LMDB environment of the key-value store (kv_store.h)
  *       kv.doubt        why the store must not be read, until it is replaced or repaired
  *       kv.damaged/     an unreadable store, kept until it is replaced or repaired
@@ -129,6 +130,7 @@ enum datadir_path {
     DATADIR_DUMP,
     DATADIR_DUMP_FRESH,
     DATADIR_INCOMING,
+    DATADIR_APPLIED,
     DATADIR_SCRATCH, /* the prefix of the names of temporary files */
     DATADIR_IDENTITY,
     DATADIR_IDENTITY_FRESH,

@@ -14,6 +14,7 @@
 #include "store/limits.h"
 #include "store/lmdb/env.h"
 #include "store/log/log_journal.h"
+#include "store/log/log_note.h"
 #include "store/log/log_row.h"
 #include "store/log/log_state.h"
 #include "store/log/log_store.h"
@@ -454,6 +455,10 @@ void verify_log(const char *path, const struct verify_store *store, struct verif
                      log_term(s, s->last));
     check_store_position(v, s, store);
     *out = (struct verify_log){.is_valid = true, .hard = s->hard, .base = s->base, .last = s->last};
+    out->applied = log_note_index(log_note_load(path), table.journal.salt, s, store->applied.index);
+    if (out->applied > s->last)
+        verify_error(v, "it ends at entry %" PRIu64 ", but entry %" PRIu64 " was applied: it is outdated or corrupt",
+                     s->last, out->applied);
 out:
     log_state_clear(s);
     env_read_end(w.env, w.r);

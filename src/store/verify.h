@@ -35,6 +35,7 @@ struct verify_log {
     struct raft_hard_state hard;
     struct raft_pos base;
     raft_index last;
+    raft_index applied; /* as for log_store_applied */
 };
 /* Verifies the log. `store` is the result of verify_store. If that result is valid, the log must be
  * consistent with the store. */

@@ -73,6 +73,8 @@ static void count_change(struct change_counts *counts, const struct key_change *
         counts->puts++;
     else
         counts->deletes++;
+    if (change->lacks_previous || change->record.lease != change->previous.lease)
+        counts->of_leased_keys++;
 }
 
 void changes_add(struct changes *c, const struct key_change *change, const struct entry *e)

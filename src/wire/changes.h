@@ -55,6 +55,7 @@ struct changes_search {
 /* Numbers of changes, for metrics. Expiry counts as a deletion or a revocation. */
 struct change_counts {
     uint64_t puts, deletes, leases_granted, leases_revoked;
+    uint64_t of_leased_keys; /* the changes that may attach a key to a lease, or detach it */
 };
 
 struct changes {

@@ -44,6 +44,9 @@ static void load_users(const char *permissions_of_web)
 static void start_as(const char *user)
 {
     start_member();
+    struct shared *s = node_lock(member->node);
+    s->self.has_users_file = true;
+    node_unlock(member->node, &s);
     load_users("read:r/,write:w/");
     use_token(user);
 }
@@ -240,9 +243,9 @@ static void await_state(bool (*has_come)(const struct shared *s))
     node_unlock(member->node, &s);
 }
 
-static bool all_is_published(const struct shared *s)
+static bool all_is_published_or_deferred(const struct shared *s)
 {
-    return s->store.published == raft_last_index(s->raft);
+    return s->store.deferred == raft_last_index(s->raft);
 }
 
 static bool an_entry_awaits_the_applier(const struct shared *s)
@@ -270,7 +273,7 @@ static void renew_while_the_applier_is_busy(const char *user)
     pthread_t writer;
 
     start_with_leases_of_web();
-    await_state(all_is_published);
+    await_state(all_is_published_or_deferred);
     hold_applier(true);
     ck_assert_int_eq(pthread_create(&writer, NULL, write_other_key, NULL), 0);
     await_state(an_entry_awaits_the_applier);
@@ -300,7 +303,7 @@ static bool may_renew(int id)
 {
     bool is_renewed = false;
 
-    await_state(all_is_published);
+    await_state(all_is_published_or_deferred);
     open_stream("/etcdserverpb.Lease/LeaseKeepAlive");
     send_message("{'ID':%d}", id);
     receive_message();

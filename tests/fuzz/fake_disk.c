@@ -108,6 +108,19 @@ raft_index log_store_kept_from(const struct log_store *s, raft_index keep_from)
     return keep_from;
 }
 
+void log_store_record_applied(struct log_store *s, struct log_applied applied)
+{
+    (void)s;
+    (void)applied;
+}
+
+raft_index log_store_applied(const struct log_store *s, raft_index published)
+{
+    (void)published;
+    (void)s;
+    return 0;
+}
+
 void log_store_used(const struct log_store *s, uint64_t *bytes, uint64_t *entries)
 {
     *entries = s->last - s->base.index;
@@ -418,6 +431,12 @@ int dump_file_sync(struct dump_file *f)
 {
     (void)f;
     return 0;
+}
+
+void kv_store_remove_snapshot(struct kv_store *s, const char *path)
+{
+    (void)s;
+    (void)dump_file_remove(path);
 }
 
 int dump_file_remove(const char *path)

@@ -65,6 +65,7 @@ static void open_shared(struct test_member *m)
     struct why why = {""};
 
     ck_assert_int_eq(shared_recover(&m->s, &options, &self, m->self, m->log, m->kv, m->now, &why), 0);
+    m->s.deferral_ms = 0; /* run_all would otherwise advance the clock by that much */
     m->s.envelopes.wall_ms = read_wall_ms;
     m->s.envelopes.clock = m;
     m->s.format_upgrade.hash_key = (struct hash_key){3, 4};

@@ -22,6 +22,7 @@
 #include "server/state/successor.h"
 #include "server/tasks/limits.h"
 #include "server_test.h"
+#include "store/disk/file.h"
 #include "store/kv/auth_mirror.h"
 #include "wire/message.h"
 #include "wire/txn.h"
@@ -470,6 +471,22 @@ START_TEST(large_values_wait_for_their_commit_a_few_megabytes_at_a_time)
     ck_assert_uint_gt(most_open * SIZE, 1u << 20);
     ck_assert_uint_lt(most_open * SIZE, 4u << 20);
     free(value);
+    member_destroy(&m);
+}
+END_TEST
+
+START_TEST(deleting_a_large_snapshot_shows_progress)
+{
+    member_open_small(&m, 1u << 30, 64u << 20);
+    run_all(&m);
+    const uint64_t before = kv_store_steps(m.kv);
+
+    ck_assert_int_eq(file_save(m.incoming, "", 0), 0);
+    ck_assert_int_eq(truncate(m.incoming, (off_t)4 * FILE_FREE_BYTES), 0);
+    m.s.snapshot.incoming.state = SNAPSHOT_COMPLETE;
+    ck_assert(apply_round());
+    ck_assert_uint_eq(kv_store_steps(m.kv), before + 3);
+    ck_assert_int_ne(access(m.incoming, F_OK), 0);
     member_destroy(&m);
 }
 END_TEST
@@ -1353,4 +1370,4 @@ TEST_MAIN("tasks", a_single_voter_leads_and_proposes_its_noop, the_timer_propose
           old_entries_are_loaded_then_sent, entries_loaded_for_an_earlier_term_do_not_go_out,
           a_slot_gets_another_member_during_work, nothing_is_sent_while_joining_or_after_a_failure,
           stores_of_two_members_are_refused, an_old_snapshot_does_not_reset_the_log,
-          a_restart_finds_the_last_two_configurations)
+          a_restart_finds_the_last_two_configurations, deleting_a_large_snapshot_shows_progress)

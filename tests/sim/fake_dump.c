@@ -158,6 +158,12 @@ int dump_file_sync(struct dump_file *f)
     return 0;
 }
 
+void kv_store_remove_snapshot(struct kv_store *s, const char *path)
+{
+    (void)s;
+    (void)dump_file_remove(path);
+}
+
 int dump_file_remove(const char *path)
 {
     bytes_reset(file_at(path));

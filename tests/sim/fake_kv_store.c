@@ -325,8 +325,15 @@ int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigne
                        struct command_result *results, uint64_t *hashes, struct changes **changes)
 {
     struct machine *m = s->machine;
-    int err = fails_or_repeats(s);
 
+    if (changes == NULL) {
+        struct changes *unused = NULL;
+        const int result = kv_store_apply_for(s, entries, count, awaited, results, hashes, &unused);
+
+        changes_unref(unused);
+        return result;
+    }
+    int err = fails_or_repeats(s);
     if (err != 0)
         return err;
     check_apply(s, entries, count);
@@ -339,7 +346,8 @@ int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigne
             state_replace(&s->now, &s->committed);
             return err;
         }
-        hashes[i] = s->now.hash;
+        if (hashes != NULL)
+            hashes[i] = s->now.hash;
     }
     (*changes)->last = s->now.applied.index;
     kv_recent_add(s->recent, entries, changes_finish(*changes), 0);

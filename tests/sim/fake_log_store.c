@@ -198,6 +198,19 @@ raft_index log_store_kept_from(const struct log_store *s, raft_index keep_from)
     return keep_from;
 }
 
+/* A quarter of the records are lost, as by a power failure. */
+void log_store_record_applied(struct log_store *s, struct log_applied applied)
+{
+    if (sim_mix(applied.pos.index, applied.pos.term) % 4 != 0)
+        s->applied = applied.pos;
+}
+
+raft_index log_store_applied(const struct log_store *s, raft_index published)
+{
+    (void)published;
+    return disk_term_at(s, s->applied.index) == s->applied.term ? s->applied.index : 0;
+}
+
 void log_store_used(const struct log_store *s, uint64_t *bytes, uint64_t *entries)
 {
     *bytes = SIM_ENTRY_COST * (s->last - s->base.index);

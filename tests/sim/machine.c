@@ -491,6 +491,7 @@ void machine_start(struct machine *m)
     m->shared.envelopes.clock = m;
     m->shared.snapshot.chunk_size = w->config.chunk;
     m->shared.report_ms = w->config.election_ms;
+    m->shared.deferral_ms = 3 * w->config.election_ms;
     m->shared.scrub_ms = w->config.election_ms / 20;
     if (w->config.short_ttl_ms != 0) {
         m->shared.short_ttl_ms = w->config.short_ttl_ms;

@@ -178,6 +178,7 @@ struct log_store {
     struct machine *machine;
     struct raft_hard_state hard;
     struct raft_pos base;
+    struct raft_pos applied;
     uint64_t base_chain;
     raft_index last;
     struct disk_entry *entries; /* of base.index + 1 .. last */

@@ -21,11 +21,12 @@
 #include "base/text.h"
 #include "cmd/as_etcd/member_dir.h"
 #include "cmd/limits.h"
-#include "cmd/offline/log_apply.h"
 #include "cmd/offline/new_cluster.h"
 #include "cmd/offline/salvage.h"
 #include "cmd/offline/skipped_entries.h"
 #include "cmd/subcommand.h"
+#include "server/limits.h"
+#include "server/log_apply.h"
 #include "server/start.h"
 #include "store/datadir.h"
 #include "store/disk/file.h"
@@ -235,20 +236,24 @@ static void print_state(struct recovery *r)
         printf("WARNING: The store has a corrupt page, or is quarantined.\n");
 }
 
-/* The commit index is not stored. */
 static void print_doubts(const struct recovery *r)
 {
     const struct log_state *s = &r->state;
+    const raft_index recorded = log_store_applied(r->log, r->position.applied.index);
+    const raft_index applied = MAX(r->position.applied.index, MIN(recorded, s->last));
 
-    if (s->last == r->position.applied.index + 1)
+    if (applied > r->position.applied.index)
+        printf("The store lacks the committed entries up to %" PRIu64 ", which a start applies from the log.\n",
+               applied);
+    if (s->last == applied + 1)
         printf("Entry %" PRIu64 " is in the log, but this member does not know whether it was committed. "
                "It is kept, and a new cluster applies it.\n",
                s->last);
-    else if (s->last > r->position.applied.index)
+    else if (s->last > applied)
         printf("Entries %" PRIu64 " to %" PRIu64
                " are in the log, but this member does not know whether they were committed. "
                "They are kept, and a new cluster applies them.\n",
-               r->position.applied.index + 1, s->last);
+               applied + 1, s->last);
     printf("Anything that other members have acknowledged after entry %" PRIu64 " of term %" PRIu64
            " is not here and would be lost.\n",
            s->last, log_term(s, s->last));
@@ -280,7 +285,8 @@ static int apply_log(struct recovery *r, struct why *why)
     const struct log_apply order = {.log = r->log,
                                     .kv = r->kv,
                                     .last = r->before != 0 ? r->before - 1 : r->state.last,
-                                    .report = r->corrupt != NULL ? &r->report : NULL};
+                                    .report = r->corrupt != NULL ? salvage_record_entry : NULL,
+                                    .context = &r->report};
     const int err = r->position.quarantined ? kv_store_end_quarantine(r->kv) : 0;
 
     if (err != 0)

@@ -186,8 +186,9 @@ static void note_auth_change(struct salvage_report *r, const struct command *c)
         r->must_enable_auth = false;
 }
 
-void salvage_record_entry(struct salvage_report *r, const struct entry *e, const struct command_result *result)
+void salvage_record_entry(void *report, const struct entry *e, const struct command_result *result)
 {
+    struct salvage_report *r = report;
     const raft_index index = entry_pos(e).index;
     struct command c;
 

@@ -25,7 +25,7 @@ void salvage_report_clear(struct salvage_report *r);
 /* Copies the store `from` into the new store `to`, and records what is lost. */
 int salvage_copy(struct salvage_report *r, struct kv_salvage *from, struct kv_store *to, struct why *why);
 /* Records an entry's result. Call it in order for each entry that is applied to the new store. */
-void salvage_record_entry(struct salvage_report *r, const struct entry *e, const struct command_result *result);
+void salvage_record_entry(void *report, const struct entry *e, const struct command_result *result);
 /* Completes the new store. Prints the report, and saves it durably in `directory`. */
 int salvage_finish(struct salvage_report *r, struct kv_store *to, struct log_store *log, const char *directory,
                    struct why *why);

@@ -188,6 +188,8 @@ static void summarize(const char *path, const struct identity *i, const struct f
         printf("no entries after %" PRIu64 ", ", f->log.base.index);
     printf("%" PRIu64 " key%s as of entry %" PRIu64 ", hash %016" PRIx64 "\n", f->store.keys,
            text_plural(f->store.keys), f->store.applied.index, f->store.hash);
+    if (f->log.applied > f->store.applied.index)
+        printf("%s: the entries up to %" PRIu64 " are committed too, and a start applies them\n", path, f->log.applied);
     print_users(path, &f->store.auth, &f->store.census);
 }
 

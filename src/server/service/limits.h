@@ -17,6 +17,9 @@
 #define SERVICE_IDENTITY_MS 1000
 /* Timeout for the other members' responses to a query for their activity (service_survey.h). */
 #define SERVICE_SURVEY_MS 2000
+/* Maximum time for which a stale scan waits for a deferred commit. On a hung disk it then reads the
+ * older data. */
+#define SERVICE_DEFERRED_MS 1000
 /* A server without client data can be invited to join another cluster. This is the maximum time for
  * which it waits for its current requests to end, before it accepts the invitation. */
 #define SERVICE_SETTLE_MS 500

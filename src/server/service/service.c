@@ -180,6 +180,7 @@ static unsigned poll_for_space(struct shared *s, struct cost cost, unsigned trie
     const bool may_find_more = s->space.check_at == 0 || s->store.applied != s->store.published;
 
     CHECK(tries > 0);
+    shared_end_deferral(s);
     if (space_is_coming(s, clock_now_ms(), cost))
         return tries;
     if (may_find_more && tries > 1)

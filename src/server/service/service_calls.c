@@ -902,11 +902,23 @@ void service_get_lease(struct node *n, uint64_t id, enum service_consistency con
     run(n, &c, deadline_ms, value, r);
 }
 
+static void await_deferred_commit(struct node *n)
+{
+    struct shared *s = node_lock(n);
+    const raft_index deferred = s->store.deferred, published = s->store.published;
+
+    node_unlock_unchanged(n, &s);
+    if (deferred > published)
+        (void)node_await_published(n, deferred, clock_now_ms() + SERVICE_DEFERRED_MS);
+}
+
 void service_scan_barrier(struct node *n, enum service_consistency consistency, unsigned deadline_ms,
                           struct service_result *r)
 {
     struct service_call c = {.owner = NULL};
 
+    if (consistency == SERVICE_STALE)
+        await_deferred_commit(n);
     service_call_scan_barrier(&c, consistency);
     run(n, &c, deadline_ms, NULL, r);
 }

@@ -26,8 +26,10 @@ static bool stop_writes_if_sole(struct node *n, struct shared *s, uint64_t clust
 {
     raft_time until = clock_now_ms() + SERVICE_SETTLE_MS;
 
-    while (is_sole_member(s, cluster) && !is_settled(s) && clock_now_ms() < until)
+    while (is_sole_member(s, cluster) && !is_settled(s) && clock_now_ms() < until) {
+        shared_end_deferral(s);
         node_pause(n, s, clock_now_ms() + SERVICE_SETTLE_POLL_MS);
+    }
     if (!is_sole_member(s, cluster) || !is_settled(s))
         return false;
     s->lifecycle.phase = PHASE_INVITED;

@@ -69,7 +69,7 @@ void service_status(struct node *n, struct service_status *out)
     node_unlock(n, &s);
     out->disk_free = disk.free_bytes;
     out->disk_size = disk.size_bytes;
-    out->keys = stats.keys;
+    out->keys = stats.applied_keys;
     out->store_used = stats.bytes_used;
     out->store_queued = stats.bytes_queued;
     out->store_file = stats.bytes_file;

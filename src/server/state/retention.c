@@ -416,3 +416,8 @@ enum shortening retention_why_far_shorter(const struct shared *s, uint64_t time_
     /* It was a client or a restore, or it happened before this member's start. */
     return r->size != 0 && m->kept.bytes > r->size - r->size / 8 ? SHORTENED_FOR_SIZE : SHORTENED_NOT;
 }
+
+bool retention_is_exceeded(const struct shared *s)
+{
+    return s->store.metadata.kept.bytes > MIN(retention_size(s).bytes, retention_capacity(s).bytes);
+}

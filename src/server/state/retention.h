@@ -183,6 +183,8 @@ void retention_next_report(struct shared *s, raft_time now, uint64_t wall_ms, st
  * standing.allowance that is in force. The result is 0 bytes while a request to discard the whole
  * history is pending (retention_is_displaced). */
 struct history_bound retention_capacity(const struct shared *s);
+/* Returns whether the history is larger than retention_size or retention_capacity. */
+bool retention_is_exceeded(const struct shared *s);
 /* Returns -history-size or the lowest ceiling of any member, whichever is lower. For -history-size,
  * the result's `member` is 0. */
 struct history_bound retention_size(const struct shared *s);

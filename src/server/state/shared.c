@@ -79,7 +79,9 @@ raft_index shared_propose(struct shared *s, raft_time now, struct entry *e, cons
 void shared_published(struct shared *s)
 {
     s->store.published = s->store.applied;
+    s->store.deferred = s->store.applied;
     s->store.published_format = s->store.metadata.format;
+    s->store.published_compact_revision = s->store.metadata.compact_revision;
     s->store.published_bytes = s->store.bytes + s->store.metadata.kept.bytes;
 }
 
@@ -138,6 +140,12 @@ void shared_close(struct shared *s)
     s->auth = NULL;
     raft_free(s->raft);
     s->raft = NULL;
+}
+
+void shared_end_deferral(struct shared *s)
+{
+    if (s->store.wanted < s->store.deferred)
+        s->store.wanted = s->store.deferred;
 }
 
 bool shared_scan_waits(const struct shared *s)

@@ -86,6 +86,7 @@ struct shared {
         bool is_restored, is_taking_over, has_etcd_data;
         enum auth_mode backup_auth;
         unsigned bootstrap_size;
+        bool has_users_file;
         bool is_imported; /* true if the data came from etcd's own directory */
         /* The time until which a member that still runs etcd may acknowledge renewals of the
          * imported leases. It is 0 unless `is_imported` is set. */
@@ -151,17 +152,24 @@ struct shared {
          * the compact revision, to merge the update queue, or to release free pages. It is
          * RAFT_NEVER if there is no such cleanup to do. */
         raft_time trim_at;
+        bool needs_trim; /* the result of kv_store_needs_trim */
         /* The last entry that is visible to single-key reads. Such reads also see most entries that
          * are applied but not yet published. */
         raft_index readable;
         /* The last entry that the applier has committed to LMDB, so that scans and backups see
          * it. */
         raft_index published;
-        /* The store's format as of `published`. */
+        /* The store's format and compact revision as of `published`. */
         unsigned published_format;
+        raft_index published_compact_revision;
         /* The size of the keys, values and history as of `published`. */
         uint64_t published_bytes;
-        raft_index wanted; /* a reader is waiting for this entry to be published */
+        /* The last entry that is published or whose commit was deferred (tasks/commit_policy.h),
+         * and when the next one was applied. */
+        raft_index deferred;
+        raft_time undeferred_since;
+        raft_index leased_keys_changed; /* the end of the last batch that changed them */
+        raft_index wanted;              /* a reader is waiting for this entry to be published */
         /* True while the applier is committing or catching up. The decider task may then compute
          * the results of simple writes from memory, ahead of the applier. */
         bool may_decide;
@@ -249,6 +257,7 @@ struct shared {
     /* `report_ms` is the interval between reports of the store's hash and of the free space.
      * `scrub_ms` is the interval at which the scrubber task verifies a few more records. */
     raft_time report_ms, scrub_ms;
+    raft_time deferral_ms; /* COMMIT_DEFERRED_MS, except in tests */
     /* `short_ttl_ms` is the longest TTL that restarts in full under a new leader
      * (COUNTDOWNS_SHORT_MS). `elapsed_period_ms` is the interval at which an idle leader logs the
      * passing of time for longer TTLs (ELAPSED_PERIOD_MS). Simulations use lower values, which must
@@ -293,6 +302,8 @@ void shared_close(struct shared *s);
 /* Records that the applier has made an LMDB commit, so that read transactions now see all applied
  * entries. */
 void shared_published(struct shared *s);
+/* Makes a deferred commit due at once. */
+void shared_end_deferral(struct shared *s);
 /* Updates the core, membership, tail and requests after a snapshot has replaced the store and is on
  * disk. *p is the snapshot's position. */
 void shared_installed(struct shared *s, raft_time now, const struct kv_position *p);

@@ -78,6 +78,14 @@ void snapshot_poll(struct shared *s, raft_time now, struct peer *p)
         p->out.awaits_it = 0;
 }
 
+bool snapshot_has_come(const struct shared *s)
+{
+    if (s->snapshot.incoming.state != SNAPSHOT_COMPLETE || shared_is_ending(s))
+        return false;
+    /* Loading removes the note of a quarantine, so the scrubber must have written it before. */
+    return !s->integrity.quarantined || s->integrity.is_recorded;
+}
+
 raft_index snapshot_min_index(const struct shared *s)
 {
     raft_index min = 0;

@@ -158,5 +158,7 @@ uint64_t snapshot_rejected_size(const struct shared *s);
 #define SNAPSHOT_WRITE 1
 int snapshot_receive_chunk(struct shared *s, raft_time now, const struct hello *h, const struct chunk *c);
 void snapshot_wrote(struct shared *s, const struct chunk *c, int err);
+/* Returns whether an incoming snapshot is ready for the applier. */
+bool snapshot_has_come(const struct shared *s);
 
 #endif

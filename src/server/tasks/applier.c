@@ -4,12 +4,7 @@
  * A request is answered when its result is known, before the store's transaction commits: the log
  * has the entry on a majority of disks, and a restart applies again what a crash took back. So one
  * transaction takes many batches. Reads of one key find unpublished changes at once
- * (store/kv/kv_recent.h), read transactions only after the commit. The applier commits when a
- * confirmed read waits for that, and otherwise when nothing came for COMMIT_IDLE_MS, after
- * COMMIT_MS, when changed pages may take COMMIT_BYTES of memory, or when the commit would take too
- * long on this disk (state/commit_pace.h). Each commit writes every changed page and flushes twice.
- * So a commit that can wait saves most of the disk's work where the same keys change again and
- * again. While scans keep waiting, however, the commits are kept small.
+ * (store/kv/kv_recent.h), read transactions only after the commit (commit_policy.h).
  *
  * A commit takes many milliseconds. Meanwhile a second task, the decider, answers from memory
  * (kv_store_decide); the applier then applies those entries without answering again, and the
@@ -26,11 +21,11 @@
 #include "base/failpoint.h"
 #include "base/logger.h"
 #include "base/mutants.h"
-#include "server/state/deliver.h"
 #include "server/state/shared.h"
 #include "server/state/space.h"
 #include "server/task.h"
 #include "server/tasks/audit.h"
+#include "server/tasks/commit_policy.h"
 #include "server/tasks/limits.h"
 #include "store/disk/dump_file.h"
 #include "store/kv/auth_mirror.h"
@@ -41,9 +36,10 @@ enum applier_step {
     APPLIER_APPLY,
     APPLIER_BUMP, /* one entry, with a commit of its own (state/revision_bump.h) */
     APPLIER_COMMIT,
-    APPLIER_TRIM, /* a commit without entries */
-    APPLIER_LOAD, /* a complete snapshot from a leader */
-    APPLIER_DROP  /* a snapshot that is not needed any more */
+    APPLIER_DEFER, /* records the position in place of a commit */
+    APPLIER_TRIM,  /* a commit without entries */
+    APPLIER_LOAD,  /* a complete snapshot from a leader */
+    APPLIER_DROP   /* a snapshot that is not needed any more */
 };
 
 struct applier_job {
@@ -54,7 +50,8 @@ struct applier_job {
     raft_index first, last; /* as requested; the entries applied end at first + count - 1 */
     raft_index last_due;    /* the last entry that was waiting when the batch was taken */
     uint64_t bytes_max;     /* of the entries, unless the first is larger */
-    raft_index audited;     /* the last entry that audit_entry has seen */
+    struct log_applied deferred;
+    raft_index audited; /* the last entry that audit_entry has seen */
     unsigned count;
     struct entry *entries[APPLY_ENTRIES_MAX];
     bool awaited[APPLY_ENTRIES_MAX]; /* by a client of this member */
@@ -87,79 +84,11 @@ static void applier_clear(void *job)
     changes_unref(j->changes);
 }
 
-static bool snapshot_has_come(const struct shared *s)
-{
-    if (s->snapshot.incoming.state != SNAPSHOT_COMPLETE || shared_is_ending(s))
-        return false;
-    /* Loading removes the note of a quarantine, so the scrubber must have written it before. */
-    return !s->integrity.quarantined || s->integrity.is_recorded;
-}
-
-/* Estimates the bytes that entries change: for each a page and the copies of its values. */
-static uint64_t size_of_changes(uint64_t entries, uint64_t entry_bytes)
-{
-    return entries * COMMIT_PAGE_BYTES + COMMIT_VALUE_COPIES * entry_bytes;
-}
-
-static uint64_t size_of_txn(const struct shared *s)
-{
-    const uint64_t entries = s->store.applied - s->store.published;
-
-    return entries > 0 ? size_of_changes(entries, s->store.unpublished_bytes) : 0;
-}
-
-static bool txn_is_full(const struct shared *s)
-{
-    /* The changed pages never take more memory than the whole store. */
-    if (MIN(size_of_txn(s), s->store.bytes) >= COMMIT_BYTES)
-        return true;
-    /* It has a limit of its own, since an earlier commit would write the same keys more often. */
-    if (s->store.unpublished_history >= COMMIT_HISTORY_BYTES)
-        return true;
-    return size_of_txn(s) >= commit_pace_limit(&s->store.pace);
-}
-
 /* Limits the job's batch, which begins at j->first, to changes of about `size` bytes. */
 static void limit_batch(struct applier_job *j, uint64_t size)
 {
     j->last = MIN(j->last, j->first + MIN(size / COMMIT_PAGE_BYTES, APPLY_ENTRIES_MAX - 1));
     j->bytes_max = MIN(size / COMMIT_VALUE_COPIES, APPLY_BYTES_MAX);
-}
-
-static bool is_unpublished(const struct shared *s, raft_index index)
-{
-    return index > s->store.published && index <= s->store.applied;
-}
-
-/* Whether a reader waits for a read transaction that shows what is applied. */
-static bool commit_is_awaited(const struct shared *s)
-{
-    /* Directly after an apply, read_needs may belong to a read that the next unlock finishes. */
-    const bool is_unserved = s->requests.read_is_scan || s->requests.read_needs > s->store.readable;
-
-    if ((is_unserved && is_unpublished(s, s->requests.read_needs)) || is_unpublished(s, s->store.wanted))
-        return true;
-    if (deliver_awaits_commit(s))
-        return true;
-    return s->countdowns.search_at > s->store.published;
-}
-
-/* When the open transaction is to be committed. */
-static raft_time commit_due(const struct shared *s)
-{
-    const raft_time latest = s->store.unpublished_since + (shared_expects_scan(s) ? COMMIT_SCANNING_MS : COMMIT_MS);
-
-    if (s->store.applied == s->store.published)
-        return RAFT_NEVER;
-    if (space_budget(s).commits_early || txn_is_full(s))
-        return 0;
-    if (shared_is_ending(s) || snapshot_has_come(s) || revision_bump_is_next(s))
-        return 0;
-    if (commit_is_awaited(s))
-        return 0;
-    if (raft_apply_due(s->raft) == RAFT_NEVER) /* no entry waits */
-        return MIN(s->store.unpublished_last + COMMIT_IDLE_MS, latest);
-    return latest;
 }
 
 /* Whether committed entries are applied at once: clients wait for them, or they are more than one
@@ -208,7 +137,7 @@ static raft_time applier_due(const struct shared *s, unsigned which)
     raft_time commit = MIN(commit_due(s), trim_due(s)), apply = apply_due(s);
 
     (void)which;
-    return s->store.deciding ? RAFT_NEVER : MIN(commit, apply);
+    return s->store.deciding ? RAFT_NEVER : MIN(MIN(commit, apply), commit_deferral_due(s));
 }
 
 static void applier_take(struct shared *s, raft_time now, void *job)
@@ -224,8 +153,15 @@ static void applier_take(struct shared *s, raft_time now, void *job)
     if (commit_due(s) <= now) {
         j->step = APPLIER_COMMIT;
         j->paced = (struct paced_commit){
-            .began = now, .size = size_of_txn(s), .is_full = txn_is_full(s) && s->store.restoring == 0};
+            .began = now, .size = commit_size(s), .is_full = commit_is_full(s) && s->store.restoring == 0};
         s->store.may_decide = !space_budget(s).commits_early;
+        return;
+    }
+    if (commit_deferral_due(s) <= now) {
+        j->step = APPLIER_DEFER;
+        j->deferred =
+            (struct log_applied){{s->store.applied, raft_term_at(s->raft, s->store.applied)}, s->store.published};
+        s->store.deferred = s->store.applied;
         return;
     }
     if (apply_due(s) > now) {
@@ -257,7 +193,7 @@ static void applier_take(struct shared *s, raft_time now, void *job)
         j->last = MIN(j->last, j->step == APPLIER_BUMP ? j->first : s->bump.entry.index - 1);
     j->last_due = j->last;
     /* The transaction is not full, or its commit would be due. */
-    limit_batch(j, commit_pace_limit(&s->store.pace) - size_of_txn(s));
+    limit_batch(j, commit_pace_limit(&s->store.pace) - commit_size(s));
     wanted = (unsigned)(j->last - j->first + 1);
     if (s->space.apply_max != 0 && s->space.apply_max < wanted)
         wanted = s->space.apply_max;
@@ -292,7 +228,7 @@ static void applier_load(struct applier_job *j)
         j->mirror_err = auth_mirror_load(j->auth, j->c.kv);
     if (j->err != ERR_NO_SPACE && j->err != ERR_STOPPED)
         /* a file that stays is replaced by the next transfer or start */
-        (void)dump_file_remove(j->c.incoming_path);
+        kv_store_remove_snapshot(j->c.kv, j->c.incoming_path);
 }
 
 /* Each entry once, although a rollback has it applied again. */
@@ -369,11 +305,14 @@ static void applier_work(void *job)
     case APPLIER_TRIM:
         applier_commit(j);
         break;
+    case APPLIER_DEFER:
+        log_store_record_applied(j->c.log, j->deferred);
+        break;
     case APPLIER_LOAD:
         applier_load(j);
         break;
     case APPLIER_DROP:
-        (void)dump_file_remove(j->c.incoming_path);
+        kv_store_remove_snapshot(j->c.kv, j->c.incoming_path);
         break;
     }
     j->space = kv_store_space(j->c.kv);
@@ -497,6 +436,8 @@ static void applier_applied(struct shared *s, raft_time now, struct applier_job 
         s->store.unpublished_since = now;
         s->store.unpublished_bytes = 0;
     }
+    if (s->store.applied == s->store.deferred)
+        s->store.undeferred_since = now;
     s->store.unpublished_last = now;
     s->store.unpublished_bytes += bytes;
     if (j->again) /* after a rollback these may be more than the decider's entries */
@@ -504,6 +445,8 @@ static void applier_applied(struct shared *s, raft_time now, struct applier_job 
     else
         s->store.decided_bytes = 0;
     s->store.applied = j->first + j->count - 1;
+    if (j->changes->counts.of_leased_keys > 0)
+        s->store.leased_keys_changed = s->store.applied;
     s->store.has_backlog = s->store.applied < j->last_due;
     integrity_applied(s, j->first, j->count, j->hashes);
     if (has_lost_history(j))
@@ -517,6 +460,7 @@ static void applier_failed(struct shared *s, raft_time now, const struct applier
 {
     if (!BROKEN(APPLY_ON))
         s->store.applied = s->store.published;
+    s->store.deferred = s->store.published;
     if ((j->step == APPLIER_APPLY || j->step == APPLIER_BUMP) && !j->again)
         raft_applied(s->raft, now, j->first - 1);
     if (j->err == ERR_AGAIN)
@@ -664,6 +608,7 @@ static void applier_done(struct shared *s, raft_time now, void *job)
         space_record_measurement(s, &j->space);
         retention_record_deletion(s, now, bytes_before - s->store.bytes);
     }
+    s->store.needs_trim = j->needs_trim;
     s->store.trim_at = next_trim(now, j);
     if (j->step == APPLIER_COMMIT || j->step == APPLIER_TRIM) {
         if (shared_scan_waits(s))
@@ -683,7 +628,7 @@ static void applier_done(struct shared *s, raft_time now, void *job)
         applier_published(s);
     } else if (j->step == APPLIER_BUMP) {
         applier_bumped(s, now, j);
-    } else {
+    } else if (j->step == APPLIER_APPLY) {
         if (j->metadata.compact_revision != before.compact_revision && has_auto_compaction(j))
             retention_record_compact_revision(s, &before);
         count_batch(&s->counters, &before, j);
@@ -719,7 +664,7 @@ static uint64_t lead_left(const struct shared *s)
 {
     const uint64_t allowed = commit_pace_limit(&s->store.pace) * DECIDED_PERCENT / 100;
 
-    return allowed - MIN(size_of_changes(decided_entries(s), s->store.decided_bytes), allowed);
+    return allowed - MIN(commit_size_of(decided_entries(s), s->store.decided_bytes), allowed);
 }
 
 /* It goes at most DECIDED_MAX entries beyond the applier, because listings wait for that one. Their

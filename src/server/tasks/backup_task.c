@@ -73,12 +73,18 @@ static void backup_task_clear(void *job)
     free(j->own.all);
 }
 
+/* A backup waits for a deferred commit, which is due at the same time (commit_policy.c). */
+static raft_time writing_due(const struct shared *s)
+{
+    return s->store.deferred > s->store.published ? RAFT_NEVER : s->backups.writing.next_at;
+}
+
 static raft_time backup_task_due(const struct shared *s, unsigned which)
 {
     (void)which;
     if (shared_is_ending(s))
         return RAFT_NEVER;
-    return MIN(s->backups.writing.next_at, s->backups.sending.next_at);
+    return MIN(writing_due(s), s->backups.sending.next_at);
 }
 
 static enum backup_task_step choose_step(const struct shared *s, raft_time now, const struct backup_task_job *j)
@@ -88,7 +94,7 @@ static enum backup_task_step choose_step(const struct shared *s, raft_time now, 
     if (!j->has_resumed)
         return BACKUP_TASK_RESUME;
     /* The one that has waited longer, so that neither keeps the other from its turn. */
-    if (s->backups.sending.next_at <= MIN(now, s->backups.writing.next_at))
+    if (s->backups.sending.next_at <= MIN(now, writing_due(s)))
         return BACKUP_TASK_SEND;
     return availability_for(s, USE_BACKUP) == SERVICE_OK ? BACKUP_TASK_WRITE : BACKUP_TASK_WAIT;
 }

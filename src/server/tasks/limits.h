@@ -44,6 +44,11 @@
 /* Maximum share of the next commit's size (commit_pace.h) by which the decider may be ahead. */
 #define DECIDED_PERCENT 67u
 
+/* Age at which a small transaction is committed, if nothing needs it earlier (commit_policy.h). */
+#define COMMIT_DEFERRED_MS 60000
+/* Estimated size from which a transaction is not small. It limits the commit that a listing waits
+ * for, and the entries that a start applies. */
+#define COMMIT_DEFERRED_BYTES (1u << 20)
 /* Idle time after which the applier commits the store's LMDB transaction. */
 #define COMMIT_IDLE_MS 20
 /* Age at which the store's LMDB transaction is committed even if the applier is busy. Delaying the

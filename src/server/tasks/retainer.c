@@ -59,11 +59,6 @@ static bool may_propose(const struct shared *s)
     return r->proposed_in != raft_current_term(s->raft) || r->proposed <= s->store.applied;
 }
 
-static bool is_too_large(const struct shared *s)
-{
-    return s->store.metadata.kept.bytes > MIN(retention_size(s).bytes, retention_capacity(s).bytes);
-}
-
 /* Whether another look may find more to drop than the last one. */
 static bool may_find_more(const struct shared *s)
 {
@@ -86,7 +81,7 @@ static raft_time retainer_due(const struct shared *s, unsigned which)
         return r->next_at;
     if (m->kept.bytes == 0)
         return RAFT_NEVER;
-    if (is_too_large(s) && may_find_more(s))
+    if (retention_is_exceeded(s) && may_find_more(s))
         return r->next_at;
     return MAX(r->ages_at, r->next_at);
 }

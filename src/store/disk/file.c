@@ -15,6 +15,7 @@
 
 #include "base/err.h"
 #include "base/text.h"
+#include "store/disk/limits.h"
 #include "store/limits.h"
 
 _Thread_local struct file_flush file_flush;
@@ -304,4 +305,17 @@ int file_write_out(int fd, uint64_t offset, uint64_t size)
     if (errno == ENOSYS || errno == EINVAL || errno == ESPIPE)
         return 0; /* the file system cannot do this, and a later sync does all the work */
     return err_from_errno(errno);
+}
+
+void file_free_deleted(int fd, atomic_ullong *steps)
+{
+    struct stat status;
+
+    if (fstat(fd, &status) != 0 || status.st_nlink != 0)
+        return;
+    for (off_t size = status.st_size - FILE_FREE_BYTES; size > 0; size -= FILE_FREE_BYTES) {
+        if (ftruncate(fd, size) != 0)
+            return;
+        atomic_fetch_add(steps, 1);
+    }
 }

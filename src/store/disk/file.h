@@ -91,5 +91,8 @@ extern _Thread_local struct file_flush {
      * the flush ends sooner. The pointer may be NULL. */
     const atomic_bool *is_urgent;
 } file_flush;
+/* Frees most blocks of a large deleted file in pieces, which it counts in *steps. Closing the file
+ * would free them all at once, and look like a hung disk. A file that has a name is not changed. */
+void file_free_deleted(int fd, atomic_ullong *steps);
 
 #endif

@@ -33,6 +33,8 @@ _Static_assert(BALLAST_STEP_MIN <= BALLAST_STEP_MAX, "the ballast can grow");
 /* Maximum number of pieces in one flush. If a file would need more pieces, each piece is made
  * larger. A piece without dirty pages takes a microsecond. */
 #define FILE_FLUSH_PIECES_MAX 4096u
+/* Bytes of a deleted file that are freed at a time. A GB took 0.6 s on ext4. */
+#define FILE_FREE_BYTES (128 << 20)
 
 /* ---- snapshot files and backups ---- */
 

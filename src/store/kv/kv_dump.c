@@ -1,8 +1,10 @@
 /* kv_dump.c -- writes the store to a snapshot file, and loads one. */
+#include <fcntl.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "base/check.h"
 #include "base/clock.h"
@@ -348,7 +350,7 @@ static int load_all(struct loading *l)
 {
     int err = 0;
 
-    while (err == 0 && !l->r->ended) {
+    for (unsigned pieces = 1; err == 0 && !l->r->ended; pieces++) {
         uint64_t began = clock_now_ms();
 
         if (l->cancel != NULL && atomic_load(l->cancel))
@@ -358,7 +360,7 @@ static int load_all(struct loading *l)
         kv_count_step(l->store);
         err = load_piece(l);
         if (err == 0) /* so that the sync at the end is short */
-            err = file_write_out(l->fresh->file->fd, 0, 0);
+            err = pieces % KV_LOAD_SYNC_PIECES == 0 ? env_sync(l->fresh) : file_write_out(l->fresh->file->fd, 0, 0);
         if (err == 0 && l->store->state.applied.index != 0) /* a new member has no log to write */
             kv_dump_rest(began, l->cancel);
     }
@@ -376,7 +378,7 @@ static int replace(struct loading *l)
         err = load_all(l);
     if (err == 0) {
         kv_update_compact_revision(s, l->state.metadata.compact_revision);
-        err = env_swap(s->env, l->fresh);
+        err = env_swap(s->env, l->fresh, &s->steps);
     }
     env_discard_shadow(s->env, l->fresh);
     if (err != 0)
@@ -414,6 +416,17 @@ int kv_store_load(struct kv_store *s, uint64_t cluster, const char *path, const 
     reader_free(r);
     dump_file_free(file);
     return err;
+}
+
+void kv_store_remove_snapshot(struct kv_store *s, const char *path)
+{
+    const int fd = open(path, O_WRONLY | O_CLOEXEC);
+
+    (void)dump_file_remove(path);
+    if (fd < 0)
+        return;
+    file_free_deleted(fd, &s->steps);
+    close(fd);
 }
 
 int kv_store_restore(struct kv_store *s, struct reader *backup, const struct kv_position *as)

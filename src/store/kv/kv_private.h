@@ -163,6 +163,7 @@ struct kv_store {
     struct kv_recent *recent; /* the open transaction's changes, for kv_store_get */
     atomic_ullong steps;      /* counts the applier's progress, to detect a hung disk */
     atomic_bool is_urgent;    /* true if commits flush at full speed, without pauses */
+    atomic_llong open_keys;   /* the number of keys in the open transaction, or -1 */
     atomic_ullong used;       /* bytes in use, including the open transaction */
     uint64_t committed;       /* bytes in use as of the last commit; for the applier only */
     /* Bytes that the history uses. `history_used` includes the open transaction, and

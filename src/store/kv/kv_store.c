@@ -132,6 +132,7 @@ int kv_store_open(const char *path, uint64_t max_size, unsigned readers, struct 
 
     s->max_size = MAX(max_size, KV_SIZE_MIN);
     s->reserve = kv_reserve_of(s->max_size);
+    atomic_init(&s->open_keys, -1);
     s->queue_index = queue_index_slot_new();
     err = open_env(s, path, readers, why);
     s->recent = kv_recent_new(s->state.applied.index);
@@ -230,6 +231,7 @@ static int open_end(struct kv_store *s, int err)
         s->state = s->open.state;
         s->merge = s->open.merge;
     }
+    atomic_store(&s->open_keys, -1);
     kv_queue_end(s);
     kv_rows_clear(&s->open.row_writer);
     memset(&s->open, 0, sizeof s->open);
@@ -357,7 +359,10 @@ int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigne
     }
     if (err == 0) {
         struct kv_usage usage = kv_usage_of(s->env, s->open.txn);
+        uint64_t keys = 0;
 
+        if (key_table_count(&s->open.cursors.records.table, &keys) == 0)
+            atomic_store(&s->open_keys, (long long)keys);
         usage.history += kv_rows_held_bytes(&s->open.row_writer);
         kv_update_used(s, usage);
         kv_update_compact_revision(s, s->open.state.metadata.compact_revision);
@@ -505,6 +510,7 @@ int kv_store_sync(struct kv_store *s, raft_index *synced)
 
 int kv_store_stats(struct kv_store *s, struct kv_stats *out)
 {
+    const long long open_keys = atomic_load(&s->open_keys);
     uint64_t keys = 0, leases = 0;
     bool has_users = false;
     struct kv_read_txn *t = NULL;
@@ -522,6 +528,7 @@ int kv_store_stats(struct kv_store *s, struct kv_stats *out)
     if (err != 0)
         return err;
     *out = (struct kv_stats){.keys = keys,
+                             .applied_keys = open_keys >= 0 ? (uint64_t)open_keys : keys,
                              .leases = leases,
                              .has_users = has_users,
                              .bytes_used = kv_store_used(s),

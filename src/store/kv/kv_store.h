@@ -186,6 +186,8 @@ int kv_store_backup(struct kv_store *s, uint64_t cluster, enum backup_scope scop
  * Only the applier may call it, with nothing uncommitted. Returns ERR_STOPPED if *cancel becomes
  * true. The other errors are as for kv_store_apply. */
 int kv_store_load(struct kv_store *s, uint64_t cluster, const char *path, const atomic_bool *cancel);
+/* Removes a snapshot file if possible. That can take seconds, which kv_store_steps shows. */
+void kv_store_remove_snapshot(struct kv_store *s, const char *path);
 /* Fills a new store durably with the records of a backup whose header has been read. The position,
  * members and metadata come from *as. The backup's users are restored only if as->metadata.auth
  * equals metadata.auth in the backup's header. After an error, which may be backup->err, the store
@@ -266,6 +268,7 @@ int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, uns
 
 struct kv_stats {
     uint64_t keys, leases; /* before format 5 the leases count as keys */
+    uint64_t applied_keys; /* `keys`, including uncommitted changes */
     /* True if authentication is enabled, or the store has any user, role or rate limit. */
     bool has_users;
     uint64_t bytes_used, bytes_file, bytes_max;

@@ -319,8 +319,9 @@ int env_open_shadow(struct env *e, struct env **out);
  * to see the old file, new readers see the new file, and a crash leaves one file or the other.
  * Afterwards `shadow` is empty, and the caller must pass it to env_discard_shadow. An error
  * normally leaves `e` unchanged. But if it is unknown whether the rename has reached the disk, all
- * later writes fail with ERR_IO (see env_write_begin). */
-int env_swap(struct env *e, struct env *shadow);
+ * later writes fail with ERR_IO (see env_write_begin).
+ * *steps counts the progress of freeing the old file. */
+int env_swap(struct env *e, struct env *shadow, atomic_ullong *steps);
 /* Closes the shadow, which may be NULL, and removes its remaining files. */
 void env_discard_shadow(struct env *e, struct env *shadow);
 

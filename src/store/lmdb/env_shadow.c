@@ -60,7 +60,7 @@ static int move_files(const struct env *e, const struct env *shadow)
     return dir_sync(e->path);
 }
 
-int env_swap(struct env *e, struct env *shadow)
+int env_swap(struct env *e, struct env *shadow, atomic_ullong *steps)
 {
     struct env_file *old = e->file;
     int err = env_sync(shadow);
@@ -87,6 +87,8 @@ int env_swap(struct env *e, struct env *shadow)
     shadow->file = NULL;
     e->trim_next = 0;
     atomic_store(&e->failed, 0); /* it concerned the old file */
+    if (old->users == 1)         /* otherwise the last reader frees it */
+        file_free_deleted(old->fd, steps);
     env_file_release(old);
     return 0;
 }

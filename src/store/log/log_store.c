@@ -12,6 +12,7 @@
 #include "store/lmdb/env.h"
 #include "store/log/limits.h"
 #include "store/log/log_journal.h"
+#include "store/log/log_note.h"
 #include "store/log/log_state.h"
 #include "store/log/log_table.h"
 #include "wire/command.h"
@@ -44,6 +45,7 @@ struct log_store {
     /* by number % 2; a closed one changes only under table_lock */
     struct generation generations[2];
     struct log_use table_use; /* a copy of table.use */
+    struct log_note applied;  /* of log_store_record_applied */
 };
 
 /* ---- writes that LMDB does not have yet ---- */
@@ -416,6 +418,9 @@ static int append_to_journal(struct log_store *s, const struct log_write *w, str
 {
     int err = 0;
 
+    pthread_mutex_lock(&s->memory_lock);
+    s->journal.note = s->applied;
+    pthread_mutex_unlock(&s->memory_lock);
     whole_write_ballast = s->table.env->ballast;
     err = log_journal_append(&s->journal, w, base);
     whole_write_ballast = NULL;
@@ -523,6 +528,26 @@ int log_store_write(struct log_store *s, const struct log_write *w)
     if (!log_journal_is_linked(&s->journal))
         return ERR_IO; /* the file was removed, so a restart would not find the write */
     return 0;
+}
+
+/* ---- the applied position ---- */
+
+void log_store_record_applied(struct log_store *s, struct log_applied applied)
+{
+    const struct log_note note = log_note_of(s->journal.salt, applied);
+
+    pthread_mutex_lock(&s->memory_lock);
+    s->applied = note;
+    pthread_mutex_unlock(&s->memory_lock);
+    log_note_save(s->table.env->path, note);
+}
+
+raft_index log_store_applied(const struct log_store *s, raft_index published)
+{
+    const raft_index by_file = log_note_index(log_note_load(s->table.env->path), s->journal.salt, &s->state, published);
+    const raft_index by_journal = log_note_index(s->journal.note, s->journal.salt, &s->state, published);
+
+    return MAX(by_file, by_journal);
 }
 
 /* ---- reading ---- */

@@ -178,6 +178,19 @@ static inline int log_read_bump(struct log_store *log, raft_index applied, raft_
     return 0;
 }
 
+/* The file lies beside the log's directory, which release 0.6.0 could otherwise not remove. */
+#define LOG_APPLIED_SUFFIX ".applied"
+struct log_applied {
+    struct raft_pos pos;  /* the last entry in the store's open transaction */
+    raft_index published; /* the last one that the store has committed */
+};
+/* Records how far the log was applied, so that a start can repeat that without a quorum. The record
+ * may get lost (log_note.h). Only the applier may call it. */
+void log_store_record_applied(struct log_store *s, struct log_applied applied);
+/* Returns the last entry that is recorded as applied, or 0. `published` is the store's position. A
+ * result beyond the log's end proves that the log has lost entries. Call it before any write. */
+raft_index log_store_applied(const struct log_store *s, raft_index published);
+
 /* Returns the bytes that LMDB's file occupies on the disk. */
 uint64_t log_store_disk_size(struct log_store *s);
 /* Reports the bytes that the entries use as of the last write, and the number of entries. The file

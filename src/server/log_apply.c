@@ -1,6 +1,6 @@
-#include "cmd/offline/log_apply.h"
+#include "server/log_apply.h"
 
-#include "cmd/limits.h"
+#include "server/limits.h"
 #include "wire/entry.h"
 
 /* Returns ERR_AGAIN if the store has rolled the batch back, and it must be repeated. */
@@ -20,7 +20,7 @@ static int apply_batch(const struct log_apply *a, struct kv_position *position, 
     if (err != 0)
         kv_store_explain(a->kv, err, why);
     for (unsigned i = 0; err == 0 && a->report != NULL && i < count; i++)
-        salvage_record_entry(a->report, entries[i], &results[i]);
+        a->report(a->context, entries[i], &results[i]);
     while (count > 0)
         entry_unref(entries[--count]);
     if (err != 0)

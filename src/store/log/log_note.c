@@ -1,0 +1,51 @@
+#include "store/log/log_note.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "base/checksum.h"
+#include "base/codec.h"
+#include "store/disk/file.h"
+
+enum { AT_INDEX = 0, AT_TERM = 8, AT_PUBLISHED = 16, AT_CHECKSUM = 24 };
+
+struct log_note log_note_of(uint64_t salt, struct log_applied applied)
+{
+    struct log_note note;
+
+    codec_put_u64(note.bytes + AT_INDEX, applied.pos.index);
+    codec_put_u64(note.bytes + AT_TERM, applied.pos.term);
+    codec_put_u64(note.bytes + AT_PUBLISHED, applied.published);
+    codec_put_u64(note.bytes + AT_CHECKSUM, checksum(note.bytes, AT_CHECKSUM, salt));
+    return note;
+}
+
+void log_note_save(const char *path, struct log_note note)
+{
+    const int fd = open(path_add(path, LOG_APPLIED_SUFFIX).text, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+
+    if (fd < 0)
+        return;
+    (void)file_write(fd, 0, note.bytes, sizeof note.bytes);
+    close(fd);
+}
+
+struct log_note log_note_load(const char *path)
+{
+    struct log_note note = {{0}};
+
+    (void)file_load(path_add(path, LOG_APPLIED_SUFFIX).text, note.bytes, sizeof note.bytes);
+    return note;
+}
+
+raft_index log_note_index(struct log_note note, uint64_t salt, const struct log_state *log, raft_index published)
+{
+    const struct raft_pos pos = {codec_get_u64(note.bytes + AT_INDEX), codec_get_u64(note.bytes + AT_TERM)};
+
+    if (codec_get_u64(note.bytes + AT_CHECKSUM) != checksum(note.bytes, AT_CHECKSUM, salt))
+        return 0;
+    if (pos.index <= log->last)
+        return log_holds(log, pos) ? pos.index : 0;
+    /* If the store has changed too, both were restored or recovered on purpose. */
+    return codec_get_u64(note.bytes + AT_PUBLISHED) == published ? pos.index : 0;
+}
