@@ -247,7 +247,7 @@ measure_large() {
     # shellcheck disable=SC2046 # numbers
     note Range 7-GB-cold-cache Range/s $(large_load get)
     note_start 7-GB-new-member 2
-    note cost 7-GB-stalls count "$(cat "$home"/node.*.log | grep -c stalled)"
+    note cost 7-GB-stalls count "$(cat "$home"/node.*.log | grep -cw stalled)"
     end_cluster
 }
 
