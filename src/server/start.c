@@ -119,7 +119,7 @@ static int recover_users(struct shared *s, struct kv_store *kv, struct why *why)
     return 0;
 }
 
-/* Makes up for a deferred commit that a crash has prevented (tasks/commit_policy.h). Stale reads and
+/* Makes up for a deferred commit that a crash prevented (tasks/commit_policy.h). Stale reads and
  * backups would otherwise lack acknowledged writes until there is a quorum. A store that lacks more
  * than that is left to the applier, which also handles a full disk and corruption. */
 static int apply_deferred(struct log_store *log, struct kv_store *kv, struct kv_position *position, struct why *why)

@@ -172,7 +172,7 @@ static bool check_update(struct caller *c, struct view message)
     return true;
 }
 
-/* Creates a key unless it exists, and otherwise deletes it. Its name is that of a random filled key,
+/* Creates a key unless it exists, and otherwise deletes it. Its name is a random filled key,
  * followed by `suffix`. */
 static void make_toggle(const char *suffix, struct bytes *out)
 {

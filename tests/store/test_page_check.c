@@ -397,7 +397,8 @@ static void swap_in_page_size(uint32_t size)
     commit(own);
 
     ck_assert_int_eq(env_open(temp_path("moved"), &env->options, &shadow, NULL), 0);
-    ck_assert_int_eq(env_swap(env, shadow, &(atomic_ullong){0}), 0);
+    atomic_ullong steps = 0;
+    ck_assert_int_eq(env_swap(env, shadow, &steps), 0);
     env_discard_shadow(env, shadow);
 }
 

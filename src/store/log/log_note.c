@@ -11,7 +11,7 @@ enum { AT_INDEX = 0, AT_TERM = 8, AT_PUBLISHED = 16, AT_CHECKSUM = 24 };
 
 struct log_note log_note_of(uint64_t salt, struct log_applied applied)
 {
-    struct log_note note;
+    struct log_note note = {{0}};
 
     codec_put_u64(note.bytes + AT_INDEX, applied.pos.index);
     codec_put_u64(note.bytes + AT_TERM, applied.pos.term);
