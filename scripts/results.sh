@@ -43,8 +43,8 @@ count_results() {
             ;;
         *)
             say "FAILED: $name: see $log"
+            grep -aE -m 10 '^not ok |:[0-9]+:[FE]:' "$log" || true
             tail -n 40 "$log"
-            grep -m 10 '^not ok ' "$log" || true
             [ "$bad" -gt 0 ] || bad=1
             ;;
         esac

@@ -473,9 +473,10 @@ static bool has_leases(void)
 {
     struct kv_read_txn *t = NULL;
     struct record lease;
-    int err = kv_read_txn_open(servers[0].node->kv, &t);
+    int err = 0;
 
-    ck_assert_int_eq(err, 0);
+    expect_reads(); /* the last commit may be deferred */
+    ck_assert_int_eq(kv_read_txn_open(servers[0].node->kv, &t), 0);
     err = kv_read_txn_next_lease(t, view_of(NULL, 0), &lease);
     kv_read_txn_close(t);
     return err != ERR_NOT_FOUND;
