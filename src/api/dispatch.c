@@ -8,6 +8,7 @@
 #include "api/exchange/query.h"
 #include "api/exchange/rate_limits.h"
 #include "api/exchange/refusal.h"
+#include "api/handlers.h"
 #include "api/limits.h"
 #include "api/page.h"
 #include "api/routes.h"
@@ -16,6 +17,7 @@
 #include "api_common/request_end.h"
 #include "api_common/screening.h"
 #include "base/check.h"
+#include "base/text.h"
 #include "front/body.h"
 
 /* ---- the route ---- */
@@ -153,6 +155,44 @@ static void handle_admitted(struct exchange *x)
         handle(x);
 }
 
+/* ---- forwarding ---- */
+
+/* Membership changes are always redirected, because joining servers send them too. */
+static bool has_forwardable_route(const struct exchange *x)
+{
+    if (x->port->profile != PROFILE_RAFTD)
+        return false;
+    if (x->action->handle == api_ttl_get || x->action->handle == api_cluster_transfer)
+        return true;
+    return !http_request_reads(x->request) && x->type != FAMILY_MEMBERS;
+}
+
+static bool choose_forwarding(struct exchange *x)
+{
+    const struct view header = x->head->fields.headers[HEADER_FORWARD];
+    const bool is_requested = text_equals_in_any_case(header, "1") || text_equals_in_any_case(header, "true");
+
+    if (header.data != NULL && !is_requested) {
+        response_send_invalid(x->request, "the header Raftd-Forward takes 1 or true");
+        return false;
+    }
+    if (is_requested || x->api->options.forwards || x->request->injection != NULL)
+        x->is_forwardable = has_forwardable_route(x);
+    return true;
+}
+
+/* Returns whether the request is forwarded. The leader then limits, logs and audits it. */
+static bool forward(struct exchange *x)
+{
+    if (!x->is_forwardable || x->request->injection != NULL)
+        return false;
+    service_stamp(x->api->node, &x->scratch->result.stamp);
+    if (stamp_is_leader(&x->scratch->result.stamp))
+        return false;
+    x->api->forwarding.begin(x->api->forwarding.context, x->request, &x->user);
+    return true;
+}
+
 /* ---- the beginning ---- */
 
 static void handle_if_server(struct exchange *x)
@@ -178,6 +218,8 @@ static void admit(struct exchange *x, struct new_request request)
     x->last_permission = (struct requested_permission){.permission = PERMISSION_STATUS};
     switch (request_begin(x->api, &request, &x->user)) {
     case ADMITTED:
+        if (forward(x))
+            break;
         if (access_needs_admin(request.access))
             x->last_permission.permission = PERMISSION_ADMIN;
         access_record_permission(x, x->last_permission.permission);
@@ -246,7 +288,8 @@ static void serve(struct http_request *request)
     x->type = x->action->type;
     if (!is_safe(x->head->method) && !is_of_member_page && !screen_site(request))
         return;
-    begin(x);
+    if (choose_forwarding(x))
+        begin(x);
 }
 
 /* ---- the protocol ---- */
@@ -274,6 +317,8 @@ static void end_request(struct http_request *request)
     ended.key = x->key;
     if (x->exceeded.kind != LIMIT_NONE)
         ended.outcome = OUTCOME_LIMITED;
+    if (request->response.is_passed_on)
+        ended.outcome = OUTCOME_REDIRECTED;
     rate_limits_settle(x);
     request_ended(x->api, &ended);
 }

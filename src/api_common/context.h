@@ -24,6 +24,7 @@ struct api_options {
     /* True if the server serves only this machine. Requests from browsers must then name a local
      * host, which prevents DNS rebinding (screening.c). */
     bool local_only;
+    bool forwards;    /* true if a follower forwards HTTP writes without being asked to */
     const char *cors; /* comma-separated origins, as browsers send them, or NULL for none */
     struct etcd_conventions etcd;
     /* The interval at which an idle HTTP watch is sent the current revision. */
@@ -45,6 +46,13 @@ struct api_context {
     struct users *users;
     struct http *http;
     int64_t started_s; /* the start time, by the wall clock */
+    /* The etcd API carries HTTP writes to the leader (etcd/rpc/forward_http.h). */
+    struct {
+        /* Defers an admitted request, and later responds to it. */
+        void (*begin)(void *context, struct http_request *request, const struct user *user);
+        void *context;
+        struct listener listener; /* serves the requests at the leader */
+    } forwarding;
 
     /* Only the event loop's thread uses the fields of this group. */
     struct loop *loop;

@@ -4,8 +4,8 @@
  *
  * A request ends when the kernel has accepted the last byte of its response, or when its client has
  * disconnected. Each request ends once, in the event loop of the member to which the client sent
- * it, even if that member forwarded the request to the leader. A watch of the HTTP API counts as
- * ended when its stream of changes begins. */
+ * it, even if that member forwarded the request to the leader. A forwarded HTTP write ends on both
+ * members, like a redirected one. An HTTP watch ends when its stream of changes begins. */
 #ifndef API_COMMON_REQUEST_END_H
 #define API_COMMON_REQUEST_END_H
 

@@ -465,13 +465,13 @@ bool users_identify(struct users *users, struct view credentials, const struct c
     return users_record_use(users, out);
 }
 
-bool users_would_administer(struct users *users, struct view credentials, const struct certificate *certificate)
+bool users_would_administer(struct users *users, struct user u)
 {
-    const struct user u = certificate == NULL || credentials.size > 0 ? user_of_credentials(users, credentials)
-                                                                      : user_of_certificate(certificate);
     const struct account *a = NULL;
     bool is_admin = false;
 
+    if (u.has_token) /* it would take precedence */
+        u.is_certified = false;
     pthread_mutex_lock(&users->lock);
     a = account_even_if_inactive(users, &u);
     is_admin = a != NULL && a->is_admin;

@@ -119,9 +119,9 @@ bool users_record_use(struct users *users, struct user *u);
  * "permission denied". A check for PERMISSION_STATUS is no substitute. Every authenticated user has
  * that permission, but so does every other client if authentication has just been disabled. */
 bool users_is_authenticated(struct users *users, const struct user *u);
-/* Returns whether a client with these credentials and this certificate would be an administrator if
- * authentication were enabled. It considers tokens and certificates, but verifies no password. */
-bool users_would_administer(struct users *users, struct view credentials, const struct certificate *certificate);
+/* Returns whether the user's token or certificate would make it an administrator if authentication
+ * were enabled. It verifies no password. */
+bool users_would_administer(struct users *users, struct user u);
 /* Appends the hash of the user's token, for a request that is forwarded to the leader. If the
  * supposed token may really be a password, the function appends an invalid hash instead, so that no
  * password hash leaves this member. */

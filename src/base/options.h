@@ -123,7 +123,7 @@ struct options {
     const char *tls_client_ca; /* a path; NULL: no client certificates */
     const char *cors;          /* ORIGIN[,...], normalized; NULL: none */
     struct peer_tls_options peer_tls;
-    bool ignore_backup_auth;
+    bool ignore_backup_auth, forward;
     uint64_t threads, idle_timeout_ms;
     uint64_t slow_request_ms; /* 0: slow requests are not logged */
     uint64_t progress_notify_ms;

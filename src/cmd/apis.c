@@ -86,6 +86,8 @@ int apis_start(const struct apis_options *o, struct node *node, struct apis **ou
     a->http = http_new(&http);
     a->context = api_context_new(&o->api, node, o->users, a->http);
     a->etcd = etcd_new(a->context);
+    a->forwarded_port = api_client_port(a->context, PROFILE_RAFTD);
+    a->context->forwarding.listener.http1[0] = (struct http_binding){&api_protocol, &a->forwarded_port};
     a->responder = activity_responder_new(a->context);
     err = listen_at_endpoints(a, o->server, why);
     if (err == 0 && o->server->admin_port != 0)

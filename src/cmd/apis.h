@@ -31,7 +31,7 @@ struct apis {
     struct api_context *context;
     struct etcd *etcd;
     struct activity_responder *responder;
-    struct api_port client_port, admin_port, metrics_port;
+    struct api_port client_port, admin_port, metrics_port, forwarded_port;
 };
 
 /* Opens the ports and starts serving. On failure, sets *why and returns ERR_IN_USE or another

@@ -167,6 +167,7 @@ static int serve_clients(struct run *r, struct why *why)
         .api.max_value_size = o->max_value_size,
         .api.max_txn_ops = (unsigned)o->max_txn_ops,
         .api.local_only = is_local_only(o),
+        .api.forwards = o->forward,
         .api.cors = o->cors,
         .api.etcd = o->etcd,
         .api.peer_url = peer_url_of(r),

@@ -66,13 +66,14 @@ export async function exchange(url, options, read) {
   /** @type {Record<string, string>} */
   const headers = {Accept: accept, 'X-Requested-With': 'raftd-console'}; // so a 401 asks for no password
   if (token) headers.Authorization = `Bearer ${token}`;
+  if (body !== undefined && url.startsWith(HOME)) headers['Raftd-Forward'] = '1';
   signal?.addEventListener('abort', end);
   try {
     const response = await fetch(url, {
       method: body === undefined ? 'GET' : 'POST', body, cache, headers, signal: connection.signal,
       redirect: 'manual', credentials: 'include',
     });
-    if (response.type === 'opaqueredirect') throw new Failure(NOT_LEADER, 'The request was redirected.');
+    if (response.type === 'opaqueredirect') throw new Failure(NOT_LEADER, 'Nothing was changed: try again.');
     if (!response.ok) throw refusal(response, await response.text());
     return await read(response);
   } catch (error) {

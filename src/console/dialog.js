@@ -1,9 +1,8 @@
 // Dialogues that lead to a write, and the line that says that it is done.
-import {NOT_LEADER, NO_RESPONSE, asFailure} from './api.js';
+import {NO_RESPONSE, asFailure} from './api.js';
 import {shown} from './bytes.js';
 import {button, byId, el, fill, notice} from './dom.js';
 import {refresh} from './live.js';
-import {leader} from './members.js';
 import {number} from './words.js';
 
 /**
@@ -33,11 +32,6 @@ export function toast(text) {
 
 /** @param {import('./api.js').Failure} failure */
 function explain(failure) {
-  const head = leader();
-  if (failure.status === NOT_LEADER && head?.url)
-    return notice('bad', `${failure.message} Open `,
-      el('a', {href: `${head.url}ui${location.hash}`, target: '_blank', rel: 'noopener'}, `this view on ${head.name}`),
-      ', or use raftctl.');
   return notice('bad', failure.message,
     OUTCOME_UNKNOWN.includes(failure.status) && ' It is safe to retry: the change will not be applied twice.');
 }

@@ -1,10 +1,6 @@
 // The reads of one key, and all writes. Each write has a condition, so none replaces what its user
 // has not seen.
-//
-// A follower answers a write of the HTTP API with a redirect to the leader, which the browser may
-// not reach or trust. It forwards one of etcd's API, so that is used wherever it will do. Only an
-// undo and a key's own time to live need the leader itself.
-import {Failure, HOME, LINES, NOT_LEADER, ask, askJson, asFailure, parseLines, sleep} from './api.js';
+import {HOME, LINES, NOT_LEADER, ask, askJson, asFailure, parseLines} from './api.js';
 import {decode, encode, valueOf} from './bytes.js';
 import {isReached, leader, readUrl} from './members.js';
 
@@ -18,7 +14,6 @@ import {isReached, leader, readUrl} from './members.js';
  * @property {number} [leaseTtl] Only a key with a lease has one.
  */
 
-const LEADER_TRIES = 5, LEADER_RETRY_MS = 500;
 const CONDITION_FAILED = 412;
 
 /**
@@ -35,22 +30,17 @@ export async function readPair(key, signal) {
 }
 
 /**
- * A POST of the HTTP API. It is repeated after a redirect, which says that nothing was done: the
- * leader may just have changed, or a load balancer may choose it the next time.
- * @type {(path: string, body?: string) => Promise<any>} NOT_LEADER: the browser does not reach the leader.
+ * A POST of the HTTP API. This page's member forwards it if the browser does not reach the leader.
+ * @type {(path: string, body?: string) => Promise<any>}
  */
 export async function postToLeader(path, body = '') {
-  for (let tries = 1; ; tries++) {
-    const head = leader();
-    try {
-      return await askJson((head && isReached(head) ? head.reachedAt : HOME) + path, {body});
-    } catch (error) {
-      if (asFailure(error).status !== NOT_LEADER) throw error;
-    }
-    if (tries === LEADER_TRIES)
-      throw new Failure(NOT_LEADER, 'Nothing was changed: this requires the leader, which this browser cannot reach.');
-    await sleep(LEADER_RETRY_MS);
+  const head = leader();
+  try {
+    if (head && isReached(head)) return await askJson(head.reachedAt + path, {body});
+  } catch (error) {
+    if (asFailure(error).status !== NOT_LEADER) throw error;
   }
+  return askJson(HOME + path, {body});
 }
 
 /** @type {(method: string, request: object) => Promise<any>} */

@@ -58,6 +58,8 @@ libetcd_a_SOURCES = \
 	src/etcd/methods.h \
 	src/etcd/rpc/forward.c \
 	src/etcd/rpc/forward.h \
+	src/etcd/rpc/forward_http.c \
+	src/etcd/rpc/forward_http.h \
 	src/etcd/rpc/internal_request.c \
 	src/etcd/rpc/internal_request.h \
 	src/etcd/rpc/method_table.c \

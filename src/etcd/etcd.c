@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "etcd/methods.h"
 #include "etcd/rpc/forward.h"
+#include "etcd/rpc/forward_http.h"
 #include "etcd/rpc/internal_request.h"
 #include "etcd/rpc/offload.h"
 #include "etcd/rpc/transport.h"
@@ -113,6 +114,9 @@ struct etcd *etcd_new(struct api_context *api)
 
     e->api = api;
     e->methods = &etcd_methods;
+    e->http_method = &forward_http_method;
+    api->forwarding.begin = forward_http_begin;
+    api->forwarding.context = e;
     /* The leader may still answer requests that the last process of this member has forwarded. */
     e->last_number = clock_random();
     offload_init(e);

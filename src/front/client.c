@@ -1,5 +1,6 @@
 #include "front/client.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
@@ -71,11 +72,10 @@ static void on_event(void *client, uint32_t events)
     client_advance(c);
 }
 
-void client_open(struct loop *l, const struct listener *listener, int fd)
+static struct client *client_new(struct loop *l, const struct listener *listener, int fd)
 {
     struct client *c = xcalloc(1, sizeof *c);
 
-    socket_find_peer(fd, &c->peer);
     c->loop = l;
     c->listener = listener;
     c->state = CLIENT_RECEIVING;
@@ -85,13 +85,37 @@ void client_open(struct loop *l, const struct listener *listener, int fd)
     c->source = (struct event_source){.ready = on_event, .owner = c};
     TAILQ_INSERT_TAIL(&l->clients->all, c, link);
     atomic_fetch_add(&l->http->clients, 1);
+    return c;
+}
+
+void client_open(struct loop *l, const struct listener *listener, int fd)
+{
+    struct client *c = client_new(l, listener, fd);
+
+    socket_find_peer(fd, &c->peer);
     if (!loop_poll(l, fd, &c->source))
         client_close(c);
 }
 
+void http_inject(struct http *h, const struct listener *listener, const char *ip, struct bytes *encoded,
+                 struct http_injection *injection)
+{
+    struct client *c = client_new(h->loop, listener, -1);
+
+    snprintf(c->peer.ip, sizeof c->peer.ip, "%s", ip);
+    snprintf(c->peer.address, sizeof c->peer.address, "%s", ip);
+    c->socket.injection = injection;
+    c->socket.is_exhausted = true;
+    request_acquire(c);
+    bytes_clear(&c->request->input);
+    c->request->input = bytes_move(encoded);
+    c->request->input.limit = BYTES_NO_LIMIT; /* other clients will reuse the buffer */
+    client_wake(c);
+}
+
 void client_wake(struct client *c)
 {
-    if (c->is_woken || c->socket.fd < 0)
+    if (c->is_woken || c->state == CLIENT_CLOSED || c->state == CLIENT_FREED)
         return;
     LIST_INSERT_HEAD(&c->loop->clients->woken, c, woken);
     c->is_woken = true;
@@ -281,6 +305,8 @@ static bool go_on_closed(struct client *c)
     certificate_free(c->certificate);
     c->certificate = NULL;
     c->state = CLIENT_FREED;
+    if (c->socket.injection != NULL)
+        c->socket.injection->ended(c->socket.injection->owner);
     loop_free_later(c->loop, &c->garbage, c);
     return false;
 }

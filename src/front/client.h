@@ -44,7 +44,8 @@ enum client_state {
 };
 
 struct client_socket {
-    int fd;              /* -1 if closed */
+    int fd; /* -1 if closed, or if the request is injected */
+    struct http_injection *injection;
     struct tls *tls;     /* NULL if the client does not use TLS, or has sent nothing yet */
     bool may_read;       /* true if input may be waiting; if false, wait for an epoll event */
     bool has_received;   /* true after the first byte of a request, which follows any handshake */

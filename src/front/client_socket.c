@@ -163,8 +163,10 @@ void client_write(struct client *c, struct view data)
 {
     size_t sent = 0;
 
+    if (c->socket.injection != NULL)
+        bytes_append(&c->socket.injection->response, data.data, data.size);
     if (c->socket.fd < 0)
-        return; /* the response of a worker whose client has gone */
+        return; /* a worker also responds to a client that has gone */
     if (c->socket.output.size == 0)
         sent = send_some(&c->socket, data.data, data.size, c->loop->now_ms);
     if (sent < data.size)
@@ -205,7 +207,8 @@ void client_close_socket(struct client *c)
 {
     tls_free(c->socket.tls);
     c->socket.tls = NULL;
-    loop_close(c->loop, c->socket.fd);
+    if (c->socket.fd >= 0)
+        loop_close(c->loop, c->socket.fd);
     c->socket.fd = -1;
     drop_output(c);
 }

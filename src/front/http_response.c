@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "base/check.h"
+#include "base/text.h"
 #include "front/client.h"
 #include "front/limits.h"
 #include "front/workers.h"
@@ -45,8 +46,8 @@ static const char *const reasons[] = {
 
 const char *http_status_reason(int status)
 {
-    CHECK((size_t)status < sizeof reasons / sizeof reasons[0]);
-    CHECK(reasons[status] != NULL);
+    if ((size_t)status >= sizeof reasons / sizeof reasons[0] || reasons[status] == NULL)
+        return ""; /* a newer server has sent it (http_response_pass_on) */
     return reasons[status];
 }
 
@@ -185,6 +186,29 @@ void http_response_send(struct http_request *r, int status, struct view body)
     } else if (write_all(r, bytes_view(out))) {
         (void)write_all(r, body);
     }
+}
+
+bool http_response_pass_on(struct http_request *r, struct view response)
+{
+    size_t searched = 0;
+    struct view lines = view_of(response.data, http_head_size(response, &searched));
+    struct http_head head;
+    uint64_t status = 0;
+
+    if (lines.size == 0 || http_head_parse(lines, HTTP_TOLERANT, &head).text != NULL)
+        return false;
+    const struct view body = view_of(response.data + lines.size, response.size - lines.size);
+    if (!http_parse_number(http_request_line_split(text_cut(&lines, '\n')).target, 599, &status) || status < 200)
+        return false;
+    for (struct view line = text_word(&lines, "\r\n"); line.size > 0; line = text_word(&lines, "\r\n"))
+        if (!text_skip(&line, "Date:") && !text_skip(&line, "Connection:"))
+            bytes_printf(&r->response.headers, "%.*s\r\n", (int)line.size, (const char *)line.data);
+    /* Only the end of the connection tells the client that a body has broken off. */
+    make_head(r, (int)status,
+              head.is_chunked || head.content_length != body.size ? FRAMING_UNTIL_CLOSE : FRAMING_LENGTH);
+    bytes_append(&r->thread->out, body.data, body.size);
+    r->response.is_passed_on = true;
+    return write_all(r, bytes_view(&r->thread->out));
 }
 
 void http_response_begin(struct http_request *r, int status)

@@ -24,6 +24,8 @@ void http_response_line(struct http_request *r, const char *line); /* "NAME: VAL
 /* ---- a whole response ---- */
 
 void http_response_send(struct http_request *r, int status, struct view body);
+/* Sends the response to an injected request (request.h), or returns false if it is malformed. */
+bool http_response_pass_on(struct http_request *r, struct view response);
 
 /* ---- a response in pieces ---- */
 

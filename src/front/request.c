@@ -58,6 +58,20 @@ uint64_t http_request_reading_until_ms(const struct http_request *r)
     return r->client->socket.reading_until_ms;
 }
 
+void http_request_encode(const struct http_request *r, struct bytes *out)
+{
+    static const enum http_header passed[] = {HEADER_ACCEPT,   HEADER_ACCEPT_LANGUAGE, HEADER_CONTENT_TYPE,
+                                              HEADER_IF_MATCH, HEADER_IF_NONE_MATCH,   HEADER_REQUESTED_WITH};
+
+    bytes_printf(out, "%s %s HTTP/1.%d\r\n", method_names[r->head.method], (const char *)r->head.path.data,
+                 r->head.is_http_1_0 ? 0 : 1);
+    for (size_t i = 0; i < sizeof passed / sizeof passed[0]; i++)
+        if (http_request_header(r, passed[i]) != NULL)
+            bytes_printf(out, "%s: %s\r\n", http_header_names[passed[i]], http_request_header(r, passed[i]));
+    bytes_printf(out, "Host: localhost\r\nContent-Length: %zu\r\n\r\n", r->body.received.size);
+    bytes_append(out, r->body.received.data, r->body.received.size);
+}
+
 /* A callback in the event loop is running, and has not chosen how to go on. */
 static void check_callback_is_open(const struct http_request *r)
 {
@@ -246,6 +260,7 @@ void request_reset(struct client *c)
         .lacks_tls = c->listener->speaks_tls && !c->listener->admits_plain && c->socket.tls == NULL,
         .is_local_only = c->socket.tls == NULL && c->listener->is_local_only,
         .allowed_hosts = c->socket.tls == NULL ? c->listener->allowed_hosts : NULL,
+        .injection = c->socket.injection,
         .client = c,
         .input = r->input,
         .head.text = r->head.text,

@@ -119,6 +119,7 @@ struct request_response {
     /* True if the first bytes of the status line were sent early, to test whether the client is
      * still connected (http_response_probe). */
     bool is_probed;
+    bool is_passed_on; /* true if another server has produced the response */
     /* The callbacks that produce an open-ended response (stream.h), or NULL. */
     const struct stream_protocol *stream;
 };
@@ -131,17 +132,27 @@ struct request_shared {
     atomic_bool is_served;    /* true once the worker has finished with the request */
 };
 
+/* A request that another server has received, and that therefore has no socket here. */
+struct http_injection {
+    const void *user;           /* for the protocol: the user that the other server identified */
+    struct bytes response;      /* receives the response, with its head */
+    void (*ended)(void *owner); /* called last, and never from within http_inject */
+    void *owner;
+};
+
 struct http_request {
     struct http *http;
-    const struct http_protocol *protocol; /* NULL until the head has arrived */
-    void *context;                        /* the pointer that was registered with the protocol */
-    void *state;                          /* the protocol's state for this request */
-    struct http_thread *thread;           /* the thread that runs the current callback */
-    struct stopwatch stopwatch;           /* times the request, from its first callback onwards */
-    bool lacks_tls;                       /* true if the port uses TLS, but the client does not */
-    bool is_local_only;                   /* that of the listener, and false with TLS */
-    const char *allowed_hosts;            /* those of the listener; NULL allows any */
-    const char *denial;                   /* why the protocol has denied access, or NULL; static */
+    const struct http_protocol *protocol;   /* NULL until the head has arrived */
+    void *context;                          /* the pointer that was registered with the protocol */
+    void *state;                            /* the protocol's state for this request */
+    void *forwarding;                       /* the state of the module that is forwarding it */
+    const struct http_injection *injection; /* NULL for a request from a socket */
+    struct http_thread *thread;             /* the thread that runs the current callback */
+    struct stopwatch stopwatch;             /* times the request, from its first callback onwards */
+    bool lacks_tls;                         /* true if the port uses TLS, but the client does not */
+    bool is_local_only;                     /* that of the listener, and false with TLS */
+    const char *allowed_hosts;              /* those of the listener; NULL allows any */
+    const char *denial;                     /* why the protocol has denied access, or NULL; static */
     struct request_head head;
     struct request_body body;
     struct request_response response;
@@ -180,6 +191,12 @@ const struct certificate *http_request_certificate(const struct http_request *r)
 bool http_request_is_in_worker(const struct http_request *r);
 
 /* ---- in the event loop ---- */
+
+/* Appends the request, whose body is whole, without its credentials and connection headers. */
+void http_request_encode(const struct http_request *r, struct bytes *out);
+/* Takes over such an encoded request, and serves it as if `ip` had sent it to `listener`. */
+void http_inject(struct http *h, const struct listener *listener, const char *ip, struct bytes *encoded,
+                 struct http_injection *injection);
 
 /* False after the client has disconnected. */
 bool http_request_has_client(const struct http_request *r);

@@ -10,7 +10,7 @@
 #define ASCII_DELETE 0x7f
 
 /* Each begins with a capital, on which find_header relies. */
-static const char *const header_names[HEADERS] = {
+const char *const http_header_names[HEADERS] = {
     [HEADER_HOST] = "Host",
     [HEADER_CONTENT_LENGTH] = "Content-Length",
     [HEADER_TRANSFER_ENCODING] = "Transfer-Encoding",
@@ -26,6 +26,7 @@ static const char *const header_names[HEADERS] = {
     [HEADER_AUTHORIZATION] = "Authorization",
     [HEADER_SEC_FETCH_SITE] = "Sec-Fetch-Site",
     [HEADER_REQUESTED_WITH] = "X-Requested-With",
+    [HEADER_FORWARD] = "Raftd-Forward",
     [HEADER_TE] = "TE",
     [HEADER_GRPC_TIMEOUT] = "Grpc-Timeout",
     [HEADER_METADATA_TOKEN] = "Grpc-Metadata-Token",
@@ -109,9 +110,9 @@ static bool find_header(struct view name, enum http_header *out)
     const int initial = toupper(name.data[0]);
 
     for (unsigned header = 0; header < HEADERS; header++) {
-        if (header_names[header][0] != initial)
+        if (http_header_names[header][0] != initial)
             continue;
-        if (text_equals_in_any_case(name, header_names[header])) {
+        if (text_equals_in_any_case(name, http_header_names[header])) {
             *out = (enum http_header)header;
             return true;
         }
@@ -129,7 +130,7 @@ static struct http_head_error note_repetition(struct http_head *head, enum http_
     if (decides_framing && !is_tolerated)
         return bad_request("Host, Content-Length and Transfer-Encoding must not be repeated");
     if (header == HEADER_IF_MATCH || header == HEADER_IF_NONE_MATCH)
-        head->repeated = header_names[header];
+        head->repeated = http_header_names[header];
     return no_fault;
 }
 

@@ -29,6 +29,7 @@ enum http_header {
     HEADER_AUTHORIZATION,
     HEADER_SEC_FETCH_SITE,
     HEADER_REQUESTED_WITH,
+    HEADER_FORWARD,
     HEADER_TE,
     HEADER_GRPC_TIMEOUT,
     HEADER_METADATA_TOKEN, /* these three carry gRPC metadata, for etcd's gateway */
@@ -39,6 +40,7 @@ enum http_header {
     HEADER_WWW_AUTHENTICATE /* only a header with the scheme "Raftd" is kept (secret.h) */
 };
 #define HEADERS (HEADER_WWW_AUTHENTICATE + 1)
+extern const char *const http_header_names[HEADERS];
 
 enum http_rules {
     /* The rules for clients' requests. A proxy in front of raftd may parse the same bytes. If the

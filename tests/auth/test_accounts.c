@@ -294,8 +294,10 @@ START_TEST(the_file_makes_clients_checked_and_wins_a_name)
     stored_put_user_with_password("job", "", HASH);
     stored_auth_setting(false);
     ck_assert(!users_need_credentials(test_users()) && is_known("anybody"));
-    ck_assert(users_would_administer(test_users(), V("Bearer web"), NULL) &&
-              !users_would_administer(test_users(), V("Bearer job"), NULL));
+    struct user web, job;
+    (void)users_find(test_users(), V("Bearer web"), &web);
+    (void)users_find(test_users(), V("Bearer job"), &job);
+    ck_assert(users_would_administer(test_users(), web) && !users_would_administer(test_users(), job));
 
     load(FILE_LINE("other read"));
     login = login_of("web");

@@ -156,6 +156,7 @@ struct new_request access_describe(const struct exchange *x)
         return (struct new_request){.access = FOR_ANYBODY};
     return (struct new_request){.credentials = x->head->fields.headers[HEADER_AUTHORIZATION],
                                 .certificate = http_request_certificate(x->request),
+                                .on_behalf_of = x->request->injection != NULL ? x->request->injection->user : NULL,
                                 .ip = http_request_ip(x->request),
                                 .access = x->action->access};
 }

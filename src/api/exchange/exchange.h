@@ -63,6 +63,7 @@ struct exchange {
     struct view rest;
     struct user user;
     struct request_notes notes;
+    bool is_forwardable; /* true if a follower forwards this request, and never redirects it */
     /* The callback that restarts the request from its admission check, for example after the users
      * have changed. */
     exchange_callback *begin_again;

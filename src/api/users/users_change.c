@@ -265,7 +265,6 @@ static void count_administrator(void *count, const struct user_info *facts)
 
 static bool may_enable_auth(struct exchange *x, const struct user_request *r)
 {
-    const struct view credentials = x->head->fields.headers[HEADER_AUTHORIZATION];
     uint64_t administrators = 0;
 
     users_visit(x->api->users, count_administrator, &administrators);
@@ -273,8 +272,7 @@ static bool may_enable_auth(struct exchange *x, const struct user_request *r)
         refuse_conflict(x, "%s", auth_outcome_text(AUTH_NO_ADMINISTRATOR));
         return false;
     }
-    if (r->force || users_auth_enabled(x->api->users) ||
-        users_would_administer(x->api->users, credentials, http_request_certificate(x->request)))
+    if (r->force || users_auth_enabled(x->api->users) || users_would_administer(x->api->users, x->user))
         return true;
     refuse_lockout(x, "send the request with the token or certificate of a user with the admin permission");
     return false;

@@ -125,6 +125,7 @@ static const struct option options[] = {
      .text = "reject members without a server certificate signed by one of these CAs"},
     {ALL, KIND_TEXT, "users", AT(users), "FILE",
      .text = "enable authentication, and accept the users in this file as well as stored users"},
+    {RAFTD, KIND_FLAG, "forward", AT(forward), .text = "forward HTTP writes to the leader instead of redirecting them"},
     {RAFTD, KIND_TEXT, "cors", AT(cors), "ORIGIN[,...]",
      .text = "allow requests from web pages of these origins, such as https://app.example.com"},
     {ALL, KIND_FLAG, "ignore-backup-auth", AT(ignore_backup_auth),

@@ -204,14 +204,44 @@ static void attempt(struct client *c, struct member_address member, const struct
 
 /* ---- the round of the servers ---- */
 
+/* A write that is forwarded to a failed leader would have an unknown outcome. */
+static bool reaches_leader(struct client *c, struct member_address server, uint64_t limit_ms)
+{
+    const struct http_response kept = c->response;
+
+    ask_once(c, server, &(struct http_request){.path = "/readyz/linearizable_read", .limit_ms = limit_ms});
+    const bool reaches = c->response.status == HTTP_OK;
+    c->response = kept;
+    return reaches;
+}
+
+static bool needs_forwarding(const struct client *c)
+{
+    if (c->response.status == HTTP_TEMPORARY_REDIRECT)
+        return strcmp(c->response.leader, c->unreachable_leader) == 0;
+    return strcmp(c->response.cause, "loopback_leader") == 0;
+}
+
 /* Asks the current server, and the leader if that server names one. */
 static void attempt_via_server(struct client *c, const struct request *r, uint64_t deadline_ms)
 {
-    attempt(c, (struct member_address){.address = c->options.servers[c->current]}, r, deadline_ms);
+    const struct member_address server = {.address = c->options.servers[c->current]};
+
+    attempt(c, server, r, deadline_ms);
+    if (needs_forwarding(c)) {
+        struct request forwarded = *r;
+
+        forwarded.http.asks_to_forward = true;
+        attempt(c, server, &forwarded, deadline_ms);
+    }
     if (c->response.status != HTTP_TEMPORARY_REDIRECT)
         return;
     const struct http_response redirect = c->response; /* the next attempt overwrites c->response */
     attempt(c, (struct member_address){.address = redirect.leader, .tls = redirect.leader_speaks_tls}, r, deadline_ms);
+    /* Through a tunnel, the leader's address may lead to a follower. */
+    const bool has_missed = c->response.contact == CONTACT_NOT_SENT || c->response.status == HTTP_TEMPORARY_REDIRECT;
+    if (has_missed && reaches_leader(c, server, MIN(limit_of_attempt_ms(r, deadline_ms), client_probe_ms(c))))
+        memcpy(c->unreachable_leader, redirect.leader, sizeof c->unreachable_leader);
 }
 
 static uint64_t deadline_of(const struct client *c, const struct request *r)

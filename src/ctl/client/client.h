@@ -39,6 +39,7 @@ struct client {
      * responds. */
     unsigned current;
     bool has_reported_rate_limit;
+    char unreachable_leader[ADDRESS_MAX]; /* followers forward the requests for this address */
     /* The response to the last request, and its body. They are valid until the next request. */
     struct http_response response;
     struct bytes body;

@@ -373,6 +373,8 @@ static struct curl_slist *headers_new(const struct http_request *r)
     }
     if (r->condition[0] != '\0')
         headers = curl_slist_append(headers, r->condition);
+    if (r->asks_to_forward)
+        headers = curl_slist_append(headers, "Raftd-Forward: 1");
     return headers;
 }
 

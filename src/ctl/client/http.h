@@ -59,6 +59,7 @@ struct http_request {
     struct view body;
     const char *body_type; /* the Content-Type, or NULL if the route does not require one */
     enum http_accept wants;
+    bool asks_to_forward; /* true to send Raftd-Forward */
     /* The progress line to update, or NULL. It counts the bytes of `body` that were sent or, for a
      * request without a body, the bytes of a streamed response. */
     struct progress *progress;

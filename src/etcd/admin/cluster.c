@@ -268,7 +268,7 @@ static void after_removal(struct rpc *r)
 /* A leader that is to be removed has transferred leadership by now, which may have come back. */
 static void forward_removal(struct rpc *r)
 {
-    r->forwarding.removes_this_member = r->request.member.ID == r->header.member_id;
+    r->forwarding.skips_barrier = r->request.member.ID == r->header.member_id;
     if (rpc_check_lead(r))
         rpc_fail(r, GRPC_UNAVAILABLE, "leader changed");
 }

@@ -16,6 +16,7 @@
 #include "etcd/rpc/forward.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "base/text.h"
@@ -130,7 +131,10 @@ static void serve_request(struct etcd *e, const struct etcd_envelope *request)
     r->caller.member = (uint64_t)request->from;
     r->caller.message_id = request->id;
     (void)text_copy(r->caller.ip, sizeof r->caller.ip, request->client); /* else it stays empty */
-    rpc_set_method(r, method_of_grpc_path(e->methods, request->method), request->method);
+    if (view_equal(request->method, view_of_text(e->http_method->grpc_path)))
+        rpc_set_method(r, e->http_method, request->method);
+    else
+        rpc_set_method(r, method_of_grpc_path(e->methods, request->method), request->method);
     /* Its many responses would not fit in one forwarded message. */
     if (r->method != NULL && r->method->is_local)
         rpc_fail(r, GRPC_UNIMPLEMENTED, "this request cannot be forwarded to another member");
@@ -192,7 +196,7 @@ void forward_request(struct rpc *r, uint64_t leader)
     /* Each try has a new id, so a late response of an earlier leader is dropped. */
     f->id = rpc_unique_number(r);
     /* It grows as the leader's deadline does. */
-    f->allowed_ms = FORWARD_DEADLINE_MS + r->txn_steps.size / SERVICE_TXN_BYTES_A_MS;
+    f->allowed_ms = FORWARD_DEADLINE_MS + MAX(r->txn_steps.size, r->request_bytes.size) / SERVICE_TXN_BYTES_A_MS;
     f->leader = leader;
     f->leader_seen_ms = r->api->loop->now_ms;
     f->sent_ms = r->api->loop->now_ms;
@@ -370,7 +374,7 @@ static void take_outcome(struct rpc *r, const struct etcd_envelope *response)
     bytes_append_and_discard(&r->response, response->message);
     /* The response to a write waits until this member has applied it, too, so that even a stale
      * read here shows the client its own write. */
-    if (r->execution.writes && r->status == GRPC_OK && !r->forwarding.removes_this_member)
+    if (r->execution.writes && r->status == GRPC_OK && !r->forwarding.skips_barrier)
         rpc_barrier(r, SERVICE_LINEARIZABLE, after_barrier);
 }
 

@@ -60,6 +60,11 @@ size_t rpc_request_max(const struct etcd *e)
     return ETCD_REQUEST_BYTES + ETCD_REQUEST_KEYS_BYTES;
 }
 
+static size_t request_max(const struct rpc *r)
+{
+    return r->method != NULL && r->method->request_max != 0 ? r->method->request_max : rpc_request_max(r->etcd);
+}
+
 /* Flow control lets one request and a window wait. Before them take_request leaves as many bytes
  * that it has taken. */
 static size_t input_max(const struct etcd *e)
@@ -222,7 +227,7 @@ static bool has_backlog(const struct rpc *r)
         return false;
     size = grpc_frame_size(input->frames.data + input->taken);
     /* One that is too large will be refused, so the rest of it is not asked for. */
-    return size > rpc_request_max(r->etcd) || left >= FRAME_BYTES + size;
+    return size > request_max(r) || left >= FRAME_BYTES + size;
 }
 
 /* Moves the next request to r->request_bytes. False: none has come whole, or the rpc has failed. */
@@ -241,7 +246,7 @@ static bool take_request(struct rpc *r)
         rpc_fail(r, GRPC_UNIMPLEMENTED, "raftd does not support compressed messages");
         return false;
     }
-    if (size > rpc_request_max(r->etcd)) {
+    if (size > request_max(r)) {
         rpc_fail(r, GRPC_INVALID, "request is too large");
         return false;
     }
@@ -361,7 +366,7 @@ static size_t size_of_request(const struct rpc *r)
     if (rpc_takes_many_requests(r) || r->input.frames.size < FRAME_BYTES)
         return 0;
     size = grpc_frame_size(r->input.frames.data);
-    return size <= rpc_request_max(r->etcd) ? size : 0;
+    return size <= request_max(r) ? size : 0;
 }
 
 /* False: the rpc waits. */
@@ -463,8 +468,9 @@ static void handle_taken(struct rpc *r)
         await_refusal(r);
         return;
     }
-    r->stats.is_decoded = rpc_decode(r, r->method->request, bytes_view(&r->request_bytes), &r->request);
-    if (r->stats.is_decoded)
+    if (r->method->request != NULL)
+        r->stats.is_decoded = rpc_decode(r, r->method->request, bytes_view(&r->request_bytes), &r->request);
+    if (r->status == GRPC_OK)
         rpc_handle(r);
 }
 

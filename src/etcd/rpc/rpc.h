@@ -78,8 +78,9 @@ enum rpc_shape {
 /* One method of the etcd API, as listed in methods.c. */
 struct rpc_method {
     const char *grpc_path;
-    const char *gateway_path; /* the path after /v3/, or NULL for a gRPC-only method */
-    const struct pb_field *request, *response;
+    const char *gateway_path;                  /* the path after /v3/, or NULL for a gRPC-only method */
+    const struct pb_field *request, *response; /* NULL if the messages are not protobuf */
+    size_t request_max;                        /* if not 0, it replaces rpc_request_max */
     rpc_callback *handle;
     enum rpc_shape shape;
     /* The category of the method, such as read or write, for rate limits and metrics. If
@@ -289,8 +290,8 @@ struct rpc_forwarding {
     /* The callback that processes the leader's response (forward_consult_leader). NULL if the
      * response goes straight to the client. */
     rpc_callback *after_consulting;
-    bool has_met_non_leader;  /* true once a member has returned GRPC_NOT_LEADER for this request */
-    bool removes_this_member; /* true if this member will never apply the write, as it is removed */
+    bool has_met_non_leader; /* true once a member has returned GRPC_NOT_LEADER for this request */
+    bool skips_barrier;      /* true to respond before this member has applied the write */
 };
 
 /* The state of checking the user's permission for a lease. lease_permissions.c owns this struct.

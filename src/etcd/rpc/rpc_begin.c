@@ -20,6 +20,8 @@ void rpc_set_method(struct rpc *r, const struct rpc_method *method, struct view 
 
     CHECK(r->method == NULL);
     r->method = method;
+    if (method != NULL)
+        r->input.frames.limit += method->request_max;
     if (method != NULL && rpc_has_client(r))
         rpc_stats_record_start(r);
     if (method != NULL)

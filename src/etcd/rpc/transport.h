@@ -1,7 +1,7 @@
 /* transport.h -- the interface between an RPC (rpc.h) and its transport. A transport passes
  * requests to the RPC, and sends the RPC's responses. The transports are grpc.c, gateway.c,
- * forward.c, pipeline.c and internal_request.c. Only the event loop's thread may call these
- * functions. */
+ * forward.c, forward_http.c, pipeline.c and internal_request.c. Only the event loop's thread may
+ * call these functions. */
 #ifndef ETCD_RPC_TRANSPORT_H
 #define ETCD_RPC_TRANSPORT_H
 
@@ -23,7 +23,8 @@
 struct etcd {
     struct api_context *api;
     const struct method_table *methods;
-    struct pool pools[RPC_POOLS]; /* the threads for slow handlers (offload.h) */
+    const struct rpc_method *http_method; /* the method that only members call (forward_http.h) */
+    struct pool pools[RPC_POOLS];         /* the threads for slow handlers (offload.h) */
     /* The RPCs without a client connection, such as those that other members have forwarded. They
      * are listed so that their timeouts can be checked. */
     LIST_HEAD(rpc_list, rpc) clientless;
@@ -74,7 +75,12 @@ static inline bool rpc_has_client(const struct rpc *r)
 /* Returns whether this member created the RPC on behalf of another RPC. */
 static inline bool rpc_is_internal(const struct rpc *r)
 {
-    return !rpc_has_client(r) && r->caller.member == 0;
+    return !rpc_has_client(r) && r->caller.member == 0 && r->caller.transport->request_input == NULL;
+}
+
+static inline bool rpc_awaits_input(const struct rpc *r)
+{
+    return rpc_is_idle(r) && !r->input.has_ended;
 }
 
 /* ---- starting an RPC ---- */

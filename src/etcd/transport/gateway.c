@@ -314,14 +314,9 @@ static void take_body(struct http_request *request, struct rpc *r)
     }
 }
 
-static bool awaits_body(const struct rpc *r)
-{
-    return rpc_is_idle(r) && !r->input.has_ended;
-}
-
 static void request_input(struct rpc *r)
 {
-    if (awaits_body(r))
+    if (rpc_awaits_input(r))
         http_body_request(r->caller.connection);
 }
 
@@ -329,7 +324,7 @@ static bool advance(struct http_request *request)
 {
     struct rpc *r = request->state;
 
-    if (awaits_body(r) && http_body_gather(request, MAX(r->input.announced, MEMORY_SMALL_BYTES))) {
+    if (rpc_awaits_input(r) && http_body_gather(request, MAX(r->input.announced, MEMORY_SMALL_BYTES))) {
         check_body(request, r);
         take_body(request, r);
         rpc_advance(r);

@@ -25,9 +25,7 @@ def fetch(url, **options):
 
 
 def put(value):
-    """Returns the leader."""
-    source = manual + "return put(...arguments).then(r => r.ok && new URL(r.url).origin, () => false)"
-    return eventually("the manual's code writes", lambda: script(source, members, token, "k", value))
+    assert script(manual + "return put(...arguments).then(r => r.ok)", follower, token, "k", value)
 
 
 def watch(url, expected, **options):
@@ -45,8 +43,10 @@ server = http.server.ThreadingHTTPServer(("127.0.0.1", first_port + 3), EmptyPag
 threading.Thread(target=server.serve_forever, daemon=True).start()
 with browser("--ignore-certificate-errors-spki-list=" + trusted):
     visit(f"http://127.0.0.1:{server.server_port}/")
-    leader = put("old")
+    leader = eventually("a member leads",
+                        lambda: next((url for url in members if fetch(url + "/leader")["status"] == 200), None))
     follower = next(url for url in members if url != leader)
+    put("old")
     got = fetch(follower + "/db/k")
     assert got["body"] == "old" and {"etag", "raftd-index", "raftd-leader"} <= got.keys(), got
     assert fetch(follower + "/db/k", headers={})["raftd-cause"] == "needs_token"

@@ -142,8 +142,9 @@ def folder_deletion():
 def writes_that_need_the_leader():
     open_key("v/new", "TTL")
     click("Edit")
-    submit("this requires the leader")
-    assert has(f"dialog a[href='{members.urls['a']}/ui#/keys?key=v/new']")
+    enter("#value", "forwarded")
+    submit("")
+    assert line_of("v/new").items() >= {"value": "forwarded", "ttl": 3600}.items()
 
     visit(DIRECT + "#/keys?key=v/new")
     click("Edit")

@@ -83,6 +83,16 @@ await 1 2
 equals "a follower accepts a write through the etcd API" OK "$(at 2 put a 1)"
 http PUT 2 /db/a -d 1
 equals "and redirects no client to loopback" "503 loopback_leader" "$status $(header Raftd-Cause)"
+check "raftctl has that follower forward its write" "$build/raftctl" -servers "localhost:$(port 2)" put a 2
+wipe 1 2
+
+for n in 1 2; do
+    as_etcd $n --advertise-client-urls "http://127.0.0.1:$(port $((n + 10)))" --election-timeout 2000 \
+        --initial-cluster "m1=http://127.0.0.1:$(peer_port 1),m2=http://127.0.0.1:$(peer_port 2)"
+done
+await 1 2
+check "raftctl writes although the leader's advertised port is closed" \
+    "$build/raftctl" -servers "localhost:$(port 2)" put a 3
 wipe 1 2
 
 # ---- with a cluster secret ----

@@ -66,7 +66,7 @@ matches "a request without credentials is rejected" '^401 ' "$(<"$dir/typed.last
 # ---- a crash ----
 
 type_example tutorial-crash "$ports"
-matches "the first member's key has survived" '^green' "$typed"
+matches "the keys have survived the crash" large "$typed"
 eventually "the member has exited" 10 is_gone "$(pid_of 1)"
 eventually "the cluster tolerates no further failure" 20 can_lose 0
 type_example tutorial-return "$ports"

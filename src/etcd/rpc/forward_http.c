@@ -1,0 +1,165 @@
+#include "etcd/rpc/forward_http.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "api_common/response.h"
+#include "base/check.h"
+#include "etcd/limits.h"
+#include "etcd/message/grpc_frame.h"
+#include "etcd/rpc/forward.h"
+#include "etcd/rpc/rpc_fail.h"
+#include "etcd/rpc/rpc_memory.h"
+#include "etcd/rpc/rpc_waits.h"
+#include "etcd/rpc/transport.h"
+#include "front/body.h"
+#include "front/http_response.h"
+
+/* ---- at the leader ---- */
+
+/* It outlives an RPC that is cancelled, because a worker may still have the request. */
+struct served {
+    struct http_injection injection;
+    struct user user;
+    struct rpc *rpc; /* NULL once it has ended */
+};
+
+static void leave_request(struct rpc *r)
+{
+    struct served *s = r->kept;
+
+    s->rpc = NULL;
+}
+
+static void take_response(void *served)
+{
+    struct served *s = served;
+
+    if (s->rpc != NULL) {
+        s->rpc->response = bytes_move(&s->injection.response);
+        rpc_resume(s->rpc);
+    }
+    bytes_clear(&s->injection.response);
+    free(s);
+}
+
+static void serve(struct rpc *r)
+{
+    static const struct rpc_hooks hooks = {.end = leave_request};
+    struct served *s = xmalloc(sizeof *s);
+
+    *s = (struct served){.user = r->caller.user, .rpc = r};
+    s->injection = (struct http_injection){
+        .user = &s->user, .response.limit = FORWARD_HTTP_RESPONSE_MAX_BYTES, .ended = take_response, .owner = s};
+    rpc_keep(r, &hooks, s);
+    rpc_suspend(r);
+    http_inject(r->api->http, &r->api->forwarding.listener, r->caller.ip, &r->request_bytes, &s->injection);
+}
+
+static void handle(struct rpc *r)
+{
+    struct service_stamp stamp;
+
+    service_stamp(r->api->node, &stamp);
+    r->header.member_id = (int64_t)stamp.id;
+    r->execution.writes = true;
+    r->forwarding.skips_barrier = true;
+    if (stamp.leader_id == stamp.id)
+        serve(r);
+    else if (r->caller.member == 0)
+        forward_request(r, stamp.leader_id);
+    else
+        rpc_fail(r, GRPC_NOT_LEADER, "not leader");
+}
+
+/* The HTTP API checks the user. */
+const struct rpc_method forward_http_method = {.grpc_path = "/raftd.Peer/Http",
+                                               .handle = handle,
+                                               .needs_no_token = true,
+                                               .request_max = FORWARD_HTTP_BODY_MAX_BYTES + 2 * HTTP_HEAD_MAX_BYTES};
+
+/* ---- at the follower ---- */
+
+static void refuse(struct http_request *request, const struct rpc *r)
+{
+    if (http_body_exceeds(request, FORWARD_HTTP_BODY_MAX_BYTES))
+        response_send_error(request, 413, "too_large", "a follower forwards at most %u MiB: send this to the leader",
+                            FORWARD_HTTP_BODY_MAX_BYTES >> 20);
+    else if (r->status == GRPC_INVALID)
+        response_send_invalid(request, "the body is malformed or incomplete");
+    else if (r->status == GRPC_EXHAUSTED)
+        response_send_error(request, 429, "busy", "too many concurrent requests, nothing was changed: try again");
+    else if (r->status == GRPC_UNIMPLEMENTED)
+        response_send_error(request, 503, "not_leader", "the leader accepts no forwarded writes: upgrade it to 0.7.0");
+    else if (!r->execution.writes || strcmp(r->error, "etcdserver: no leader") == 0)
+        response_send_error(request, 503, "no_leader", "no leader can be reached: nothing was changed");
+    else
+        response_send_error(request, 504, "unknown", "no response from the leader: the request may have been applied");
+}
+
+static void take_body(const struct http_request *request, struct rpc *r)
+{
+    if (!request->body.is_whole || http_body_exceeds(request, FORWARD_HTTP_BODY_MAX_BYTES)) {
+        rpc_fail(r, GRPC_INVALID, "invalid body");
+        return;
+    }
+    grpc_frame_begin(&r->input.frames, 0);
+    http_request_encode(request, &r->input.frames);
+    grpc_frame_end(&r->input.frames, 0);
+    r->input.has_ended = true;
+}
+
+static void request_input(struct rpc *r)
+{
+    if (rpc_awaits_input(r))
+        http_body_request(r->caller.connection);
+}
+
+static void wake(struct rpc *r)
+{
+    http_request_wake(r->caller.connection);
+}
+
+static void close_rpc(struct http_request *request)
+{
+    rpc_close(request->forwarding);
+}
+
+static bool advance(struct http_request *request)
+{
+    struct rpc *r = request->forwarding;
+
+    if (rpc_awaits_input(r) && http_body_gather(request, FORWARD_HTTP_BODY_MAX_BYTES)) {
+        take_body(request, r);
+        rpc_advance(r);
+    }
+    rpc_record_received(r, http_request_received_bytes(request));
+    if (!rpc_has_ended(r))
+        return false;
+    if (r->status != GRPC_OK || !http_response_pass_on(request, bytes_view(&r->response)))
+        refuse(request, r);
+    rpc_close(r);
+    request->forwarding = NULL;
+    return true;
+}
+
+void forward_http_begin(void *etcd, struct http_request *request, const struct user *user)
+{
+    static const struct rpc_transport transport = {.wake = wake, .request_input = request_input};
+    static const struct http_deferral for_rpc = {.advance = advance, .abandon = close_rpc};
+    const struct http_head *head = &request->head.fields;
+    struct rpc *r = rpc_new(etcd, &transport, request);
+
+    request->forwarding = r;
+    rpc_set_client(r, http_request_address(request), http_request_ip(request));
+    rpc_set_method(r, &forward_http_method, request->head.path);
+    r->caller.user = *user;
+    r->execution.is_admitted = rpc_may_keep_input(r);
+    if (!http_body_is_pending(request) || http_body_exceeds(request, FORWARD_HTTP_BODY_MAX_BYTES))
+        take_body(request, r);
+    else
+        r->input.announced = head->is_chunked ? FORWARD_HTTP_BODY_MAX_BYTES : head->content_length;
+    stopwatch_switch_from_last(&request->stopwatch, TIME_FORWARDING);
+    http_request_defer(request, &for_rpc);
+    rpc_advance(r);
+}

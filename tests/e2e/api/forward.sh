@@ -1,0 +1,94 @@
+#!/usr/bin/env bash
+# A follower forwards HTTP writes on request: responses, users, limits, the audit log, large bodies,
+# and a leader that hangs or is missing.
+. "$(dirname "$0")/../lib.sh"
+begin 39
+use_memory
+cd "$dir" || exit 1
+
+(umask 077 && echo the-secret-of-the-cluster >secret)
+token=
+forwarded() { # METHOD PATH STATUS [CURL-OPTION...]
+    answers "$1" 2 "$2" "$3" -H 'Raftd-Forward: 1' ${token:+-u ":$token"} --interface 127.0.0.9 "${@:4}"
+}
+new_token() { sed -n 's/.*"token": *"\([0-9a-f]*\)".*/\1/p' <<<"$body"; }
+lines=(-H 'Content-Type: application/x-ndjson')
+
+export RAFTD_SECRET=secret RAFTD_ELECTION_TIMEOUT=$((500 * slow))
+start 1 -audit-log audit.1
+eventually "member 1 is ready" 10 ready 1
+start 2 -join "localhost:$(port 1)" -audit-log audit.2 -cors http://app.example
+start 3 -join "localhost:$(port 1)" -forward
+eventually "member 2 is ready" 10 ready 2
+eventually "member 3 is ready" 10 ready 3
+
+# ---- the leader's responses ----
+
+answers PUT 2 /db/k 307 -d v
+answers PUT 2 /db/k 400 -d v -H 'Raftd-Forward: perhaps'
+answers PUT 3 /db/k 201 -d 'by the option'
+forwarded PUT '/db/k?ttl=1h' 204 -d 'by the header' -H "If-Match: \"$(etag)\"" -H 'Origin: http://app.example'
+equals "the follower adds its CORS headers" http://app.example "$(header Access-Control-Allow-Origin)"
+equals "no header is repeated" "" "$(cut -d: -f1 headers | sort | uniq -d)"
+equals "the connection stays open" "" "$(header Connection)"
+check "the forwarded value is stored" test_value 1 k 'by the header'
+forwarded PUT /db/k 412 -H 'If-None-Match: *' -H 'Accept: application/json'
+matches "an error has the requested format" '"error":"condition_failed"' "$body"
+forwarded PATCH /db/k 204
+forwarded GET /ttl/k 200
+forwarded PUT '/db/k?unknown' 400
+for version in --http1.0 --http1.1; do
+    forwarded POST /txn 412 -d '{"key":"k","etag":0}' $version
+    matches "a streamed response arrives with $version" '^\{"key":"k".*"by the header"\}$' "$body"
+done
+forwarded POST /db/k 200 -d permanent
+forwarded DELETE '/db/?prefix=k' 200
+forwarded POST "/undo?revision=$(number revision)" 200
+check "the undo has restored the key" test_value 1 k permanent
+forwarded DELETE /cluster/members/absent 307
+
+# ---- bodies ----
+
+noise 1500000 >value
+forwarded PUT /db/large 201 -T - <value
+answers GET 1 /db/large 200
+check "a chunked body arrives whole" cmp value body
+seq -f "{\"key\":\"bulk/%g\",\"value\":\"$(printf %010000d 0)\"}" 500 >bulk
+forwarded POST /db/ 200 "${lines[@]}" --data-binary @bulk
+equals "a body may exceed the limit of the etcd API" 500 "$(header Raftd-Written)"
+forwarded PUT /db/large 413 -T bulk
+truncate -s 65M huge
+forwarded POST /txn 413 -T huge
+matches "a body above the limit gets advice" 'send this to the leader' "$body"
+
+# ---- users ----
+
+forwarded POST /users/add 200 -d '{"name":"ops","rights":["admin"]}'
+ops=$(new_token)
+forwarded POST /users/add 200 -d '{"name":"web","rights":["write:app/"]}'
+web=$(new_token)
+token=$ops
+forwarded POST /users/checks 200 -d '{"on":true}'
+token='' forwarded PUT /db/app/k 401
+token=$web forwarded PUT /db/app/k 201
+token=$web forwarded PUT /db/other 403
+forwarded GET /history/app/k 200
+matches "the history has the user and the client" '"user":"web","client":"127.0.0.9"' "$body"
+eventually "the leader audits the denial" 10 grep -q 'denied.*"web".*127.0.0.9.*other' audit.1
+equals "the follower does not audit it again" 0 "$(grep -c 'denied.*other' audit.2)"
+forwarded POST /users/limit 200 -d '{"name":"web","write_bytes":1024}'
+answers PUT 1 /db/app/k 204 -u ":$web" -T value
+token=$web forwarded PUT /db/app/k 429 -T value
+
+# ---- 504 means unknown, and 503 not applied ----
+
+kill -STOP "${pids[1]}"
+eventually "the leader is paused" 10 is_paused 1
+forwarded PUT /db/unknown 504
+kill9 1
+kill9 3
+eventually "member 2 has no leader" 10 eval '! ready 2'
+forwarded PUT /db/refused 503
+start 1
+forwarded GET /db/refused 404 --retry "$patience"
+finish
