@@ -465,15 +465,13 @@ bool users_identify(struct users *users, struct view credentials, const struct c
     return users_record_use(users, out);
 }
 
-bool users_would_administer(struct users *users, struct user u)
+bool users_would_administer(struct users *users, const struct user *u)
 {
     const struct account *a = NULL;
     bool is_admin = false;
 
-    if (u.has_token) /* it would take precedence */
-        u.is_certified = false;
     pthread_mutex_lock(&users->lock);
-    a = account_even_if_inactive(users, &u);
+    a = account_even_if_inactive(users, u);
     is_admin = a != NULL && a->is_admin;
     pthread_mutex_unlock(&users->lock);
     return is_admin;

@@ -121,7 +121,7 @@ bool users_record_use(struct users *users, struct user *u);
 bool users_is_authenticated(struct users *users, const struct user *u);
 /* Returns whether the user's token or certificate would make it an administrator if authentication
  * were enabled. It verifies no password. */
-bool users_would_administer(struct users *users, struct user u);
+bool users_would_administer(struct users *users, const struct user *u);
 /* Appends the hash of the user's token, for a request that is forwarded to the leader. If the
  * supposed token may really be a password, the function appends an invalid hash instead, so that no
  * password hash leaves this member. */

@@ -152,7 +152,7 @@ struct http_request {
     bool lacks_tls;                         /* true if the port uses TLS, but the client does not */
     bool is_local_only;                     /* that of the listener, and false with TLS */
     const char *allowed_hosts;              /* those of the listener; NULL allows any */
-    const char *denial;                     /* why the protocol has denied access, or NULL; static */
+    const char *denial;                     /* why the protocol denied access, or NULL; static */
     struct request_head head;
     struct request_body body;
     struct request_response response;

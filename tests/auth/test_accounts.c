@@ -297,7 +297,7 @@ START_TEST(the_file_makes_clients_checked_and_wins_a_name)
     struct user web, job;
     (void)users_find(test_users(), V("Bearer web"), &web);
     (void)users_find(test_users(), V("Bearer job"), &job);
-    ck_assert(users_would_administer(test_users(), web) && !users_would_administer(test_users(), job));
+    ck_assert(users_would_administer(test_users(), &web) && !users_would_administer(test_users(), &job));
 
     load(FILE_LINE("other read"));
     login = login_of("web");

@@ -78,9 +78,10 @@ enum rpc_shape {
 /* One method of the etcd API, as listed in methods.c. */
 struct rpc_method {
     const char *grpc_path;
-    const char *gateway_path;                  /* the path after /v3/, or NULL for a gRPC-only method */
-    const struct pb_field *request, *response; /* NULL if the messages are not protobuf */
-    size_t request_max;                        /* if not 0, it replaces rpc_request_max */
+    const char *gateway_path; /* the path after /v3/, or NULL for a gRPC-only method */
+    /* These two are NULL if the messages are not protobuf. */
+    const struct pb_field *request, *response;
+    size_t request_max; /* if not 0, it replaces rpc_request_max */
     rpc_callback *handle;
     enum rpc_shape shape;
     /* The category of the method, such as read or write, for rate limits and metrics. If
