@@ -105,7 +105,8 @@ void children_say(const struct children *all, unsigned member, const char *line)
     const int length = (int)strcspn(line, "\n");
 
     if (all->terminal)
-        printf(CLEAR_LINE COLOUR "%c | %.*s" NO_COLOUR "\n> ", (int)colours[member], 'a' + member, length, line);
+        printf(CLEAR_LINE COLOUR "%c | %.*s" NO_COLOUR "\n%s", (int)colours[member], 'a' + member, length, line,
+               all->prompt);
     else
         printf("%c | %.*s\n", 'a' + member, length, line);
 }

@@ -30,7 +30,8 @@ struct child {
 struct children {
     const char *dir;
     uint16_t first_port;
-    bool terminal; /* true if the output has colours and a prompt */
+    char prompt[80]; /* it shows the URLs, which the logs would scroll away */
+    bool terminal;   /* true if the output has colours and a prompt */
     /* The thread that observes the members. NULL if they outlive this process (-detach). */
     struct observer *observer;
 

@@ -35,7 +35,7 @@ static void print_help(const struct children *all, const struct lesson_server *l
 {
     printf("\nlesson: http://localhost:%d/ (watch Raft on these members)\n"
            "page: http://localhost:%u/ui\ncommands: " DEV_COMMANDS "\n%s",
-           lesson->port, all->first_port, all->terminal ? "> " : "");
+           lesson->port, all->first_port, all->terminal ? all->prompt : "");
 }
 
 /* civetweb ignores SIGPIPE, so a closed output only causes an error. */
@@ -57,7 +57,7 @@ static void converse(struct children *all, const struct lesson_server *lesson)
         else if (result.why.text[0] != '\0')
             children_say(all, result.member, result.why.text);
         if (all->terminal)
-            fputs("\r> ", stdout);
+            printf("\r%s", all->prompt);
     }
 }
 
@@ -82,6 +82,8 @@ static void run_in_foreground(struct children *all)
     all->observer = observer_open(all->first_port);
     children_start_all(all);
     lesson_server_open(&lesson, all);
+    snprintf(all->prompt, sizeof all->prompt, "http://localhost:%u/ui, lesson http://localhost:%d/ > ", all->first_port,
+             lesson.port);
     sigaction(SIGINT, &action, NULL);
     sigaction(SIGTERM, &action, NULL);
     sigaction(SIGHUP, &action, NULL);
