@@ -103,9 +103,11 @@ static const struct subcommand subcommands[] = {
      .run = run_import,
      .min_operands = 1,
      .max_operands = 1,
-     .options = {OPTION_PREFIX, OPTION_ALL, OPTION_FORMAT, OPTION_DRY_RUN, OPTION_FORCE},
+     .options = {OPTION_PREFIX, OPTION_ALL, OPTION_FORMAT, OPTION_DOCUMENT, OPTION_PRUNE, OPTION_YES, OPTION_DRY_RUN,
+                 OPTION_FORCE},
      .usage = "{FILE | -} [-dry-run]\n"
-              "                       [{-prefix PREFIX | -all} -format FORMAT [-force]]",
+              "                       [{-prefix PREFIX | -all} -format FORMAT [-force]\n"
+              "                       [-document N] [-prune [-yes]]]",
      .summary = "Writes keys from JSON Lines, .env, JSON, YAML or Consul.",
      .example = "raftctl import app.jsonl"},
     {.name = "export",
@@ -133,9 +135,11 @@ static const struct subcommand subcommands[] = {
      .example = "raftctl apply -prefix app/ config -prune"},
     {.name = "run",
      .run = run_program,
-     .options = {OPTION_PREFIX, OPTION_OPTIONAL_PREFIX, OPTION_ALLOW, OPTION_RESTART, OPTION_SPLAY, OPTION_FORCE},
+     .options = {OPTION_PREFIX, OPTION_OPTIONAL_PREFIX, OPTION_ALLOW, OPTION_KEEP_CASE, OPTION_SEPARATOR,
+                 OPTION_RESTART, OPTION_SPLAY, OPTION_FORCE},
      .traits = NEEDS_COMMAND | REPEATS_PREFIX,
      .usage = "{-prefix | -optional-prefix} PREFIX... [-allow NAME]...\n"
+              "                    [-keep-case] [-separator TEXT]\n"
               "                    [-restart [-splay TIME]] [-force] -- COMMAND...",
      .summary = "Runs a program with keys as its environment variables.",
      .example = "raftctl run -prefix app/ -- printenv COLOUR"},

@@ -493,6 +493,7 @@ static void replace_servers(const struct arguments *args, struct client_options 
 static void parse_flags(const struct user_input *typed, struct arguments *args)
 {
     args->prune = option_is_given(typed, OPTION_PRUNE);
+    args->keep_case = option_is_given(typed, OPTION_KEEP_CASE);
     args->follow = option_is_given(typed, OPTION_FOLLOW);
     args->restart = option_is_given(typed, OPTION_RESTART);
     args->include_ttl = option_is_given(typed, OPTION_INCLUDE_TTL);
@@ -561,6 +562,10 @@ static void parse_values(const struct subcommand *s, const struct user_input *ty
     args->prefix = typed->values[OPTION_PREFIX];
     args->from = parse_from(typed);
     args->format = parse_word(typed, OPTION_FORMAT);
+    args->document = parse_number(typed, OPTION_DOCUMENT);
+    args->separator = typed->values[OPTION_SEPARATOR];
+    if (args->separator != NULL && !text_consists_of(args->separator, "_.:-"))
+        errx(EXIT_USAGE, "-separator takes one or more of the characters _ . : -");
     args->sort = typed->values[OPTION_SORT];
     args->out = typed->values[OPTION_OUT];
     args->dir = typed->values[OPTION_DIR];

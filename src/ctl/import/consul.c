@@ -29,7 +29,7 @@ static void add_entry(struct tree *t, struct tree_node *mapping, const struct tr
     if (listing_is_directory_marker(&(struct record){.key = key->text, .value = encoded->text}))
         return;
     if (!base64_decode(&decoded, encoded->text))
-        source_refuse(&t->source, encoded->line, "the value is not base64: " ADVICE);
+        source_error(&t->source, encoded->line, "the value is not base64: " ADVICE);
     const struct tree_node *value = tree_new_scalar(t, bytes_view(&decoded), encoded->line);
     bytes_clear(&decoded);
     tree_add_child(t, mapping, (struct tree_child){.name = key, .value = value});

@@ -6,7 +6,8 @@
  *     A=["x","y"]             only sh removes the quotes
  *     A="one\ntwo"            only sh keeps the backslash; likewise for \r
  *     A="say \"x\""           only Node keeps the backslashes
- *     A=${EARLIER}/x          only Node does not expand it
+ *     A=${EARLIER}/x          only Node does not expand it; likewise for ${B:-default}
+ *     A=~/path                only sh expands it
  *     A= # comment            empty, as in sh and Node
  *     A='\\ ${B}'             literal, as in all but python-dotenv
  */
@@ -34,15 +35,15 @@ static bool is_one_of(char c, const char *characters)
     return c != '\0' && strchr(characters, c) != NULL;
 }
 
-static _Noreturn void refuse(const struct parser *p, const char *message)
+static void refuse(const struct parser *p, const char *message)
 {
-    source_refuse(&p->tree->source, p->cursor.line, "%s", message);
+    source_error(&p->tree->source, p->cursor.line, "%s", message);
 }
 
-static _Noreturn void refuse_ambiguous(const struct parser *p, const char *form)
+static void refuse_ambiguous(const struct parser *p, const char *form)
 {
-    source_refuse(&p->tree->source, p->cursor.line,
-                  "programs disagree about %s: write the exact value in single quotes", form);
+    source_error(&p->tree->source, p->cursor.line, "programs disagree about %s: write the exact value in single quotes",
+                 form);
 }
 
 /* Returns whether only blanks and a comment remain in the line. */
@@ -64,12 +65,13 @@ static void append(struct parser *p, struct view text)
 static void parse_reference(struct parser *p)
 {
     const struct tree_node *value = definitions_find(&p->variables, cursor_take_any(&p->cursor, IN_SHELL_NAME));
+    const bool has_default = cursor_skip(&p->cursor, ":-");
+    const struct view fallback = cursor_take(&p->cursor, has_default ? strcspn(p->cursor.at, "{}$`\\'\"#\n") : 0);
 
-    if (value == NULL || !cursor_skip(&p->cursor, "}"))
-        source_refuse(
-            &p->tree->source, p->cursor.line,
-            "${...} must contain only a name that an earlier line sets: write the exact value in single quotes");
-    append(p, value->text);
+    if ((value == NULL && !has_default) || !cursor_skip(&p->cursor, "}"))
+        refuse(p, "${...} must contain a name that an earlier line sets, or NAME:-TEXT with plain text: write the "
+                  "exact value in single quotes");
+    append(p, value != NULL && value->text.size > 0 ? value->text : fallback);
 }
 
 /* Parses a reference or one character, outside single quotes. */
@@ -77,26 +79,30 @@ static void parse_expandable(struct parser *p)
 {
     const char *at = p->cursor.at;
 
-    if (cursor_skip(&p->cursor, "${"))
+    if (cursor_skip(&p->cursor, "${")) {
         parse_reference(p);
-    else if (at[0] == '$' && is_one_of(at[1], IN_SHELL_NAME "([$@*#?!-"))
+        return;
+    }
+    if (at[0] == '$' && is_one_of(at[1], IN_SHELL_NAME "([$@*#?!-"))
         refuse(p, "programs disagree about $: put the value in single quotes, or write ${NAME} for a variable");
     else if (at[0] == '`')
         refuse_ambiguous(p, "backticks");
-    else
-        append(p, cursor_take(&p->cursor, 1));
+    append(p, cursor_take(&p->cursor, 1));
 }
 
 static void parse_in_double_quotes(struct parser *p)
 {
+    if (p->cursor.at[0] == '\\' && is_one_of(p->cursor.at[1], "abftv0\\$'\n")) {
+        refuse_ambiguous(p, "this backslash escape");
+        cursor_take(&p->cursor, 2);
+        return;
+    }
     if (cursor_skip(&p->cursor, "\\n"))
         bytes_append_char(&p->value, '\n');
     else if (cursor_skip(&p->cursor, "\\r"))
         bytes_append_char(&p->value, '\r');
     else if (cursor_skip(&p->cursor, "\\\""))
         bytes_append_char(&p->value, '"');
-    else if (p->cursor.at[0] == '\\' && is_one_of(p->cursor.at[1], "abftv0\\$'\n"))
-        refuse_ambiguous(p, "this backslash escape");
     else
         parse_expandable(p);
 }
@@ -119,10 +125,10 @@ static void parse_quoted(struct parser *p)
     }
     cursor_take(&p->cursor, 1);
     if (!is_line_end(p->cursor.at))
-        source_refuse(&p->tree->source, first_line,
-                      "text follows the closing quote in line %zu: enclose the whole value in one pair of quotes, of a "
-                      "kind that it does not contain",
-                      p->cursor.line);
+        source_error(&p->tree->source, first_line,
+                     "text follows the closing quote in line %zu: enclose the whole value in one pair of quotes, of a "
+                     "kind that it does not contain",
+                     p->cursor.line);
 }
 
 /* Recognizes the values in "A=1 B=2", "A=1;" and "A=1; export A", which sh ends after the 1. A
@@ -142,8 +148,6 @@ static void parse_unquoted(struct parser *p)
 {
     const bool is_json = is_one_of(*p->cursor.at, "[{");
 
-    if (*p->cursor.at == '~')
-        refuse_ambiguous(p, "an unquoted ~");
     if (ends_early_in_shell(p->cursor.at))
         refuse(p, "programs disagree about where this value ends: write only one NAME=VALUE per line, or put the "
                   "value in single quotes");
@@ -151,7 +155,7 @@ static void parse_unquoted(struct parser *p)
         append(p, cursor_take_any(&p->cursor, BLANKS));
         if (*p->cursor.at == '#')
             refuse(p, "programs disagree about #: put the value in single quotes, or a space before a comment");
-        if (cursor_skip(&p->cursor, NO_BREAK_SPACE))
+        if (strncmp(p->cursor.at, NO_BREAK_SPACE, strlen(NO_BREAK_SPACE)) == 0)
             refuse_ambiguous(p, "an unquoted no-break space");
         if (*p->cursor.at == '\\')
             refuse_ambiguous(p, "an unquoted backslash");
@@ -178,30 +182,29 @@ static void parse_value(struct parser *p)
 
 /* ---- lines ---- */
 
-/* Parses "NAME=" or "export NAME=". */
+/* Parses "NAME=" or "export NAME=", or returns NULL. */
 static const struct tree_node *parse_name(struct parser *p)
 {
     if (cursor_skip(&p->cursor, "export ") || cursor_skip(&p->cursor, "export\t"))
         cursor_take_any(&p->cursor, BLANKS);
     const struct view name = cursor_take_any(&p->cursor, IN_NAME);
     cursor_take_any(&p->cursor, BLANKS);
-    if (!cursor_skip(&p->cursor, "="))
-        refuse(p, "expected NAME=VALUE, with only ASCII letters, digits and _ . - in the name: correct the line, quote "
-                  "a value that has several lines, or check -format");
-    return tree_new_scalar(p->tree, name, p->cursor.line);
+    if (cursor_skip(&p->cursor, "="))
+        return tree_new_scalar(p->tree, name, p->cursor.line);
+    refuse(p, "expected NAME=VALUE, with only ASCII letters, digits and _ . - in the name: correct the line, quote "
+              "a value that has several lines, or check -format");
+    return NULL;
 }
 
 static const struct tree_node *copy_value(struct parser *p)
 {
     if (p->value.overflow)
-        refuse(p, "the value is larger than any cluster accepts: remove it");
+        source_refuse(&p->tree->source, p->cursor.line, "the value is larger than any cluster accepts: remove it");
     return tree_new_scalar(p->tree, bytes_view(&p->value), p->cursor.line);
 }
 
-static struct tree_child parse_assignment(struct parser *p)
+static struct tree_child parse_assignment(struct parser *p, const struct tree_node *name)
 {
-    const struct tree_node *name = parse_name(p);
-
     parse_value(p);
     const struct tree_node *value = copy_value(p);
     definitions_set(&p->variables, name->text, value);
@@ -222,7 +225,7 @@ static const char *why_name_differs(struct view name)
         return "rejects a name that does not begin with a letter";
     char *variable = variable_name_new(name);
     if (!view_equal(name, view_of_text(variable)))
-        reason = "converts this name to upper case, and any hyphen or dot to _";
+        reason = "converts this name to upper case (see -keep-case), and any hyphen or dot to _";
     else if (variable_name_is_reserved(variable))
         reason = "sets this variable only with -allow";
     free(variable);
@@ -253,14 +256,15 @@ const struct tree_node *import_parse_env(struct tree *t)
         cursor_take_any(&p.cursor, BLANKS "\n");
         if (*p.cursor.at == '\0')
             break;
-        if (*p.cursor.at == '#')
-            cursor_take(&p.cursor, strcspn(p.cursor.at, "\n"));
-        else
-            tree_add_child(t, mapping, parse_assignment(&p));
+        const struct tree_node *name = *p.cursor.at != '#' ? parse_name(&p) : NULL;
+        if (name != NULL)
+            tree_add_child(t, mapping, parse_assignment(&p, name));
+        cursor_take(&p.cursor, strcspn(p.cursor.at, "\n"));
     }
     definitions_clear(&p.variables);
     bytes_clear(&p.value);
     tree_finish_mapping(t, mapping);
+    source_exit_if_invalid(&t->source); /* a name may otherwise be part of a value */
     warn_of_names(t, mapping);
     return mapping;
 }

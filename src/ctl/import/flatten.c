@@ -64,6 +64,7 @@ const struct tree_node *import_flatten(struct tree *t, const struct tree_node *r
     visit_children(&w, root, 0);
     bytes_clear(&w.path);
     tree_finish_mapping(t, w.keys); /* "a/b" and "b" within "a" have the same key */
+    source_exit_if_invalid(&t->source);
     if (w.empty_count > 0)
         source_warn(&t->source, w.empty_line, "an empty list or mapping creates no key (%zu in this file)",
                     w.empty_count);

@@ -5,10 +5,13 @@
 #include <err.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 
+#include "base/text.h"
 #include "ctl/args/operand.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
+#include "ctl/keys/difference.h"
 #include "ctl/keys/large_txn.h"
 #include "wire/key.h"
 
@@ -25,7 +28,7 @@ static const struct format {
 static const struct format *find_format(const char *name)
 {
     if (name == NULL)
-        errx(EXIT_USAGE, "add -format " IMPORT_FORMATS "; for JSON Lines, omit -prefix, -all and -force");
+        errx(EXIT_USAGE, "add -format " IMPORT_FORMATS "; for JSON Lines, omit -prefix, -all and the other options");
     for (size_t i = 0; i < sizeof formats / sizeof formats[0]; i++)
         if (strcmp(name, formats[i].name) == 0)
             return &formats[i];
@@ -54,8 +57,7 @@ static void fill_transaction(struct large_txn *txn, const struct source *source,
             source_refuse(source, key->name->line, "one import is limited to %d MiB: split the file",
                           TXN_BYTES_MAX_MIB);
     }
-    if (large_txn_finish(txn) == 0)
-        errx(EXIT_UNMET, "%s has no keys", source->name);
+    (void)large_txn_finish(txn);
 }
 
 static void print_keys(const struct tree_node *keys)
@@ -70,6 +72,46 @@ static void print_keys(const struct tree_node *keys)
     bytes_clear(&lines);
 }
 
+static int compare_with_name(const void *key, const void *child)
+{
+    return view_compare(*(const struct view *)key, ((const struct tree_child *)child)->name->text);
+}
+
+/* The import has succeeded even if this listing fails, for example for lack of permission. */
+static void warn_of_other_keys(struct client *client, const struct operand *prefix, const struct tree_node *keys)
+{
+    struct request list = {.http.wants = WANTS_TEXT};
+    unsigned count = 0;
+
+    http_set_path(&list.http, "/db/?prefix=%s&limit=%zu", prefix->encoded, keys->count + IMPORT_WARNINGS_MAX + 1);
+    struct view lines = client_request(client, &list) == OUTCOME_DONE ? bytes_view(&client->body) : view_of_text("");
+    http_request_clear(&list.http);
+    while (lines.size > 0) {
+        const struct view line = text_cut(&lines, '\n');
+        uint8_t decoded[COMMAND_KEY_MAX];
+        struct view key = view_of(decoded, 0);
+
+        (void)text_percent_decode(line, decoded, sizeof decoded, &key.size);
+        const bool is_imported = bsearch(&key, keys->children, keys->count, sizeof *keys->children, compare_with_name);
+        if (!is_imported && ++count <= IMPORT_WARNINGS_MAX)
+            warnx("warning: %.*s is not in the file, and was kept", (int)line.size, line.data);
+    }
+    if (count > 0)
+        warnx("%s-prune deletes such keys", count > IMPORT_WARNINGS_MAX ? "there are more; " : "");
+}
+
+static bool take_key(void *remaining, struct record *out)
+{
+    struct tree_node *keys = remaining;
+
+    if (keys->count == 0)
+        return false;
+    *out = (struct record){.key = keys->children->name->text, .value = keys->children->value->text};
+    keys->children++;
+    keys->count--;
+    return true;
+}
+
 /* Returns the number of keys. */
 static uint64_t import_format(struct ctl *ctl)
 {
@@ -78,17 +120,33 @@ static uint64_t import_format(struct ctl *ctl)
     struct large_txn txn;
     struct tree tree;
 
+    if (ctl->args.document != 0 && format->parse != import_parse_yaml)
+        errx(EXIT_USAGE, "-document requires -format yaml");
     tree_open(&tree, ctl->args.operands[0]);
+    tree.document = ctl->args.document;
     const struct tree_node *root = format->parse(&tree);
     const struct tree_node *keys = import_flatten(&tree, root, view_of(prefix.decoded, prefix.decoded_size));
     const uint64_t count = keys->count;
+    struct tree_node remaining = *keys;
 
+    if (count == 0)
+        errx(EXIT_UNMET, "%s has no keys", tree.source.name);
     large_txn_open(&txn, TXN_FORCED);
     fill_transaction(&txn, &tree.source, keys);
-    if (!ctl->args.dry_run)
+    if (ctl->args.prune) {
+        difference_apply(ctl, &(struct wanted_keys){.prefix = &prefix,
+                                                    .source = tree.source.name,
+                                                    .question = "Import this",
+                                                    .next = take_key,
+                                                    .context = &remaining,
+                                                    .prunes = true,
+                                                    .must_share_a_key = true});
+    } else if (!ctl->args.dry_run) {
         large_txn_send(&txn, ctl, NULL, 0);
-    else if (!ctl->args.json)
+        warn_of_other_keys(&ctl->client, &prefix, keys);
+    } else if (!ctl->args.json) {
         print_keys(keys);
+    }
     large_txn_close(&txn);
     tree_close(&tree);
     operand_clear(&prefix);
@@ -98,7 +156,8 @@ static uint64_t import_format(struct ctl *ctl)
 int run_import(struct ctl *ctl)
 {
     const struct arguments *args = &ctl->args;
-    const bool is_json_lines = args->format == NULL && args->prefix == NULL && !args->all && !args->force;
+    const bool is_json_lines = args->format == NULL && args->prefix == NULL && !args->all && !args->force &&
+                               !args->prune && args->document == 0;
     const uint64_t count = is_json_lines ? import_lines(ctl) : import_format(ctl);
 
     if (args->json)

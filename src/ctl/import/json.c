@@ -1,6 +1,6 @@
-/* Parses JSON [RFC 8259]. jansson keeps neither line numbers nor the spelling of numbers, so this
- * file parses the structure, and passes only single scalars to jansson. Its error messages are not
- * printed, because they quote the input. */
+/* Parses JSON [RFC 8259], with comments and trailing commas as in .NET. jansson keeps neither line
+ * numbers nor the spelling of numbers, so this file parses the structure, and passes only single
+ * scalars to jansson. Its error messages are not printed, because they quote the input. */
 #include <jansson.h>
 
 #include "ctl/import/import.h"
@@ -17,14 +17,28 @@ static _Noreturn void refuse(const struct parser *p, const char *advice)
     if (*p->cursor.at == '\0')
         advice = "the file ends too early; check that it is complete";
     else if (*p->cursor.at == '/' || *p->cursor.at == '#')
-        advice = "remove the comment";
+        advice = "write a comment after // or between /* and */";
     source_refuse(&p->tree->source, p->cursor.line, "invalid JSON: %s", advice);
+}
+
+static void skip_space(struct cursor *c)
+{
+    for (;;) {
+        cursor_take_any(c, SPACE);
+        const char *end = strncmp(c->at, "/*", 2) == 0 ? strstr(c->at + 2, "*/") : NULL;
+        if (end != NULL)
+            cursor_take(c, (size_t)(end + 2 - c->at));
+        else if (cursor_skip(c, "//"))
+            cursor_take(c, strcspn(c->at, "\n"));
+        else
+            return;
+    }
 }
 
 /* Skips white space, and then the punctuation mark if it follows. */
 static bool skip_mark(struct parser *p, const char *mark)
 {
-    cursor_take_any(&p->cursor, SPACE);
+    skip_space(&p->cursor);
     return cursor_skip(&p->cursor, mark);
 }
 
@@ -74,9 +88,8 @@ static const struct tree_node *parse_word(struct parser *p)
 
 static const struct tree_node *parse_name(struct parser *p)
 {
-    cursor_take_any(&p->cursor, SPACE);
     if (*p->cursor.at != '"')
-        refuse(p, *p->cursor.at == '}' ? "remove the comma before }" : "put the name in double quotes");
+        refuse(p, "put the name in double quotes");
     const struct tree_node *name = parse_string(p);
     if (!skip_mark(p, ":"))
         refuse(p, "add a colon after the name");
@@ -93,10 +106,10 @@ static const struct tree_node *parse_container(struct parser *p, enum tree_kind 
 
     tree_check_depth(p->tree, node, depth);
     while (!skip_mark(p, end)) {
-        if (node->count > 0 && !skip_mark(p, ","))
-            refuse(p, "add the missing comma or closing bracket");
         const struct tree_node *name = kind == TREE_MAPPING ? parse_name(p) : NULL;
         tree_add_child(p->tree, node, (struct tree_child){.name = name, .value = parse_value(p, depth + 1)});
+        if (!skip_mark(p, ",") && *p->cursor.at != *end)
+            refuse(p, "add the missing comma or closing bracket");
     }
     if (kind == TREE_MAPPING)
         tree_finish_mapping(p->tree, node);
@@ -117,7 +130,7 @@ const struct tree_node *import_parse_json(struct tree *t)
     struct parser p = {.tree = t, .cursor = {.at = t->source.text, .line = 1}};
     const struct tree_node *root = parse_value(&p, 0);
 
-    cursor_take_any(&p.cursor, SPACE);
+    skip_space(&p.cursor);
     if (*p.cursor.at != '\0')
         refuse(&p, "remove the text after the document; for JSON Lines, omit -format and the prefix");
     return root;

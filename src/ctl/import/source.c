@@ -38,6 +38,26 @@ void source_warn(const struct source *s, size_t line, const char *format, ...)
     va_end(arguments);
 }
 
+void source_error(struct source *s, size_t line, const char *format, ...)
+{
+    va_list arguments;
+
+    if (line == s->error_line)
+        return;
+    s->error_line = line;
+    if (++s->error_count > UNUSABLE_KEYS_SHOWN_MAX)
+        source_refuse(s, line, "too many errors: check -format");
+    va_start(arguments, format);
+    report("nothing was written", s, line, format, arguments);
+    va_end(arguments);
+}
+
+void source_exit_if_invalid(const struct source *s)
+{
+    if (s->error_count > 0)
+        exit(EXIT_REFUSED);
+}
+
 void source_refuse(const struct source *s, size_t line, const char *format, ...)
 {
     va_list arguments;

@@ -11,6 +11,7 @@ struct source {
     const char *name;
     /* Valid UTF-8 without a byte-order mark. Lines end with LF, and the only NUL is at the end. */
     char *text;
+    size_t error_count, error_line; /* how many source_error has printed, and the last one's line */
 };
 
 /* A position in a source's text. */
@@ -25,7 +26,10 @@ void source_open(struct source *s, const char *path);
 void source_close(struct source *s);
 
 /* These functions print a message with the file's name and the line, and escape any control
- * characters in it. source_refuse then exits with EXIT_REFUSED. */
+ * characters in it. source_refuse then exits with EXIT_REFUSED. source_error returns, so that one
+ * run reports many lines, and source_exit_if_invalid exits later. */
+void source_error(struct source *s, size_t line, const char *format, ...) __attribute__((format(printf, 3, 4)));
+void source_exit_if_invalid(const struct source *s);
 void source_warn(const struct source *s, size_t line, const char *format, ...) __attribute__((format(printf, 3, 4)));
 _Noreturn void source_refuse(const struct source *s, size_t line, const char *format, ...)
     __attribute__((format(printf, 3, 4)));

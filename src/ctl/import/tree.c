@@ -42,7 +42,7 @@ void tree_add_child(struct tree *t, struct tree_node *parent, struct tree_child 
     if (++t->child_count > IMPORT_ELEMENTS_MAX)
         source_refuse(&t->source, child.value->line, "the file has too many elements for one import: split it");
     if (child.name != NULL && child.name->text.size == 0)
-        source_refuse(&t->source, child.name->line, "a name is empty: add the name, or remove the entry");
+        source_error(&t->source, child.name->line, "a name is empty: add the name, or remove the entry");
     if (child.name != NULL && child.name->text.size > COMMAND_KEY_MAX)
         source_refuse(&t->source, child.name->line, "the key would be longer than %d bytes: use shorter names",
                       COMMAND_KEY_MAX);
@@ -61,7 +61,7 @@ static int compare_children(const void *first, const void *second)
     return order != 0 ? order : (a->rank > b->rank) - (a->rank < b->rank);
 }
 
-void tree_finish_mapping(const struct tree *t, struct tree_node *mapping)
+void tree_finish_mapping(struct tree *t, struct tree_node *mapping)
 {
     size_t kept = 1;
 
@@ -74,9 +74,9 @@ void tree_finish_mapping(const struct tree *t, struct tree_node *mapping)
         if (!view_equal(last.name->text, next.name->text))
             mapping->children[kept++] = next;
         else if (last.rank == next.rank)
-            source_refuse(&t->source, MAX(last.name->line, next.name->line),
-                          "%s is also set in line %zu: remove or rename one of them", next.name->text.data,
-                          MIN(last.name->line, next.name->line));
+            source_error(&t->source, MAX(last.name->line, next.name->line),
+                         "%s is also set in line %zu: remove or rename one of them", next.name->text.data,
+                         MIN(last.name->line, next.name->line));
     }
     mapping->count = kept;
 }

@@ -1,7 +1,7 @@
 /* tree.h -- a parsed file, in the same form for all formats: mappings, lists and scalars.
  *
  * A YAML alias gives a node several parents, so the tree owns all nodes and frees them together.
- * A function that finds an error or reaches a limit exits through source_refuse. */
+ * A function reports an error through source_error, and exits if it reaches a limit. */
 #ifndef CTL_IMPORT_TREE_H
 #define CTL_IMPORT_TREE_H
 
@@ -30,6 +30,7 @@ struct tree_node {
 
 struct tree {
     struct source source;
+    uint64_t document; /* the YAML document to parse, counted from 1; 0 for the only one */
     struct tree_node *newest;
     size_t child_count, text_bytes; /* totals of all nodes, for the limits */
 };
@@ -43,7 +44,7 @@ const struct tree_node *tree_new_scalar(struct tree *t, struct view text, size_t
 void tree_add_child(struct tree *t, struct tree_node *parent, struct tree_child child);
 /* Sorts a mapping by name. Among children with the same name, only the lowest rank is kept. Two
  * children with the same name and rank are an error. */
-void tree_finish_mapping(const struct tree *t, struct tree_node *mapping);
+void tree_finish_mapping(struct tree *t, struct tree_node *mapping);
 /* Each recursive function calls this, so that a file cannot overflow the stack. */
 void tree_check_depth(const struct tree *t, const struct tree_node *node, unsigned depth);
 void tree_close(struct tree *t);

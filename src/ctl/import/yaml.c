@@ -85,7 +85,8 @@ static void check_tag(const struct parser *p, const yaml_char_t *tag)
         return;
     struct view name = view_of_text((const char *)tag);
     if (!text_skip(&name, "tag:yaml.org,2002:") || !is_one_of(name, "str int float bool timestamp seq map"))
-        refuse(p, "this YAML tag is not supported: remove it, or quote a value that begins with !");
+        source_error(&p->tree->source, p->line,
+                     "this YAML tag is not supported: remove it, or quote a value that begins with !");
 }
 
 static const struct tree_node *parse_scalar(struct parser *p, unsigned depth)
@@ -192,6 +193,19 @@ static const struct tree_node *parse_alias(const struct parser *p)
     return node;
 }
 
+/* In "&a:b c" the anchor is a:b, but libyaml ends it after the a, and returns the value ":b c". */
+static void check_anchor(const struct parser *p, const yaml_char_t *anchor)
+{
+    if (!is_plain(&p->event) || strspn((const char *)text_of(&p->event).data, ":?") == 0)
+        return;
+    const size_t size = strlen((const char *)anchor) + sizeof "&:";
+    char *joined = xmalloc(size);
+    snprintf(joined, size, "&%s%c", anchor, text_of(&p->event).data[0]);
+    if (strstr(p->tree->source.text, joined) != NULL)
+        source_error(&p->tree->source, p->line, "use only letters, digits, - and _ in the name of an anchor");
+    free(joined);
+}
+
 static const struct tree_node *parse_node(struct parser *p, unsigned depth)
 {
     if (p->event.type == YAML_ALIAS_EVENT)
@@ -200,6 +214,7 @@ static const struct tree_node *parse_node(struct parser *p, unsigned depth)
     check_tag(p, start.tag);
     if (start.anchor == NULL)
         return start.parse(p, depth);
+    check_anchor(p, start.anchor);
 
     /* The anchor is undefined until its node is complete, so the tree cannot have a cycle. */
     const struct view anchor = tree_new_scalar(p->tree, view_of_text((const char *)start.anchor), p->line)->text;
@@ -215,6 +230,7 @@ const struct tree_node *import_parse_yaml(struct tree *t)
 {
     struct parser p = {.tree = t};
     const struct tree_node *root = NULL;
+    uint64_t documents = 0;
 
     CHECK_ALLOC(yaml_parser_initialize(&p.yaml));
     yaml_parser_set_input_string(&p.yaml, (const yaml_char_t *)t->source.text, strlen(t->source.text));
@@ -224,10 +240,14 @@ const struct tree_node *import_parse_yaml(struct tree *t)
         next_event(&p);
         if (is_null(&p.event)) /* an empty document, as after a final "---" */
             continue;
+        if (++documents != t->document && t->document != 0)
+            continue;
         if (root != NULL)
-            refuse(&p, "a second YAML document begins here: import each document from its own file");
+            refuse(&p, "a second YAML document begins here: select one with -document 1, -document 2 and so on");
         root = parse_node(&p, 0);
     }
+    if (t->document > documents)
+        refuse(&p, "the file ends before that document: use a lower -document");
     definitions_clear(&p.anchors);
     yaml_event_delete(&p.event);
     yaml_parser_delete(&p.yaml);

@@ -88,6 +88,19 @@ static struct view without_newline(struct view value)
     return value;
 }
 
+/* `standard` is the path's name without any option. */
+static void append_name(struct bytes *out, struct view path, const char *standard, const struct arguments *args)
+{
+    for (size_t i = 0; i < path.size; i++) {
+        const bool is_kept = standard[i] == '_' ? args->separator != NULL : args->keep_case;
+
+        if (is_kept && path.data[i] == '/')
+            bytes_append_text(out, args->separator);
+        else
+            bytes_append_char(out, (char)(is_kept ? path.data[i] : standard[i]));
+    }
+}
+
 static void set_from_key(struct variable *v, const struct record *r, size_t prefix_size, const struct arguments *args)
 {
     struct bytes text = {.limit = BYTES_NO_LIMIT};
@@ -103,15 +116,16 @@ static void set_from_key(struct variable *v, const struct record *r, size_t pref
         return;
     }
     char *name = variable_name_new(path);
-    if (!is_permitted(name, args))
+    append_name(&text, path, name, args);
+    if (!is_permitted(name, args)) /* http_proxy is as dangerous as HTTP_PROXY */
         reject(v, "%s would set %s, which controls what programs run or trust: rename the key, or add -allow %s",
                v->key, name, name);
     if (value.size > 0 && memchr(value.data, '\0', value.size) != NULL)
         reject(v, "the value of %s contains a NUL byte, which a variable cannot hold: use export", v->key);
-    if (strlen(name) + sizeof "=" + value.size > RUN_VARIABLE_MAX_BYTES)
+    if (text.size + sizeof "=" + value.size > RUN_VARIABLE_MAX_BYTES)
         reject(v, "%s exceeds the kernel's limit of %d KiB for a variable: use export", v->key,
                RUN_VARIABLE_MAX_BYTES >> 10);
-    bytes_printf(&text, "%s=", name);
+    bytes_append_char(&text, '=');
     if (v->error == NULL)
         bytes_append(&text, value.data, value.size);
     v->text = take_text(&text);

@@ -161,7 +161,7 @@ static void refuse_unrelated_source(const struct difference *d)
         return;
     errx(EXIT_REFUSED,
          "nothing was changed: %s contains none of the existing keys, so this would delete all of them (%s). Check the "
-         "directory and the prefix, or add -force",
+         "path and the prefix, or add -force",
          d->wanted->source, output_keys(deleted).text);
 }
 

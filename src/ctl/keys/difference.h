@@ -1,6 +1,6 @@
-/* difference.h -- makes the keys of a prefix equal to those of a backup or a directory. It compares
- * the wanted keys with the current keys, shows the difference, asks for confirmation, and sends the
- * changes as one transaction.
+/* difference.h -- makes the keys of a prefix equal to those of a backup, directory or file. It
+ * compares the wanted keys with the current keys, shows the difference, asks for confirmation, and
+ * sends the changes as one transaction.
  *
  * A key is skipped and reported if it has a TTL or a lease, either in the cluster or in the source.
  * raftctl undo skips such keys too. */

@@ -44,6 +44,19 @@ static void print_value(const struct bytes *value)
         putchar('\n');
 }
 
+/* A missing key that ends with a slash or an asterisk was probably meant as a prefix. */
+static void request_key(struct ctl *ctl, const struct request *r, const struct operand *key)
+{
+    const enum outcome outcome = client_request(&ctl->client, r);
+    const uint8_t last = key->decoded_size > 1 ? key->decoded[key->decoded_size - 1] : 0;
+
+    if (ctl->client.response.status == HTTP_NOT_FOUND && (last == '/' || last == '*'))
+        why_set(&ctl->client.response.why, 0, "no such key: for all keys with this prefix, use raftctl %s -prefix %.*s",
+                ctl->args.name, (int)(strlen(key->encoded) - (last == '*' ? strlen("%2A") : 0)), key->encoded);
+    if (outcome != OUTCOME_DONE)
+        client_exit(&ctl->client, outcome);
+}
+
 /* As from_read_key, from the cluster. */
 static uint64_t ask_for_key(struct ctl *ctl, const struct operand *key, struct bytes *value)
 {
@@ -52,7 +65,7 @@ static uint64_t ask_for_key(struct ctl *ctl, const struct operand *key, struct b
     http_set_path(&get.http, "/db/%s?stale=%d", key->encoded, ctl->args.stale);
     if (get.reads_past)
         http_add_to_path(&get.http, "&at=%s", ctl->args.at.text);
-    client_request_or_exit(&ctl->client, &get);
+    request_key(ctl, &get, key);
     http_request_clear(&get.http);
     *value = bytes_move(&ctl->client.body);
     return ctl->client.response.etag;
@@ -155,7 +168,7 @@ static void write_key(struct ctl *ctl, const char *method, struct view value)
         http_set_if_match(&r.http, args->if_etag);
     if (args->if_absent)
         http_set_if_absent(&r.http);
-    client_request_or_exit(&ctl->client, &r);
+    request_key(ctl, &r, &key);
     http_request_clear(&r.http);
     operand_clear(&key);
 }
@@ -175,6 +188,9 @@ int run_put(struct ctl *ctl)
     struct bytes value;
 
     bytes_init(&value, BYTES_NO_LIMIT);
+    if (ctl->args.operand_count == 1 && isatty(STDIN_FILENO))
+        warnx("%stype the value and then Ctrl-D, or cancel with Ctrl-C",
+              strchr(ctl->args.operands[0], '=') != NULL ? "did you mean put KEY VALUE, without the =? If not, " : "");
     if (strcmp(operand, "-") == 0)
         read_input(&value);
     else

@@ -85,6 +85,11 @@ matches "names that run cannot keep get a warning" 'line 1: _A: .*rejects.*line 
 gives 0 'line 1: JAVA_OPTS: .*-allow' import -all -format env -dry-run - <<<JAVA_OPTS=hunter2
 gives 0 '30 names in total' import -all -format env -dry-run <(seq -f 'a%g=' 30)
 
+imports env 'A="~/x" B="" C="~/x b:/c "' <<<$'A=~/x\nB=\nC="${A:-a} ${B:-b}:${HOME:-/c} ${D:-}"'
+refuses env 1 'about #.*line 2: .*NAME=VALUE.*line 3: .*escape.*line 5: .*closing quote.*line 6: A is also' \
+    <<<$'A=hunter2#$x\nhunter2 "\nB="\\\\"\nhunter2=${A}\nC="x"y\nA=2'
+equals "each faulty line is reported once" 5 "$(wc -l <<<"$said")"
+refuses env 1001 'too many errors' < <(seq 2000)
 refuses_each env <<'END'
 4|A is also set in line 1|A='hunter2\n'\r\nB=2\rA=3
 2|about #|A=1\nB=hunter2#x
@@ -92,12 +97,12 @@ refuses_each env <<'END'
 1|about \$|A=x$hunter2
 1|about \$|A="$(hunter2)"
 1|an earlier line|A=${HOME}
-2|an earlier line|A=1\nB=${A:-hunter2}
+2|an earlier line|A=1\nB=${A:?hunter2}
+1|plain text|B=${A:-$hunter2}
 1|backticks|A=`hunter2`
 1|unquoted backslash|A=C:\\hunter2
 1|backslash escape|A="hunter2\\t"
 1|no-break space|A=hunter2\xc2\xa0
-1|unquoted ~|A=~/hunter2
 1|a quote within|A=hunter2"x"
 1|where this value ends|export A=hunter2 B=2
 1|where this value ends|A=hunter2; export A
@@ -131,6 +136,7 @@ END
     refuses $format 1 'levels deep' < <(printf '[%.0s' {1..10000})
     gives 1 'has no keys' import -prefix web/ -format $format - <<<'{}'
 done
+imports json 'a="//x" b/0="1" c="/*y*/"' <<<$'// "\n{"a": "//x", /* ,\n */ "b": [1/**/,], "c"/**/: "/*y*/",} // end'
 refuses_each json <<'END'
 1|double quotes|{"a": hunter2}
 1|double quotes|{"a": 007}
@@ -138,9 +144,9 @@ refuses_each json <<'END'
 1|name in double quotes|{a: 1}
 1|add a colon|{"a" 1}
 2|missing comma|{"a": 1\n"b": 2}
-1|remove the comma|{"a": 1,}
-1|extra comma|{"a": [1,]}
-1|remove the comment|{"a": 1 // hunter2\n}
+1|extra comma|{"a": [1,,]}
+1|write a comment|{"a": 1 # hunter2\n}
+1|write a comment|{"a": 1 /*/ hunter2\n}
 1|ends too early|{"a": 1
 2|for JSON Lines|{"a": 1}\n{"a": 2}
 END
@@ -154,7 +160,10 @@ c: {x: {q: 3}, <<: [*a, *b]}
 d: {"<<": *two}
 END
 refuses_each yaml <<'END'
-3|second YAML document|a: 1\n---\nb: 2
+1|name of an anchor|a: &x:y hunter2
+1|name of an anchor|a: &x?y hunter2
+1|tag.*line 2: .*tag|a: !x 1\nb: !y 2
+3|second YAML document.*-document|a: 1\n---\nb: 2
 1|alias is undefined|a: *hunter2
 2|refers to itself|a: &a 1\nb: &a [*a]
 1|tag is not supported|a: !hunter2
@@ -165,6 +174,25 @@ refuses_each yaml <<'END'
 2|indentation|a:\n\tb: hunter2
 2|remove the character|a: é\nb: \x01
 END
+
+imports yaml 'a=":y"' <<<'a: &x :y'
+printf '%s\n' --- 'a: !x [1]' --- --- 'b: 2' --- 'c: 3' >profiles.yml
+gives 0 $'^b\nThis would' import -all -format yaml -document 2 -dry-run profiles.yml
+gives 2 'lower -document' import -all -format yaml -document 4 profiles.yml
+gives 64 'requires -format yaml' import -all -format json -document 1 profiles.yml
+
+# ---- a repeated import ----
+
+again=(import -prefix web/again/ -format yaml -)
+gives 0 'Imported 3 keys' "${again[@]}" <<<'é: [a, b, c]'
+gives 0 $'^Done, at revision [0-9]+. No value has changed.\nImported 3 keys.$' "${again[@]}" <<<'é: [a, b, c]'
+gives 0 'warning: web/again/%C3%A9/1 is not.*/2 is not.*-prune deletes' "${again[@]}" <<<'é: [a]'
+gives 0 '%C3%A9/2' "${again[@]}" -prune -dry-run <<<'é: [a]'
+gives 2 'none of the existing keys' "${again[@]}" -prune -yes <<<'other: 1'
+equals "no key has been deleted so far" 3 "$(ctl ls web/again/ | wc -l)"
+gives 0 'raftctl undo' "${again[@]}" -prune -yes <<<'é: [z]'
+equals "-prune leaves the keys of the file" '%C3%A9/0="z"' "$(pairs web/again/)"
+gives 64 'add -format' import -prune -
 
 # ---- Consul ----
 

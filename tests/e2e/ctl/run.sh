@@ -54,6 +54,12 @@ for name in 1st db-host db.host; do ctl del mixed/$name; done
 gives 2 'TMPDIR.*1 key cannot' run -prefix mixed/ -allow JAVA_OPTS -- true
 gives 0 $'^value\nvalue$' run -prefix mixed/ -allow java-opts -allow TMPDIR -- printenv JAVA_OPTS TMPDIR
 gives 64 'repeat it' run -prefix mixed/ -allow JAVA_OPTS,TMPDIR -- true
+for name in TF_VAR_region Logging/Microsoft.AspNetCore; do ctl put case/$name value; done
+gives 0 $'^value\nvalue$' run -prefix case/ -keep-case -- printenv TF_VAR_region Logging_Microsoft_AspNetCore
+gives 0 $'^value\nvalue$' run -prefix case/ -separator __ -- printenv TF_VAR_REGION LOGGING__MICROSOFT.ASPNETCORE
+gives 64 'characters' run -prefix case/ -separator = -- true
+ctl put case/http_proxy value
+gives 2 'allow HTTP_PROXY' run -prefix case/ -keep-case -- true
 gives 64 'missing -prefix' run -- true
 gives 64 'prefix is empty' run -prefix '' -- true
 

@@ -55,7 +55,11 @@ for words in '-j new' 'new -json' 'new -j 1' 'new 1 -j' 'new -j -- -h'; do
 done
 gives 0 '^$' del new
 gives 1 'no such key' del new
-gives 1 'no such key' get new
+gives 1 'no such key$' get new
+gives 1 'no such key: .*raftctl get -prefix new/$' get new/
+gives 1 'no such key: .*raftctl del -prefix new%20%27/$' del "new '/*"
+matches "put KEY=VALUE on a terminal gets a hint" 'did you mean put KEY VALUE' "$(on_terminal $'x\n\4' "$raftctl put a=b")"
+gives 0 '' del a=b
 gives 0 '^$' put empty '' -ttl 3600
 gives 0 '^$' get empty
 gives 0 '"key":"empty".*"ttl":3600' ls e -json
