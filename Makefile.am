@@ -97,6 +97,14 @@ EXTRA_DIST += \
 	scripts/check/eslint.json \
 	scripts/check/flake8.cfg \
 	scripts/check/wording.sh \
+	scripts/clients/node/job_queue.mjs \
+	scripts/clients/node/package.json \
+	scripts/clients/node/raftd_client.mjs \
+	scripts/clients/node/types/raftd_client.d.mts \
+	scripts/clients/python/job_queue.py \
+	scripts/clients/python/pyproject.toml \
+	scripts/clients/python/raftd_client/__init__.py \
+	scripts/clients/python/raftd_client/py.typed \
 	scripts/cluster.sh \
 	scripts/containers \
 	scripts/crash-loop.sh \

@@ -149,8 +149,8 @@ lint_flake8() {
 # Tests have no type annotations.
 lint_mypy() {
     has mypy || return 0
-    [ -n "$(named '^scripts/examples/.*\.py$')" ] || return 0
-    debian_tool mypy --strict --no-error-summary --cache-dir=/dev/null scripts/examples/*.py
+    [ -n "$(named '^scripts/clients/.*\.py$')" ] || return 0
+    debian_tool mypy --strict --no-error-summary --cache-dir=/dev/null scripts/clients/python
 }
 
 # on_javascript TOOL [ARGUMENT...]: runs it with the names of all JavaScript files, which import
@@ -172,7 +172,21 @@ lint_eslint() {
 # The types are in JSDoc comments.
 lint_tsc() {
     has tsc || return 0
-    on_javascript tsc --allowJs --checkJs --noEmit --strict --target es2021 --lib es2021,dom,dom.iterable --skipLibCheck
+    on_javascript tsc --allowJs --checkJs --noEmit --strict --target es2021 --lib es2021,dom,dom.iterable --skipLibCheck &&
+        has_current_declarations
+}
+
+# Only the words are compared, because the layout depends on the version of tsc.
+has_current_declarations() {
+    local node=scripts/clients/node out status=0
+    [ -n "$(named "^$node/")" ] || return 0
+    words() { grep -oE '\w+' "$1/raftd_client.d.mts" | sort -u; }
+    out=$(mktemp -d)
+    debian_tool tsc --allowJs --declaration --emitDeclarationOnly --removeComments --strict --target es2021 \
+        --outDir "$out" $node/raftd_client.mjs
+    diff <(words $node/types) <(words "$out") || { say "run \"npm run types\" in $node" && status=1; }
+    rm -r "$out"
+    return $status
 }
 
 lint_man() {
