@@ -203,9 +203,10 @@ bool http_response_pass_on(struct http_request *r, struct view response)
     for (struct view line = text_word(&lines, "\r\n"); line.size > 0; line = text_word(&lines, "\r\n"))
         if (!text_skip(&line, "Date:") && !text_skip(&line, "Connection:"))
             bytes_printf(&r->response.headers, "%.*s\r\n", (int)line.size, (const char *)line.data);
-    /* Only the end of the connection tells the client that a body has broken off. */
-    make_head(r, (int)status,
-              head.is_chunked || head.content_length != body.size ? FRAMING_UNTIL_CLOSE : FRAMING_LENGTH);
+    const size_t end = strlen(HTTP_LAST_CHUNK);
+    const bool has_last_chunk = body.size >= end && memcmp(body.data + body.size - end, HTTP_LAST_CHUNK, end) == 0;
+    const bool is_whole = head.is_chunked ? has_last_chunk : head.content_length == body.size;
+    make_head(r, (int)status, is_whole ? FRAMING_LENGTH : FRAMING_UNTIL_CLOSE);
     bytes_append(&r->thread->out, body.data, body.size);
     r->response.is_passed_on = true;
     return write_all(r, bytes_view(&r->thread->out));

@@ -136,23 +136,24 @@ struct request_shared {
 struct http_injection {
     const void *user;           /* for the protocol: the user that the other server identified */
     struct bytes response;      /* receives the response, with its head */
+    bool is_misdirected;        /* set by the protocol: a third server must handle it */
     void (*ended)(void *owner); /* called last, and never from within http_inject */
     void *owner;
 };
 
 struct http_request {
     struct http *http;
-    const struct http_protocol *protocol;   /* NULL until the head has arrived */
-    void *context;                          /* the pointer that was registered with the protocol */
-    void *state;                            /* the protocol's state for this request */
-    void *forwarding;                       /* the state of the module that is forwarding it */
-    const struct http_injection *injection; /* NULL for a request from a socket */
-    struct http_thread *thread;             /* the thread that runs the current callback */
-    struct stopwatch stopwatch;             /* times the request, from its first callback onwards */
-    bool lacks_tls;                         /* true if the port uses TLS, but the client does not */
-    bool is_local_only;                     /* that of the listener, and false with TLS */
-    const char *allowed_hosts;              /* those of the listener; NULL allows any */
-    const char *denial;                     /* why the protocol denied access, or NULL; static */
+    const struct http_protocol *protocol; /* NULL until the head has arrived */
+    void *context;                        /* the pointer that was registered with the protocol */
+    void *state;                          /* the protocol's state for this request */
+    void *forwarding;                     /* the state of the module that is forwarding it */
+    struct http_injection *injection;     /* NULL for a request from a socket */
+    struct http_thread *thread;           /* the thread that runs the current callback */
+    struct stopwatch stopwatch;           /* times the request, from its first callback onwards */
+    bool lacks_tls;                       /* true if the port uses TLS, but the client does not */
+    bool is_local_only;                   /* that of the listener, and false with TLS */
+    const char *allowed_hosts;            /* those of the listener; NULL allows any */
+    const char *denial;                   /* why the protocol denied access, or NULL; static */
     struct request_head head;
     struct request_body body;
     struct request_response response;

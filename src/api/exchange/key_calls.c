@@ -43,8 +43,9 @@ static void go_on_after_write(struct http_request *request)
     struct exchange *x = request->state;
     const enum service_code code = x->scratch->result.code;
     const bool is_lost = code == SERVICE_LOST || code == SERVICE_NO_QUORUM; /* a renewal's */
+    const bool must_forward = code == SERVICE_NOT_LEADER && x->is_forwardable && request->injection == NULL;
 
-    if (is_lost && x->users_version != users_version(x->api->users))
+    if (must_forward || (is_lost && x->users_version != users_version(x->api->users)))
         x->begin_again(x);
     else
         x->after_call(x);

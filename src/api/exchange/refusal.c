@@ -162,6 +162,8 @@ static void explain_not_leader(struct exchange *x, enum operation operation, str
     const struct service_stamp *stamp = &x->scratch->result.stamp;
     const bool is_of_admin_port = operation == OPERATION_MEMBERS || x->type == FAMILY_USERS;
 
+    if (x->request->injection != NULL)
+        x->request->injection->is_misdirected = true;
     if (x->is_forwardable) /* the leader has changed since the request began */
         return;
     if (x->api->options.etcd.uses_only_peer_urls && advertises_only_loopback(stamp)) {

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "api_common/response.h"
 #include "base/check.h"
@@ -36,6 +37,8 @@ static void take_response(void *served)
     struct served *s = served;
 
     if (s->rpc != NULL) {
+        if (s->injection.is_misdirected && s->rpc->caller.member != 0)
+            rpc_fail(s->rpc, GRPC_NOT_LEADER, "not leader");
         s->rpc->response = bytes_move(&s->injection.response);
         rpc_resume(s->rpc);
     }
@@ -82,6 +85,12 @@ const struct rpc_method forward_http_method = {.grpc_path = "/raftd.Peer/Http",
 
 static void refuse(struct http_request *request, const struct rpc *r)
 {
+    struct service_stamp stamp;
+
+    service_stamp(r->api->node, &stamp);
+    const bool redirects = r->status == GRPC_UNIMPLEMENTED && stamp.leader_client[0] != '\0';
+    if (redirects)
+        response_add_location(request, stamp.leader_tls, stamp.leader_client);
     if (http_body_exceeds(request, FORWARD_HTTP_BODY_MAX_BYTES))
         response_send_error(request, 413, "too_large", "a follower forwards at most %u MiB: send this to the leader",
                             FORWARD_HTTP_BODY_MAX_BYTES >> 20);
@@ -90,16 +99,26 @@ static void refuse(struct http_request *request, const struct rpc *r)
     else if (r->status == GRPC_EXHAUSTED)
         response_send_error(request, 429, "busy", "too many concurrent requests, nothing was changed: try again");
     else if (r->status == GRPC_UNIMPLEMENTED)
-        response_send_error(request, 503, "not_leader", "the leader accepts no forwarded writes: upgrade it to 0.7.0");
+        response_send_error(request, redirects ? 307 : 503, "not_leader", "forwarding needs a leader with 0.7.0");
     else if (!r->execution.writes || strcmp(r->error, "etcdserver: no leader") == 0)
         response_send_error(request, 503, "no_leader", "no leader can be reached: nothing was changed");
     else
         response_send_error(request, 504, "unknown", "no response from the leader: the request may have been applied");
 }
 
+/* A pending body first needs memory, which a chunked one claims in steps. */
 static void take_body(const struct http_request *request, struct rpc *r)
 {
-    if (!request->body.is_whole || http_body_exceeds(request, FORWARD_HTTP_BODY_MAX_BYTES)) {
+    const bool is_too_long = http_body_exceeds(request, FORWARD_HTTP_BODY_MAX_BYTES);
+    const struct http_head *head = &request->head.fields;
+
+    if (http_body_is_pending(request) && !is_too_long) {
+        const uint64_t expected = head->is_chunked ? 4 * request->body.received.size : head->content_length;
+
+        r->input.announced = MIN(expected, FORWARD_HTTP_BODY_MAX_BYTES);
+        return;
+    }
+    if (!request->body.is_whole || is_too_long) {
         rpc_fail(r, GRPC_INVALID, "invalid body");
         return;
     }
@@ -129,7 +148,7 @@ static bool advance(struct http_request *request)
 {
     struct rpc *r = request->forwarding;
 
-    if (rpc_awaits_input(r) && http_body_gather(request, FORWARD_HTTP_BODY_MAX_BYTES)) {
+    if (rpc_awaits_input(r) && http_body_gather(request, r->input.announced)) {
         take_body(request, r);
         rpc_advance(r);
     }
@@ -147,7 +166,6 @@ void forward_http_begin(void *etcd, struct http_request *request, const struct u
 {
     static const struct rpc_transport transport = {.wake = wake, .request_input = request_input};
     static const struct http_deferral for_rpc = {.advance = advance, .abandon = close_rpc};
-    const struct http_head *head = &request->head.fields;
     struct rpc *r = rpc_new(etcd, &transport, request);
 
     request->forwarding = r;
@@ -155,10 +173,7 @@ void forward_http_begin(void *etcd, struct http_request *request, const struct u
     rpc_set_method(r, &forward_http_method, request->head.path);
     r->caller.user = *user;
     r->execution.is_admitted = rpc_may_keep_input(r);
-    if (!http_body_is_pending(request) || http_body_exceeds(request, FORWARD_HTTP_BODY_MAX_BYTES))
-        take_body(request, r);
-    else
-        r->input.announced = head->is_chunked ? FORWARD_HTTP_BODY_MAX_BYTES : head->content_length;
+    take_body(request, r);
     stopwatch_switch_from_last(&request->stopwatch, TIME_FORWARDING);
     http_request_defer(request, &for_rpc);
     rpc_advance(r);

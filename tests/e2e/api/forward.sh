@@ -41,6 +41,7 @@ for version in --http1.0 --http1.1; do
     forwarded POST /txn 412 -d '{"key":"k","etag":0}' $version
     matches "a streamed response arrives with $version" '^\{"key":"k".*"by the header"\}$' "$body"
 done
+equals "a streamed response keeps the connection, too" "" "$(header Connection)"
 forwarded POST /db/k 200 -d permanent
 forwarded DELETE '/db/?prefix=k' 200
 forwarded POST "/undo?revision=$(number revision)" 200
@@ -49,6 +50,11 @@ forwarded DELETE /cluster/members/absent 307
 
 # ---- bodies ----
 
+exec {stalled}<>"/dev/tcp/127.0.0.1/$(port 3)"
+printf '%s\r\n' 'PUT /db/slow HTTP/1.1' 'Host: localhost' 'Transfer-Encoding: chunked' 'Expect: 100-continue' '' >&"$stalled"
+read -r -t "$patience" -u "$stalled" _
+equals "a chunked body claims memory only as it arrives" 0 "$(metric_of 3 raftd_request_memory_bytes)"
+exec {stalled}>&-
 noise 1500000 >value
 forwarded PUT /db/large 201 -T - <value
 answers GET 1 /db/large 200
@@ -60,6 +66,24 @@ forwarded PUT /db/large 413 -T bulk
 truncate -s 65M huge
 forwarded POST /txn 413 -T huge
 matches "a body above the limit gets advice" 'send this to the leader' "$body"
+
+# ---- transfers of leadership only delay writes ----
+
+writers=()
+for n in 1 2 3; do
+    while [ ! -e transferred ]; do
+        curl -s -m "$patience" -H 'Raftd-Forward: 1' -w '%{http_code}\n' -d v "localhost:$(port $n)/db/t[1-50]"
+    done >"statuses.$n" &
+    writers+=($!)
+    eventually "member $n takes writes" 10 has_lines "statuses.$n" 1
+done
+for n in 3 2 1; do
+    http GET $n /livez
+    forwarded POST /cluster/leader 200 -d "{\"name\":\"$(header Raftd-Node)\"}"
+done
+touch transferred
+wait "${writers[@]}"
+equals "no write fails during the transfers" 200 "$(sort -u statuses.*)"
 
 # ---- users ----
 
