@@ -296,8 +296,8 @@ static bool judge(struct bytes *verdict, struct client *client, const struct sur
         return false;
     }
     if (!leader_responds && leader_is_known) {
-        bytes_append_text(verdict, "nothing can be written from here: there is a leader, but it does not respond at "
-                                   "its address; try again, or from the leader's machine");
+        bytes_append_text(verdict, "the state is unknown: there is a leader, but it does not respond at its address; "
+                                   "writes may still be forwarded; try again, or from the leader's machine");
         return false;
     }
     if (votes.can_lose < 0) {

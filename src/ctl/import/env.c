@@ -64,8 +64,9 @@ static void append(struct parser *p, struct view text)
 /* The cursor is after "${". raftctl's own environment is never used. */
 static void parse_reference(struct parser *p)
 {
-    const struct tree_node *value = definitions_find(&p->variables, cursor_take_any(&p->cursor, IN_SHELL_NAME));
-    const bool has_default = cursor_skip(&p->cursor, ":-");
+    const struct view name = cursor_take_any(&p->cursor, IN_SHELL_NAME);
+    const struct tree_node *value = definitions_find(&p->variables, name);
+    const bool has_default = name.size > 0 && cursor_skip(&p->cursor, ":-");
     const struct view fallback = cursor_take(&p->cursor, has_default ? strcspn(p->cursor.at, "{}$`\\'\"#\n") : 0);
 
     if ((value == NULL && !has_default) || !cursor_skip(&p->cursor, "}"))

@@ -97,7 +97,7 @@ static void warn_of_other_keys(struct client *client, const struct operand *pref
             warnx("warning: %.*s is not in the file, and was kept", (int)line.size, line.data);
     }
     if (count > 0)
-        warnx("%s-prune deletes such keys", count > IMPORT_WARNINGS_MAX ? "there are more; " : "");
+        warnx("%s-prune deletes such keys, unless they expire", count > IMPORT_WARNINGS_MAX ? "there are more; " : "");
 }
 
 static bool take_key(void *remaining, struct record *out)
@@ -162,7 +162,7 @@ int run_import(struct ctl *ctl)
 
     if (args->json)
         printf("{\"keys\":%" PRIu64 "}\n", count);
-    else
+    else if (!args->prune) /* its preview has the counts */
         printf("%s %s.\n", args->dry_run ? "This would import" : "Imported", output_keys(count).text);
     return EXIT_DONE;
 }

@@ -79,8 +79,9 @@ static const struct tree_node *parse_word(struct parser *p)
     if (size == 0)
         refuse(p, "add the missing value, or remove the extra comma");
     if (!is_valid_word(p->cursor.at, size))
-        refuse(p, "put the value in double quotes, or check -format");
-    if (cursor_skip(&p->cursor, "null"))
+        source_error(&p->tree->source, p->cursor.line,
+                     "invalid JSON: put the value in double quotes, or check -format");
+    else if (cursor_skip(&p->cursor, "null"))
         return tree_new_node(p->tree, TREE_SCALAR, p->cursor.line);
     const struct view word = cursor_take(&p->cursor, size);
     return tree_new_scalar(p->tree, word, p->cursor.line);

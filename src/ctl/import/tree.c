@@ -63,6 +63,7 @@ static int compare_children(const void *first, const void *second)
 
 void tree_finish_mapping(struct tree *t, struct tree_node *mapping)
 {
+    const bool shows_names = t->source.error_count == 0; /* else one may be part of a value */
     size_t kept = 1;
 
     if (mapping->count == 0)
@@ -75,7 +76,8 @@ void tree_finish_mapping(struct tree *t, struct tree_node *mapping)
             mapping->children[kept++] = next;
         else if (last.rank == next.rank)
             source_error(&t->source, MAX(last.name->line, next.name->line),
-                         "%s is also set in line %zu: remove or rename one of them", next.name->text.data,
+                         "%s is also set in line %zu: remove or rename one of them",
+                         shows_names ? (const char *)next.name->text.data : "the name",
                          MIN(last.name->line, next.name->line));
     }
     mapping->count = kept;

@@ -188,9 +188,10 @@ static const struct tree_node *parse_alias(const struct parser *p)
         definitions_find(&p->anchors, view_of_text((const char *)p->event.data.alias.anchor));
 
     if (node == NULL)
-        refuse(p, "the alias is undefined or refers to itself: define its anchor first, or quote a value that "
-                  "begins with *");
-    return node;
+        source_error(&p->tree->source, p->line,
+                     "the alias is undefined or refers to itself: define its anchor first, or quote a value that "
+                     "begins with *");
+    return node != NULL ? node : tree_new_node(p->tree, TREE_MAPPING, p->line);
 }
 
 /* In "&a:b c" the anchor is a:b, but libyaml ends it after the a, and returns the value ":b c". */

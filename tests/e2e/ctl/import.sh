@@ -86,7 +86,7 @@ gives 0 'line 1: JAVA_OPTS: .*-allow' import -all -format env -dry-run - <<<JAVA
 gives 0 '30 names in total' import -all -format env -dry-run <(seq -f 'a%g=' 30)
 
 imports env 'A="~/x" B="" C="~/x b:/c "' <<<$'A=~/x\nB=\nC="${A:-a} ${B:-b}:${HOME:-/c} ${D:-}"'
-refuses env 1 'about #.*line 2: .*NAME=VALUE.*line 3: .*escape.*line 5: .*closing quote.*line 6: A is also' \
+refuses env 1 'about #.*line 2: .*NAME=VALUE.*line 3: .*escape.*line 5: .*closing quote.*line 6: the name is also' \
     <<<$'A=hunter2#$x\nhunter2 "\nB="\\\\"\nhunter2=${A}\nC="x"y\nA=2'
 equals "each faulty line is reported once" 5 "$(wc -l <<<"$said")"
 refuses env 1001 'too many errors' < <(seq 2000)
@@ -98,6 +98,7 @@ refuses_each env <<'END'
 1|about \$|A="$(hunter2)"
 1|an earlier line|A=${HOME}
 2|an earlier line|A=1\nB=${A:?hunter2}
+1|an earlier line|A=${:-x}
 1|plain text|B=${A:-$hunter2}
 1|backticks|A=`hunter2`
 1|unquoted backslash|A=C:\\hunter2
@@ -142,6 +143,7 @@ refuses_each json <<'END'
 1|double quotes|{"a": 007}
 1|double quotes|{"a": 1e999x}
 1|name in double quotes|{a: 1}
+1|quotes.*line 2: .*quotes|{"a": tru,\n"b": nullx}
 1|add a colon|{"a" 1}
 2|missing comma|{"a": 1\n"b": 2}
 1|extra comma|{"a": [1,,]}
@@ -165,6 +167,7 @@ refuses_each yaml <<'END'
 1|tag.*line 2: .*tag|a: !x 1\nb: !y 2
 3|second YAML document.*-document|a: 1\n---\nb: 2
 1|alias is undefined|a: *hunter2
+1|alias.*line 2: .*alias|a: *x\nb: *y
 2|refers to itself|a: &a 1\nb: &a [*a]
 1|tag is not supported|a: !hunter2
 1|merge only mappings|<<: hunter2
