@@ -26,6 +26,7 @@ export class Rejected extends Error {}
 export class Conflict extends Error {}
 /** The lock was not acquired in time. */
 export class LockTimeout extends Error {}
+for (const Kind of [NotApplied, UnknownOutcome, Rejected, Conflict, LockTimeout]) Kind.prototype.name = Kind.name;
 
 export class Entry {
   /** @param {string} key @param {Uint8Array} value @param {number} etag the revision of the last change */
@@ -109,7 +110,7 @@ async function checkStatus(response) {
   if (status < 300 || [304, 404, 410, 412].includes(status)) return response;
   const message = `${status} ${await readAll(response)}`.trim();
   if ([408, 429, 503].includes(status)) throw new NotApplied(message);
-  throw [502, 504].includes(status) ? new UnknownOutcome(message) : new Rejected(message);
+  throw [500, 502, 504].includes(status) ? new UnknownOutcome(message) : new Rejected(message);
 }
 
 // ---- encoding ----

@@ -267,7 +267,7 @@ def _check_status(got: http.client.HTTPResponse) -> None:
     message = f"{got.status} {got.read().decode(errors='replace').strip()}"
     if got.status in (408, 429, 503):
         raise NotApplied(message)
-    raise UnknownOutcome(message) if got.status in (502, 504) else Rejected(message)
+    raise UnknownOutcome(message) if got.status in (500, 502, 504) else Rejected(message)
 
 
 def _body_of(got: Response) -> bytes:
