@@ -7,7 +7,6 @@
 #include "cmd/limits.h"
 #include "cmd/offline/recover.h"
 #include "server/node.h"
-#include "store/limits.h"
 #include "store/log/log_store.h"
 
 static bool is_noop(struct log_store *log, raft_index index)
