@@ -1,5 +1,5 @@
 // The tab Backups: each member's scheduled backups, from /backups.
-import {HOME, NO_RESPONSE, askJson, asFailure} from './api.js';
+import {askJson, asFailure} from './api.js';
 import {toast} from './dialog.js';
 import {button, el, emptyState, fill, notice} from './dom.js';
 import {fetchFile, saveFile} from './download.js';
@@ -101,11 +101,7 @@ function absenceNote(member, source) {
     return notice('plain', 'Scheduled backups are disabled. To enable them, restart this member with ',
       el('kbd', '', '-backup-dir DIRECTORY'), '. It then writes a backup every hour, or as set by ',
       el('kbd', '', '-backup-every'), '.');
-  // A browser reports a rejected cross-origin request like a network failure.
-  if (failure?.status === NOT_FOUND || failure?.status === NO_RESPONSE && member.reachedAt !== HOME)
-    return notice('warn', `The member (raftd ${member.status.version}) did not send its list. `,
-      'Releases before 0.5.0 do not serve backups to the console.', ...otherWay);
-  if (failure) return notice('bad', failure.message);
+  if (failure) return notice('bad', failure.message, ...otherWay);
   if (!source?.listing) return el('p', 'soft', 'Loading…');
   if (source.listing.member !== member.name)
     return notice('plain', 'A load balancer sent the request to another member.', ...otherWay);

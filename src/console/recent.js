@@ -34,7 +34,7 @@ function startOf(name, uptimeMs, sentAt) {
  * @param {'events' | 'samples'} path
  * @param {(report: Report) => void} take
  * @param {AbortSignal} signal
- * @returns {() => string[]} The reachable members whose last request failed, as with release 0.4.0.
+ * @returns {() => string[]} The reachable members whose last request failed.
  */
 export function followRecent(path, take, signal) {
   const followed = new Set(), failing = new Set();
@@ -63,7 +63,4 @@ export function followRecent(path, take, signal) {
 }
 
 /** @param {string[]} names The members whose last request failed. */
-export function explainFailure(names) {
-  const areOld = members().filter(m => names.includes(m.name)).every(m => /^0\.[0-4]\./.test(m.status?.version ?? ''));
-  return areOld ? `Data from ${list(names)} requires release 0.5.0.` : `The request to ${list(names)} failed.`;
-}
+export const explainFailure = names => `The request to ${list(names)} failed.`;

@@ -16,7 +16,7 @@ import {postToLeader} from './writes.js';
  *   may_fill?: boolean, diff?: Change[]}} Plan
  */
 
-const CHANGED_SINCE = 409, UNKNOWN_PARAMETER = 400;
+const CHANGED_SINCE = 409;
 const DIFF_KEYS = 20, NAMED_PREFIXES = 3;
 
 /** @type {(total: number, keys: string[], fate: string) => import('./dom.js').Child} */
@@ -31,14 +31,8 @@ const differences = (changes, total) => changes.length > 0 && el('details', 'dif
     diffView(decode(change.key), change.previous ? valueOf(change.previous) : null,
       change.deleted ? null : valueOf(change)))));
 
-/** @type {(parameters: import('./route.js').Query) => Promise<Plan>} A leader of release 0.3.0 knows no diff. */
-function dryRun(parameters) {
-  const path = 'undo' + query({...parameters, 'dry-run': '1'});
-  return postToLeader(`${path}&diff&limit=${DIFF_KEYS}`).catch(error => {
-    if (asFailure(error).status !== UNKNOWN_PARAMETER) throw error;
-    return postToLeader(path);
-  });
-}
+/** @type {(parameters: import('./route.js').Query) => Promise<Plan>} */
+const dryRun = parameters => postToLeader(`undo${query({...parameters, 'dry-run': '1'})}&diff&limit=${DIFF_KEYS}`);
 
 /** @type {(title: string, parameters: import('./route.js').Query) => void} */
 function confirmUndo(title, parameters) {

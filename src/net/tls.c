@@ -570,11 +570,6 @@ struct certificate *tls_take_certificate(struct tls *t)
     return certificate;
 }
 
-short tls_awaits(const struct tls *t)
-{
-    return t->awaits;
-}
-
 size_t tls_pending(const struct tls *t)
 {
     return t->awaits != POLLIN && SSL_has_pending(t->ssl);

@@ -78,7 +78,7 @@ void tls_free(struct tls *t); /* `t` may be NULL */
 /* tls_read, tls_peek and tls_write do not block. They return the number of bytes (at least 1), or
  * an error:
  *
- * ERR_TIMEOUT   the call would block. Wait for the event that tls_awaits returns (POLLIN or
+ * ERR_TIMEOUT   the call would block. Wait until the socket is ready (POLLIN or
  *               POLLOUT), and call again. A write must be repeated with the same bytes, but they
  *               may be at another address, and more bytes may follow them
  * ERR_CLOSED    the other end has sent close_notify
@@ -103,8 +103,6 @@ int tls_context_reload_revocations(const struct tls_context *c, struct why *why)
 /* Returns whether the rules of `c`, which may be newer than the connection, reject the certificate
  * of its client. */
 bool tls_context_revokes(const struct tls_context *c, const struct tls *t);
-/* Returns the poll(2) event to wait for after ERR_TIMEOUT: POLLIN or POLLOUT. */
-short tls_awaits(const struct tls *t);
 /* Returns nonzero if OpenSSL has buffered input. poll(2) does not report such input, so read it
  * before waiting for the socket. */
 size_t tls_pending(const struct tls *t);

@@ -209,7 +209,6 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
         .version = PACKAGE_VERSION,
         .store_format = KV_STORE_FORMAT,
         .tls = options_advertise_https(o),
-        .has_options = true,
         .options = {[ABOUT_HISTORY_MS] = o->history_ms,
                     [ABOUT_HISTORY_SIZE] = o->history_size,
                     [ABOUT_MAX_DB_SIZE] = o->max_db_size},

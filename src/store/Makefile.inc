@@ -84,14 +84,12 @@ libstore_a_SOURCES = \
 	src/store/kv/limits.h \
 	src/store/kv/queue/kv_merge.c \
 	src/store/kv/queue/kv_queue.c \
-	src/store/kv/queue/piece_cache.c \
-	src/store/kv/queue/piece_cache.h \
 	src/store/kv/queue/queue.c \
 	src/store/kv/queue/queue.h \
+	src/store/kv/queue/queue_cursor.c \
+	src/store/kv/queue/queue_cursor.h \
 	src/store/kv/queue/queue_index.c \
 	src/store/kv/queue/queue_index.h \
-	src/store/kv/queue/queue_scan.c \
-	src/store/kv/queue/queue_scan.h \
 	src/store/limits.h \
 	src/store/lmdb/env.c \
 	src/store/lmdb/env.h \

@@ -9,11 +9,11 @@
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 
 #include "base/check.h"
 #include "base/text.h"
 #include "store/disk/dump_file.h"
+#include "store/disk/file.h"
 #include "store/disk/limits.h"
 #include "store/kv/kv_store.h"
 #include "store/limits.h"
@@ -201,13 +201,10 @@ static bool share_disk(const char *one, const char *other)
 static uint64_t reserve_for(const struct backup_directory *f, const struct backup_order *order)
 {
     const uint64_t used = kv_store_used(order->kv) + kv_store_history_used(order->kv);
-    uint64_t to_grow = order->to_grow;
-    struct statvfs disk;
+    const uint64_t to_grow = MIN(order->to_grow, dir_disk_size(order->datadir) / BACKUP_GROWTH_DISK_PART);
 
     if (!share_disk(f->path, order->datadir))
         return DUMP_FILE_RESERVE;
-    if (statvfs(order->datadir, &disk) == 0)
-        to_grow = MIN(to_grow, (uint64_t)disk.f_blocks * disk.f_frsize / BACKUP_GROWTH_DISK_PART);
     return DUMP_FILE_RESERVE + BACKUP_STORE_COPIES * used + to_grow;
 }
 

@@ -9,7 +9,6 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/check.h"
@@ -368,16 +367,6 @@ void datadir_discard(struct datadir *d)
 const struct identity *datadir_identity(const struct datadir *d)
 {
     return &d->identity;
-}
-
-struct datadir_disk datadir_disk(const struct datadir *d)
-{
-    struct statvfs fs;
-
-    if (statvfs(d->path, &fs) != 0)
-        return (struct datadir_disk){0, 0};
-    return (struct datadir_disk){.free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize,
-                                 .size_bytes = (uint64_t)fs.f_blocks * fs.f_frsize};
 }
 
 const char *datadir_path(const struct datadir *d, enum datadir_path which)

@@ -34,11 +34,7 @@
 
 #define DATADIR_FORMAT 1
 /* The file with a copy of the ID of the marker in etcd's directory (cmd/as_etcd/member_dir.h).
- *
- * A downgrade to release 0.5.0 must remove this copy. That release does not maintain the marker,
- * and its manual advises deleting the directory that contains the marker. After the next upgrade, a
- * remaining copy would make that deletion look like a reset. The copy is therefore named like a
- * temporary file, which release 0.5.0 removes when it starts. */
+ * It is named like a temporary file so that a downgrade from 0.6.0 to 0.5.0 removed it. */
 #define DATADIR_MARKER_ID "scratch.etcd-marker"
 
 struct identity {
@@ -139,12 +135,6 @@ enum datadir_path {
 #define DATADIR_PATHS (DATADIR_LOCK + 1)
 const char *datadir_path(const struct datadir *d, enum datadir_path which);
 
-/* The free and total size of the file system that holds the directory. Both are 0 if it does not
- * report them. Any thread may call datadir_disk. */
-struct datadir_disk {
-    uint64_t free_bytes, size_bytes;
-};
-struct datadir_disk datadir_disk(const struct datadir *d);
 /* Returns ERR_CORRUPT if the directory belongs to a member but has no log. With an empty log, the
  * member could vote twice in a term, and would have forgotten entries that it acknowledged [paper
  * 5.1, figure 2: persistent state]. Call it before log_store_open, which creates a missing log. */

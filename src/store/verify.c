@@ -137,19 +137,21 @@ static void inspect_record(struct walk *w, struct view key, const MDB_val *data)
 
 static int walk_keys(struct walk *w)
 {
-    struct key_cursor *c = &w->cursors.records;
-    int err = key_cursor_seek(c, view_of(NULL, 0));
+    struct queue_cursor c = {.queue = &w->queue, .rows = &w->cursors.records};
+    int err = queue_cursor_seek(&c, view_of(NULL, 0));
 
     /* The count ends the walk, because a corrupt tree may have cycles. */
     while (err == 0 && w->count <= w->listed) {
-        MDB_val value = c->value;
+        MDB_val value = c.at.row;
 
         w->count++;
-        if (c->key.size <= RECORD_KEY_MAX && queue_resolve(&w->queue, c->key, &value) != 0)
+        if (c.at.has_entry && queue_value(&w->queue, &c.at, &value) != 0)
             verify_error(w->v, "record %" PRIu64 ": its update in the queue is corrupt", w->count);
-        inspect_record(w, c->key, &value);
-        err = key_cursor_next(c);
+        else
+            inspect_record(w, c.at.key, &value);
+        err = queue_cursor_step(&c);
     }
+    queue_cursor_close(&c);
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 
@@ -179,9 +181,11 @@ static int walk_records(struct walk *w, unsigned table)
 
     w->count = 0;
     w->sum = 0;
+    if (table != w->kv.state.restoring.live) /* it comes second, and has no queue */
+        w->queue.index = NULL;
     bytes_init(&w->last, COMMAND_KEY_MAX);
     kv_cursors_open(&w->cursors, w->env, w->r->txn, table);
-    err = key_table_count(&w->cursors.records.table, &w->listed);
+    err = queue_count_keys(&w->queue, &w->cursors.records.table, &w->listed);
     if (err == 0)
         err = walk_keys(w);
     kv_cursors_close(&w->cursors);
@@ -266,14 +270,15 @@ static void inspect_store(struct walk *w, struct verify_store *out)
                      p.applied.index);
     walk_history(w);
     w->queue = (struct queue){.env = w->env, .txn = w->r->txn, .reader = w->r, .extent = &w->kv.state.queue};
-    if (queue_build_index(&w->queue) != 0)
+    struct queue_versions *versions = queue_versions_new();
+    if (queue_build_index(&w->queue, versions) != 0)
         verify_error(w->v, "its update queue is corrupt, or lacks records");
     *out = (struct verify_store){
         .is_valid = true, .applied = p.applied, .keys = walk_store(w), .hash = p.hash, .installed = p.installed};
     out->auth = p.metadata.auth;
     out->census = walk_auth(w);
     queue_close(&w->queue);
-    queue_index_unref(w->queue.index);
+    queue_versions_free(versions);
 }
 
 void verify_store(const char *path, struct verify *v, struct verify_store *out)

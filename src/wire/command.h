@@ -19,7 +19,7 @@
 #include "wire/metadata.h"
 #include "wire/record.h"
 
-#define COMMAND_FORMAT_NEWEST FORMAT_PACKED /* the newest store format */
+#define COMMAND_FORMAT_NEWEST FORMAT_QUEUED /* the newest store format */
 
 enum command_op {
     COMMAND_SET = 1,

@@ -39,7 +39,7 @@
 #include "wire/record.h"
 
 #define DUMP_MAGIC         "RFDDUMP1"
-#define DUMP_FORMAT        6                      /* the dump format for store format 7 */
+#define DUMP_FORMAT        7                      /* the dump format for store format 8 */
 #define DUMP_FORMAT_OLDEST 2                      /* the dump format for store format 3 */
 #define DUMP_BYTES_MIN     (16 + 40 + 4 + 1 + 30) /* the size of the shortest dump */
 #define DUMP_BYTES_MAX     (UINT64_C(1) << 62)

@@ -119,18 +119,12 @@ static void walk_about(struct codec *c, struct about *a)
     codec_bool(c, &a->tls);
     for (size_t i = 0; i < sizeof a->users; i++)
         codec_u8(c, &a->users[i]);
-    if (c->decoding)
-        a->has_options = c->in.size >= sizeof a->options;
-    for (size_t i = 0; a->has_options && i < ABOUT_OPTIONS; i++)
+    for (size_t i = 0; i < ABOUT_OPTIONS; i++)
         codec_u64(c, &a->options[i]);
-    if (c->decoding)
-        a->is_before_0_6 = !a->has_options || c->in.size == 0;
-    if (a->has_options && !a->is_before_0_6) {
-        codec_bool(c, &a->keeps_peer);
-        codec_text(c, a->full_name, sizeof a->full_name);
-        codec_bool(c, &a->has_old_peers);
-    }
-    c->in.size = 0; /* fields of later versions */
+    codec_bool(c, &a->keeps_peer);
+    codec_text(c, a->full_name, sizeof a->full_name);
+    codec_bool(c, &(bool){false}); /* release 0.6.0 reads it as "a member is older" */
+    c->in.size = 0;                /* fields of later versions */
 }
 CODEC_DEFINE(about, walk_about)
 

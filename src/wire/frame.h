@@ -34,9 +34,8 @@
 #define FRAME_MAC_HEADER_SIZE 32 /* a header that ends with a MAC */
 
 /* A release supports its own protocol version and that of the preceding release. */
-#define PROTOCOL_VERSION_MIN      5
-#define PROTOCOL_VERSION_MAX      6
-#define PROTOCOL_VERSION_FORMAT_7 6 /* the first version that supports store format 7 */
+#define PROTOCOL_VERSION_MIN 6
+#define PROTOCOL_VERSION_MAX 7 /* each version adds one store format */
 
 enum frame_type {
     FRAME_HELLO = 1,
@@ -126,13 +125,9 @@ struct about {
     /* A hash of the options that determine which clients the member admits (auth/users.h), or all
      * zeros if it admits every client. */
     uint8_t users[32];
-    bool has_options; /* whether `options` is set; release 0.4.0 does not send them */
     uint64_t options[ABOUT_OPTIONS];
-    bool is_before_0_6;                   /* true if the frame lacks the following fields */
     bool keeps_peer;                      /* its hello must not replace its peer address */
     char full_name[MEMBER_FULL_NAME_MAX]; /* etcd's --name if that was shortened, or "" */
-    /* True if the sender knows of a member with a release before 0.6.0. */
-    bool has_old_peers;
 };
 void about_encode(const struct about *in, struct bytes *out);
 int about_decode(struct view in, struct about *out);

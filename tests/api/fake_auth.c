@@ -19,12 +19,6 @@ bool service_auth_may_lag(struct node *n)
     return fake_of(n)->may_lag;
 }
 
-bool service_auth_has_old_members(struct node *n)
-{
-    (void)n;
-    return false;
-}
-
 void service_auth_vouch_for_thread(uint64_t version)
 {
     (void)version;

@@ -963,14 +963,6 @@ void service_reconfigure(struct node *n, struct service_reconfig *c, unsigned de
     pthread_mutex_unlock(&n->lock);
 }
 
-void service_remove(struct node *n, uint64_t id, unsigned deadline_ms, struct service_result *r)
-{
-    struct service_reconfig c = {.kind = RECONFIG_REMOVE};
-
-    snprintf(c.name, sizeof c.name, "%llu", (unsigned long long)id);
-    service_reconfigure(n, &c, deadline_ms, r);
-}
-
 void service_transfer(struct node *n, const char *name_or_id, unsigned deadline_ms, struct service_result *r)
 {
     (void)deadline_ms;

@@ -83,6 +83,6 @@ tests/e2e/server/long-entry.log tests/e2e/server/one-megabit.log tests/e2e/serve
 # Corruption of the store of a stopped member.
 EXTRA_PROGRAMS += tests/e2e/tools/corrupt_store
 tests_e2e_tools_corrupt_store_SOURCES = tests/e2e/tools/corrupt_store.c tests/store/corrupt.c tests/store/corrupt.h
-tests_e2e_tools_corrupt_store_LDADD = libbase.a $(LMDB_LIBS) $(XXHASH_LIBS)
+tests_e2e_tools_corrupt_store_LDADD = libstore.a libwire.a libbase.a $(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS)
 tests/e2e/store/integrity.log: tests/e2e/tools/corrupt_store$(EXEEXT)
 tests/e2e/etcd/load.log: tests/bench/etcd_load$(EXEEXT) tests/bench/bare_write$(EXEEXT)

@@ -208,6 +208,12 @@ bool kv_store_needs_trim(const struct kv_store *s)
     return false;
 }
 
+bool kv_queue_can_shrink(const struct kv_store *s)
+{
+    (void)s;
+    return false;
+}
+
 uint64_t kv_store_steps(const struct kv_store *s)
 {
     (void)s;

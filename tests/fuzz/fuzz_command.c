@@ -124,7 +124,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     } else if (c.op == COMMAND_TXN || c.op == COMMAND_EXPIRE) {
         CHECK(check_steps(&c) == (command_verify(view_of(data, size)) == 0));
     } else if (c.op == COMMAND_FORMAT) {
-        CHECK(c.format >= FORMAT_ATTRIBUTES && c.format <= FORMAT_PACKED);
+        CHECK(c.format >= FORMAT_ATTRIBUTES && c.format <= COMMAND_FORMAT_NEWEST);
         CHECK(hash_key_is_set(c.hash_key) == (c.format >= FORMAT_USERS));
     } else if (c.op == COMMAND_UNDO) {
         CHECK(c.has_envelope);

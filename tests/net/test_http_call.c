@@ -12,6 +12,7 @@
 #include "certificates.h"
 #include "loopback.h"
 #include "net/http_message.h"
+#include "net/tls_private.h"
 
 #define RESPONSES 8
 
@@ -156,7 +157,7 @@ struct server {
 
 static void await_tls(const struct tls *t, int fd)
 {
-    (void)socket_await(fd, tls_awaits(t), socket_wait_for(WAIT, -1));
+    (void)socket_await(fd, t->awaits, socket_wait_for(WAIT, -1));
 }
 
 static int hear(struct tls *t, int fd, char *to, size_t size, size_t *got)

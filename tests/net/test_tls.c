@@ -12,6 +12,7 @@
 #include "../suite.h"
 #include "certificates.h"
 #include "loopback.h"
+#include "net/tls_private.h"
 
 #define DAY_S 86400L
 
@@ -57,7 +58,7 @@ static void disconnect(struct pair *p)
 
 static void await(const struct tls *t, int fd)
 {
-    struct pollfd polled = {.fd = fd, .events = tls_awaits(t)};
+    struct pollfd polled = {.fd = fd, .events = t->awaits};
 
     ck_assert_int_ge(poll(&polled, 1, 1), 0);
 }
@@ -132,7 +133,7 @@ START_TEST(much_data_passes_in_both_directions)
     char buffer[8];
 
     ck_assert_int_eq(tls_read(p.server, buffer, sizeof buffer), ERR_TIMEOUT);
-    ck_assert_int_eq(tls_awaits(p.server), POLLIN);
+    ck_assert_int_eq(p.server->awaits, POLLIN);
     ck_assert_int_eq(shake_hands(&p), 0);
     carry(p.client, p.server);
     carry(p.server, p.client);

@@ -514,7 +514,7 @@ START_TEST(calls_wait_for_the_format_upgrade)
     service_call_write(n, calls[0], &w);
     read_from(1, "k");
     service_calls_begin(n, calls, 2, &result.stamp);
-    pretend_format(n, FORMAT_USERS);
+    pretend_format(n, FORMAT_WINDOW_MIN);
     await_open(n, 2);
     ck_assert_int_eq(codes[0], SERVICE_OK);
     ck_assert_int_eq(codes[1], SERVICE_OK);

@@ -68,7 +68,7 @@ static void begin(void)
 {
     lead_with_entries(&m, 0);
     new_expirer();
-    write_command((struct command){.op = COMMAND_FORMAT, .format = FORMAT_USERS, .hash_key = {1, 2}});
+    write_command((struct command){.op = COMMAND_FORMAT, .format = FORMAT_WINDOW_MIN, .hash_key = {1, 2}});
     ck_assert(!expires_at(m.now));
 }
 
@@ -484,7 +484,7 @@ START_TEST(an_older_key_counts_from_the_format_upgrade)
     commit();
     ck_assert_uint_eq(pass(100000), 0);
     ck_assert_uint_eq(m.s.countdowns.count, 0);
-    write_command((struct command){.op = COMMAND_FORMAT, .format = FORMAT_USERS, .hash_key = {1, 2}});
+    write_command((struct command){.op = COMMAND_FORMAT, .format = FORMAT_WINDOW_MIN, .hash_key = {1, 2}});
     ck_assert(!expires_at(m.now));
     ck_assert_uint_eq(pass(40000), 1);
     left = left_after_restart();

@@ -50,10 +50,10 @@ static void lead_format(unsigned store_format, struct command last)
     m.s.format_upgrade.poll_at = 0;
 }
 
-/* Of format 6, with other members that take these formats. */
+/* Of format 7, with other members that take these formats. */
 static void lead(uint16_t second, uint16_t third)
 {
-    lead_format(6, (struct command){.op = COMMAND_SET, .key = view_of_text("k")});
+    lead_format(7, (struct command){.op = COMMAND_SET, .key = view_of_text("k")});
     tell(2, second);
     tell(3, third);
 }
@@ -79,20 +79,18 @@ static bool says_too_old(void)
 
 START_TEST(the_format_upgrade_waits_until_all_take_the_format)
 {
-    lead(8, 6); /* a later release, and the predecessor */
-    pass(2 * WAIT_MS, 3);
-    ck_assert_uint_eq(format(), 6);
-    ck_assert(!format_upgrade_waits_for(&m.s, m.now, 2));
-    ck_assert(format_upgrade_waits_for(&m.s, m.now, 3));
-    ck_assert_int_eq(format_upgrade_state(&m.s, 6), SERVICE_OK);
-    ck_assert_int_eq(format_upgrade_state(&m.s, 7), SERVICE_OLD_FORMAT);
-
-    tell(3, 7);
+    lead(9, 7); /* a later release, and the predecessor */
     pass(2 * WAIT_MS, 3);
     ck_assert_uint_eq(format(), 7);
+    ck_assert(!format_upgrade_waits_for(&m.s, m.now, 2));
+    ck_assert(format_upgrade_waits_for(&m.s, m.now, 3));
+
+    tell(3, 8);
+    pass(2 * WAIT_MS, 3);
+    ck_assert_uint_eq(format(), 8);
     ck_assert_uint_eq(format_upgrade_due(&m.s), RAFT_NEVER);
     member_reopen(&m);
-    ck_assert_uint_eq(m.s.store.metadata.format, 7);
+    ck_assert_uint_eq(m.s.store.metadata.format, 8);
     ck_assert_uint_eq(m.s.store.metadata.hash_key.high, 2); /* not the key in the new entry */
     member_destroy(&m);
 }
@@ -100,39 +98,39 @@ END_TEST
 
 START_TEST(the_last_member_has_a_whole_wait_to_go_back)
 {
-    lead(6, 7);
+    lead(7, 8);
     pass(WAIT_MS * 3 / 4, 3);
-    tell(2, 7);
+    tell(2, 8);
     pass(WAIT_MS * 3 / 4, 3);
-    ck_assert_uint_eq(format(), 6);
-    pass(WAIT_MS / 2, 3);
     ck_assert_uint_eq(format(), 7);
+    pass(WAIT_MS / 2, 3);
+    ck_assert_uint_eq(format(), 8);
     member_destroy(&m);
 }
 END_TEST
 
 START_TEST(a_silent_member_delays_the_format_upgrade)
 {
-    lead(7, 7);
+    lead(8, 8);
     pass(2 * WAIT_MS, 2);
-    ck_assert_uint_eq(format(), 6);
+    ck_assert_uint_eq(format(), 7);
     ck_assert(format_upgrade_waits_for(&m.s, m.now, 3));
     pass(WAIT_MS / 4, 3);
-    ck_assert_uint_eq(format(), 7);
+    ck_assert_uint_eq(format(), 8);
     member_destroy(&m);
 }
 END_TEST
 
 START_TEST(the_predecessor_is_welcome_until_the_format_upgrade)
 {
-    lead(7, 7);
-    ck_assert_int_eq(refusal_of(5, 5), 0);
-    ck_assert_int_eq(refusal_of(4, 5), 0); /* its store is still empty */
-    ck_assert_int_eq(refusal_of(4, 4), REFUSAL_VERSION);
+    lead(8, 8);
+    ck_assert_int_eq(refusal_of(6, 6), 0);
+    ck_assert_int_eq(refusal_of(5, 6), 0); /* its store is still empty */
+    ck_assert_int_eq(refusal_of(5, 5), REFUSAL_VERSION);
     pass(2 * WAIT_MS, 3);
     member_reopen(&m);
-    ck_assert_int_eq(refusal_of(5, 5), REFUSAL_VERSION);
-    ck_assert_int_eq(refusal_of(5, 6), 0);
+    ck_assert_int_eq(refusal_of(6, 6), REFUSAL_VERSION);
+    ck_assert_int_eq(refusal_of(6, 7), 0);
     ck_assert(!says_too_old());
     member_destroy(&m);
 }
@@ -156,11 +154,10 @@ START_TEST(a_majority_changes_over_at_once_and_before_any_other_command)
     for (unsigned old = FORMAT_OLDEST; old < FORMAT_WINDOW_MIN; old++) {
         lead_format(old, (struct command){.op = COMMAND_RESTORE_BEGIN});
         ck_assert_uint_ne(m.s.store.restoring, 0);
-        ck_assert_int_eq(format_upgrade_state(&m.s, 6), SERVICE_NO_LEADER);
         pass(5 * STEP_MS, 2);
         ck_assert_uint_eq(format(), KV_STORE_FORMAT);
         ck_assert_uint_eq(m.s.store.restoring, 0);
-        ck_assert_uint_eq(m.s.store.metadata.hash_key.high, 4);
+        ck_assert_uint_eq(m.s.store.metadata.hash_key.high, old < FORMAT_USERS ? 4 : 2);
         member_destroy(&m);
     }
 }
@@ -168,13 +165,13 @@ END_TEST
 
 START_TEST(no_earlier_release_is_welcome_before_its_format_upgrade)
 {
-    lead_format(5, (struct command){.op = COMMAND_SET, .key = view_of_text("k")});
-    ck_assert_int_eq(refusal_of(5, 6), 0);
-    ck_assert_int_eq(refusal_of(5, 5), 0); /* it has upgraded its format, so this member lags */
+    lead_format(6, (struct command){.op = COMMAND_SET, .key = view_of_text("k")});
+    ck_assert_int_eq(refusal_of(6, 7), 0);
+    ck_assert_int_eq(refusal_of(6, 6), 0); /* it has upgraded its format, so this member lags */
     ck_assert(!says_too_old());
-    ck_assert_int_eq(refusal_of(4, 5), REFUSAL_VERSION);
+    ck_assert_int_eq(refusal_of(5, 6), REFUSAL_VERSION);
     ck_assert(says_too_old());
-    ck_assert_int_eq(refusal_of(4, 4), REFUSAL_VERSION);
+    ck_assert_int_eq(refusal_of(5, 5), REFUSAL_VERSION);
     ck_assert_int_eq(refusal_of(1, 2), REFUSAL_VERSION);
     pass(5 * STEP_MS, 2);
     ck_assert(!says_too_old());
@@ -188,7 +185,7 @@ END_TEST
 START_TEST(a_new_member_of_a_cluster_that_is_too_old_asks_for_its_removal)
 {
     member_open(&m, 1, 3, CLOSED_PORT);
-    ck_assert_int_eq(refusal_of(4, 5), REFUSAL_VERSION);
+    ck_assert_int_eq(refusal_of(5, 6), REFUSAL_VERSION);
     ck_assert_ptr_nonnull(strstr(m.s.conditions.messages[CONDITION_CLUSTER_TOO_OLD].text, "add it again afterwards"));
     member_destroy(&m);
 }

@@ -754,7 +754,7 @@ static raft_index propose_for_user(enum auth_change_kind kind, struct view name)
 /* After a rollback the entries come again one by one, so the store has the user for a while. */
 START_TEST(a_removed_user_does_not_come_back_with_a_rollback)
 {
-    const struct command format = {.op = COMMAND_FORMAT, .format = FORMAT_USERS, .hash_key = {1, 2}};
+    const struct command format = {.op = COMMAND_FORMAT, .format = FORMAT_WINDOW_MIN, .hash_key = {1, 2}};
     const struct view name = view_of_text("web");
     struct bytes buffer = {.limit = BYTES_NO_LIMIT};
     struct auth_record user;

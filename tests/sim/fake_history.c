@@ -141,6 +141,12 @@ bool kv_store_needs_trim(const struct kv_store *s)
     return false;
 }
 
+bool kv_queue_can_shrink(const struct kv_store *s)
+{
+    (void)s;
+    return false;
+}
+
 struct metadata kv_store_metadata(const struct kv_store *s)
 {
     return s->now.metadata;

@@ -159,7 +159,7 @@ void users_change(struct machine *leader)
     struct bytes encoded = {.limit = BYTES_NO_LIMIT};
     struct entry *e = NULL;
 
-    if (!raft_is_leader(leader->shared.raft) || format_upgrade_state(&leader->shared, FORMAT_USERS) != SERVICE_OK)
+    if (!raft_is_leader(leader->shared.raft) || !format_upgrade_is_within_window(&leader->shared))
         return;
     change.name = user_name((unsigned)sim_below(w, SIM_USERS));
     change.roles = roles_of(change.kind != AUTH_USER_ADD || sim_random_event(w, 500));

@@ -111,6 +111,11 @@ static void set(unsigned i, size_t size)
     apply((struct command){.op = COMMAND_SET, .key = key_of(i), .value = value_of(size)});
 }
 
+static void erase(unsigned i)
+{
+    apply((struct command){.op = COMMAND_DELETE, .key = key_of(i)});
+}
+
 static void commit(void)
 {
     if (uncommitted_count == 0)
@@ -147,6 +152,7 @@ static void open_both(unsigned format, uint64_t max_size)
     quota = max_size;
     store = open_store("kv", quota);
     plain = open_store("plain", KV_SIZE_MIN);
+    plain->reserve = plain->max_size;
     ck_assert_msg(kv_spare_disk(store) > KV_DISK_NEAR_BYTES, "this test needs 512 MB of free space in TMPDIR");
     last = 1;
     apply_entry(config_at(1, 1, 1));
@@ -208,8 +214,48 @@ static int accept_row(void *context, const struct history_row *row, const struct
     return 0;
 }
 
+/* Seeks and gets also meet keys that do not exist. */
+static void compare_searches(struct readers r)
+{
+    const struct kv_tables *a = kv_read_txn_tables(r.store, NULL), *b = kv_read_txn_tables(r.plain, NULL);
+    const unsigned flags[] = {0, KV_FIND_FROM | KV_FIND_KEY, KV_FIND_BEFORE};
+    uint64_t keys = 0, expected_keys = 0;
+    bool is_equal = true;
+
+    for (unsigned i = 0; i < 3 * (KEYS + 200) && is_equal; i++) {
+        struct record found, expected;
+        const int err = b->find(b->context, key_of(i / 3), flags[i % 3], &expected);
+
+        is_equal = a->find(a->context, key_of(i / 3), flags[i % 3], &found) == err &&
+                   (err != 0 || view_equal(found.key, expected.key));
+    }
+    ck_assert(is_equal);
+    ck_assert_int_eq(queue_count_keys(&r.store->queue, &r.store->cursors.records.table, &keys), 0);
+    ck_assert_int_eq(key_table_count(&r.plain->cursors.records.table, &expected_keys), 0);
+    ck_assert_uint_eq(keys, expected_keys);
+}
+
+static void check_totals(struct kv_read_txn *t)
+{
+    struct queue_extent left = t->state.queue;
+    struct queue_cursor *c = &t->keys;
+    struct queued r;
+
+    c->shows_all = true;
+    for (int err = queue_cursor_seek(c, view_of("", 0)); err == 0; err = queue_cursor_step(c)) {
+        if (c->at.presence == PRESENCE_CREATED && queue_find_current(&t->queue, &c->at, &r) == 0)
+            left.created.bytes -= r.size;
+        if (c->at.presence == PRESENCE_DELETED)
+            left.deleted.bytes -= QUEUE_RECORD_HEAD + c->at.key.size + c->at.row.mv_size;
+    }
+    c->shows_all = false;
+    ck_assert(left.created.bytes == 0 && left.deleted.bytes == 0);
+}
+
 static void compare_and_close(struct readers r)
 {
+    compare_searches(r);
+    check_totals(r.store);
     compare_scans(r, KV_FIND_FROM);
     compare_scans(r, KV_FIND_BEFORE | KV_FIND_HEAD);
     ck_assert_int_eq(kv_rows_visit_all(r.store, accept_row, NULL), 0);
@@ -251,16 +297,20 @@ static size_t random_size(void)
 static void write_at_random(void)
 {
     const unsigned i = random_below(random_below(2) == 0 ? KEYS / 20 : KEYS + 100);
-    const struct view key = key_of(i), end = key_of(i + 1 + random_below(4)), value = value_of(random_size());
+    const struct view key = key_of(i), end = key_of(i + 1 + random_below(random_below(20) == 0 ? 80 : 4)),
+                      value = value_of(random_size());
     const struct txn_step put = {.kind = TXN_PUT, .key = key, .value = value};
     const struct txn_step read = {.kind = TXN_READ, .key = key, .end = end, .limit = 9, .with_values = true};
     uint8_t id[RECORD_LEASE_KEY_SIZE];
     const struct txn_step lease = {
         .kind = TXN_PUT, .key = record_lease_key(LEASE, id), .is_lease = true, .ttl_ms = 900};
 
-    switch (random_below(30)) {
+    switch (random_below(5) == 0 ? 0 : random_below(30)) {
     case 0:
-        apply((struct command){.op = COMMAND_DELETE, .key = key});
+        erase(i);
+        break;
+    case 10: /* the count goes beyond the limit */
+        apply_steps(&(struct txn_step){.kind = TXN_READ, .key = key, .end = key_of(i + 50), .limit = 2}, 1);
         break;
     case 1:
         apply_steps(&(struct txn_step){.kind = TXN_DELETE, .key = key, .end = end}, 1);
@@ -327,7 +377,7 @@ START_TEST(the_queue_is_invisible_through_restarts_rollbacks_and_snapshots)
     uint64_t longest = 0, merged = 0;
 
     random_seed((uint32_t)_i + 1);
-    open_both(FORMAT_PACKED, _i % 2 == 0 ? SMALL_QUOTA / 2 : SMALL_QUOTA);
+    open_both(FORMAT_PACKED, _i % 2 == 0 ? SMALL_QUOTA / 4 : SMALL_QUOTA / 2);
     old = open_readers();
 
     for (unsigned round = 1; round <= 60; round++) {
@@ -335,6 +385,8 @@ START_TEST(the_queue_is_invisible_through_restarts_rollbacks_and_snapshots)
 
         for (unsigned n = random_below(round % 16 == 0 ? 4000 : 400); n > 0; n--)
             write_at_random();
+        if (round == 5)
+            apply((struct command){.op = COMMAND_FORMAT, .format = FORMAT_QUEUED, .hash_key = {1, 2}});
         if (round % 9 == 0)
             roll_back();
         if (round % 7 == 0)
@@ -343,20 +395,23 @@ START_TEST(the_queue_is_invisible_through_restarts_rollbacks_and_snapshots)
         commit();
         longest = queued() > longest ? queued() : longest;
         merged += store->state.queue.begin - begin;
-        ck_assert_uint_le(kv_queue_length(&store->state.queue), quota / KV_QUEUE_SPACE_PART + KV_QUEUE_VALUE_MAX);
+        ck_assert_uint_le(store->state.queue.end - store->state.queue.begin,
+                          quota / KV_QUEUE_SPACE_PART + KV_QUEUE_VALUE_MAX);
         if (round == 33)
             load_own_snapshot();
         if (round == 45)
             drain();
-        if (round % 12 != 0)
+        compare_and_close(open_readers());
+        if (round % 6 != 0)
             continue;
         compare_and_close(old); /* it has outlived several indexes */
+        ck_assert_uint_eq(queue_versions_bytes(store->queue_versions), 0);
         restart();
         old = open_readers();
     }
 
     compare_and_close(old);
-    ck_assert_uint_gt(longest, KV_QUEUE_INDEX_MIN);
+    ck_assert_uint_gt(longest, 500);
     ck_assert_uint_gt(merged, 1u << 20);
     close_and_verify();
 }
@@ -364,36 +419,88 @@ END_TEST
 
 /* ---- what is queued ---- */
 
-START_TEST(nothing_is_queued_before_the_format_upgrade)
+START_TEST(each_format_queues_only_what_its_release_reads)
 {
-    open_both(FORMAT_USERS, SMALL_QUOTA);
+    const unsigned expected[] = {[FORMAT_USERS] = 0, [FORMAT_PACKED] = 1, [FORMAT_QUEUED] = 3};
 
-    set(1, 500);
-    commit();
-    ck_assert_uint_eq(queued(), 0);
+    open_both((unsigned)_i, SMALL_QUOTA);
 
-    apply((struct command){.op = COMMAND_FORMAT, .format = FORMAT_PACKED, .hash_key = {1, 2}});
+    set(1, KV_QUEUE_VALUE_MAX);
+    set(KEYS, 500);
+    erase(2);
+    set(3, KV_QUEUE_VALUE_MAX + 1); /* large values and their successors are never queued */
+    set(3, 500);
     commit();
-    set(1, 500);
-    commit();
-    ck_assert_uint_eq(queued(), 1);
+
+    ck_assert_uint_eq(queued(), expected[_i]);
 }
 END_TEST
 
-START_TEST(only_small_updates_of_existing_keys_are_queued)
+/* The oldest record keeps the obsolete creation in the queue. */
+START_TEST(a_deletion_in_the_table_does_not_revive_a_creation)
 {
-    open_both(FORMAT_PACKED, SMALL_QUOTA);
+    open_both(FORMAT_QUEUED, SMALL_QUOTA);
+    set(1, 10);
+    set(KEYS, 10);
+    set(KEYS, KV_QUEUE_VALUE_MAX + 1);
 
-    set(KEYS, 500);
-    set(1, KV_QUEUE_VALUE_MAX + 1);
-    set(1, 500);
-    apply((struct command){.op = COMMAND_DELETE, .key = key_of(2)});
-    commit();
-    ck_assert_uint_eq(queued(), 0);
+    erase(KEYS);
+    restart();
 
-    set(1, KV_QUEUE_VALUE_MAX);
+    ck_assert_uint_eq(queued(), 3);
+    compare_and_close(open_readers());
+}
+END_TEST
+
+/* A job queue is read from the end at which it is deleted, in either direction. */
+START_TEST(scans_skip_few_deleted_keys)
+{
+    open_both(FORMAT_QUEUED, SMALL_QUOTA);
+
+    for (unsigned i = 0; i < 500; i++) {
+        erase(i);
+        erase(KEYS - 1 - i);
+        set(KEYS + 10 + i, 10);
+        erase(KEYS + 10 + i);
+    }
     commit();
-    ck_assert_uint_eq(queued(), 1);
+
+    ck_assert_uint_lt(store->state.queue.deleted.keys, 2 * KV_QUEUE_DELETED_RUN);
+    ck_assert_uint_lt(queue_index_bytes(queue_versions_committed(store->queue_versions)), 8000);
+    compare_and_close(open_readers());
+}
+END_TEST
+
+static void commit_on_full_disk(void)
+{
+    unsigned commits = 0;
+
+    for (store->disk_free = 0; kv_store_needs_trim(store); store->disk_free = 0) {
+        ck_assert_uint_lt(++commits, 1000);
+        ck_assert_int_eq(kv_store_commit(store), 0);
+    }
+}
+
+/* In the table, these values would take twice as much as in the queue. */
+START_TEST(a_full_disk_merges_no_creation_but_frees_deleted_ones)
+{
+    open_both(FORMAT_QUEUED, 4 * SMALL_QUOTA);
+    const uint64_t used = kv_store_used(store);
+    for (unsigned i = KEYS; i < KEYS + 200; i++)
+        set(i, 4100);
+    commit();
+    const struct queue_extent before = store->state.queue;
+    ck_assert(before.created.keys > 100 && kv_store_used(store) > used + 200 * 4100);
+
+    commit_on_full_disk();
+    apply_steps(&(struct txn_step){.kind = TXN_DELETE, .key = key_of(KEYS + 150), .end = key_of(KEYS + 200)}, 1);
+    commit();
+    commit_on_full_disk();
+
+    ck_assert_uint_eq(store->state.queue.created.keys, before.created.keys - 50);
+    ck_assert_uint_lt(store->state.queue.end - store->state.queue.begin, before.end - before.begin - 40 * 4100);
+    restart();
+    compare_and_close(open_readers());
 }
 END_TEST
 
@@ -402,15 +509,17 @@ START_TEST(a_restore_makes_the_queue_obsolete)
     struct bytes part = {.limit = BYTES_NO_LIMIT};
     raft_index begin = 0;
 
-    open_both(FORMAT_PACKED, SMALL_QUOTA);
+    open_both(FORMAT_QUEUED, SMALL_QUOTA);
     apply((struct command){.op = COMMAND_RESTORE_BEGIN});
     begin = last;
     command_part_append(&part, &(struct record){.key = key_of(1), .value = view_of_text("restored")});
     apply((struct command){.op = COMMAND_RESTORE_PART, .restore_begin = begin, .value = bytes_view(&part)});
     set(1, 500);
+    set(KEYS, 500);
+    close_and_verify(); /* the staged keys have no queue */
+    restart();
     apply((struct command){.op = COMMAND_RESTORE_END, .restore_begin = begin, .records = 1});
 
-    ck_assert_uint_eq(store->open.state.queue.count, 1);
     apply_steps(&(struct txn_step){.kind = TXN_READ, .key = key_of(1), .limit = 1, .with_values = true}, 1);
     commit();
     ck_assert_uint_eq(queued(), 0);
@@ -424,7 +533,7 @@ START_TEST(a_tight_disk_drains_the_queue)
     struct rlimit before;
     uint64_t count = 0;
 
-    open_both(FORMAT_PACKED, 4 * SMALL_QUOTA);
+    open_both(FORMAT_QUEUED, 4 * SMALL_QUOTA);
     for (unsigned i = 0; i < KEYS; i += 2)
         set(i, 3000);
     commit();
@@ -448,7 +557,7 @@ END_TEST
 
 START_TEST(a_full_queue_is_bypassed)
 {
-    open_both(FORMAT_PACKED, SMALL_QUOTA / 4);
+    open_both(FORMAT_QUEUED, SMALL_QUOTA / 4);
 
     for (unsigned i = 0; i < KEYS; i++)
         set(i, 500);
@@ -461,7 +570,7 @@ END_TEST
 
 START_TEST(a_few_hot_keys_keep_the_queue_short)
 {
-    open_both(FORMAT_PACKED, 64 * SMALL_QUOTA);
+    open_both(FORMAT_QUEUED, 64 * SMALL_QUOTA);
 
     for (unsigned n = 1; n <= 10000; n++) {
         set(n % 20, 2000);
@@ -502,7 +611,7 @@ START_TEST(scattered_updates_take_few_writes)
     uint64_t calls = 0, plain_calls = 0;
 
     random_seed(1);
-    open_both(FORMAT_PACKED, 16 * SMALL_QUOTA);
+    open_both(FORMAT_QUEUED, 16 * SMALL_QUOTA);
     for (unsigned i = 0; i < KEYS; i++)
         set(i, 4000);
     commit();
@@ -528,10 +637,10 @@ START_TEST(a_merge_writes_no_more_than_admission_keeps_free)
 {
     uint64_t before = 0;
 
-    open_both(FORMAT_PACKED, 64 * SMALL_QUOTA);
+    open_both(FORMAT_QUEUED, 64 * SMALL_QUOTA);
     for (unsigned i = KEYS; i < 3 * KEYS; i++)
         set(i, 2100);
-    commit();
+    drain();
     for (unsigned i = KEYS; i < 3 * KEYS; i += 7)
         set(i, 20);
     commit();
@@ -547,88 +656,7 @@ START_TEST(a_merge_writes_no_more_than_admission_keeps_free)
 }
 END_TEST
 
-/* ---- scans ---- */
-
-/* LMDB keeps such pieces inside a leaf page, which each commit moves and a later one overwrites. */
-START_TEST(a_scan_finds_small_pieces_after_they_have_moved)
-{
-    open_both(FORMAT_PACKED, SMALL_QUOTA);
-    for (unsigned i = 0; i < 40; i++) {
-        set(100 + i, 100);
-        commit();
-        compare_and_close(open_readers());
-    }
-    ck_assert_uint_eq(queued(), 40);
-}
-END_TEST
-
-START_TEST(a_scan_may_seek_into_and_out_of_its_batch)
-{
-    struct readers r;
-
-    open_both(FORMAT_PACKED, SMALL_QUOTA);
-    for (unsigned i = 0; i < 1000; i++)
-        set(random_below(500), 500);
-    commit();
-    r = open_readers();
-    for (unsigned round = 0; round < 300; round++) {
-        const unsigned from = random_below(300);
-        struct record found, expected;
-        bool is_equal =
-            kv_read_txn_seek(r.store, key_of(from), false) == 0 && kv_read_txn_seek(r.plain, key_of(from), false) == 0;
-
-        for (unsigned left = random_below(3 * KV_SCAN_BATCH_KEYS); is_equal && left > 0; left--)
-            is_equal = kv_read_txn_next(r.store, &found) == 0 && kv_read_txn_next(r.plain, &expected) == 0 &&
-                       is_same(&found, &expected);
-        ck_assert(is_equal);
-    }
-    compare_and_close(r);
-}
-END_TEST
-
-/* As if two keys had the same hash in the index. */
-START_TEST(a_candidate_of_another_key_does_not_hide_an_update)
-{
-    struct kv_read_txn *t = NULL;
-    struct queue_location of_key_0;
-    struct record r;
-    MDB_val value;
-
-    open_both(FORMAT_PACKED, SMALL_QUOTA);
-    set(0, 100);
-    set(1, 100);
-    commit();
-    ck_assert_int_eq(kv_read_txn_open(store, &t), 0);
-    ck_assert_int_eq(queue_locate(&t->queue, t->state.queue.begin, &of_key_0), 0);
-    ck_assert_int_eq(key_table_get(&t->cursors.records.table, key_of(1), &value), 0);
-
-    ck_assert_int_eq(queue_resolve_at(&t->queue, of_key_0, key_of(1), &value), 0);
-
-    ck_assert_int_eq(kv_record_split(key_of(1), &value, &r), 0);
-    ck_assert_uint_eq(r.revision, last);
-    kv_read_txn_close(t);
-}
-END_TEST
-
 /* ---- other threads ---- */
-
-START_TEST(a_reader_gets_no_index_that_is_newer_than_its_transaction)
-{
-    const struct queue_extent extent = {.begin = 100, .end = 100};
-    struct queue_index_slot *slot = queue_index_slot_new();
-    const uint64_t version = queue_index_slot_version(slot);
-    struct queue_index *index = NULL;
-
-    open_both(FORMAT_PACKED, SMALL_QUOTA);
-    queue_index_slot_set(slot, queue_index_new(extent));
-
-    ck_assert_ptr_null(queue_index_slot_ref(slot, version));
-    index = queue_index_slot_ref(slot, queue_index_slot_version(slot));
-    ck_assert_ptr_nonnull(index);
-    queue_index_slot_free(slot);
-    queue_index_unref(index);
-}
-END_TEST
 
 static atomic_bool stops;
 
@@ -657,7 +685,7 @@ START_TEST(a_concurrent_reader_sees_one_revision)
     pthread_t reader;
 
     random_seed(1);
-    open_both(FORMAT_PACKED, SMALL_QUOTA);
+    open_both(FORMAT_QUEUED, SMALL_QUOTA);
     for (unsigned round = 0; round < 100; round++) {
         for (unsigned n = 0; n < 100; n++)
             set(random_below(KEYS), 500);
@@ -686,7 +714,7 @@ static const char *queue_three(void)
 {
     static char text[30];
 
-    open_both(FORMAT_PACKED, SMALL_QUOTA);
+    open_both(FORMAT_QUEUED, SMALL_QUOTA);
     set(0, 100);
     set(1, 100);
     snprintf(text, sizeof text, "<value of %08llu>", (unsigned long long)last);
@@ -742,23 +770,6 @@ START_TEST(no_flipped_bit_in_a_queued_record_brings_back_the_old_value)
 }
 END_TEST
 
-START_TEST(a_long_scan_notices_each_flipped_bit_in_a_queued_record)
-{
-    char text[30];
-
-    open_both(FORMAT_PACKED, SMALL_QUOTA);
-    set(KEYS / 2, 100);
-    snprintf(text, sizeof text, "<value of %08llu>", (unsigned long long)last);
-    commit();
-    for (int offset = AT_START; offset < 0; offset++) {
-        flip_bits_near(text, offset, 1);
-        ck_assert_msg(scrub() == ERR_CORRUPT, "offset %d", offset);
-        flip_bits_near(text, offset, 1);
-    }
-    ck_assert_int_eq(scrub(), ERR_NOT_FOUND);
-}
-END_TEST
-
 /* As a client could, with a value whose hash equals that of the base. */
 START_TEST(a_later_record_with_the_hash_of_the_base_is_not_superseded)
 {
@@ -771,13 +782,13 @@ START_TEST(a_later_record_with_the_hash_of_the_base_is_not_superseded)
     queue_three();
     ck_assert_int_eq(kv_read_txn_open(store, &t), 0);
     ck_assert_int_eq(key_table_get(&t->cursors.records.table, key_of(1), &stored), 0);
-    ck_assert_int_eq(queue_find_current(&t->queue, key_of(1), &stored, &update), 0);
+    struct key_state k = queue_look_up(&t->queue, key_of(1), &stored);
+    ck_assert_int_eq(queue_find_current(&t->queue, &k, &update), 0);
 
-    kv_record_encode_head(&later, update.base_hash, &head);
-    t->queue.reader = NULL; /* that record is not in the file */
+    kv_record_encode_head(&later, update.base, &head);
+    k.row = (MDB_val){head.size, head.bytes};
 
-    ck_assert_int_eq(queue_find_current(&t->queue, key_of(1), &(MDB_val){head.size, head.bytes}, &update),
-                     ERR_NOT_FOUND);
+    ck_assert_int_eq(queue_find_current(&t->queue, &k, &update), ERR_NOT_FOUND);
     kv_read_txn_close(t);
 }
 END_TEST
@@ -787,10 +798,10 @@ START_TEST(the_merge_does_not_copy_a_corrupt_key_over_an_intact_one)
     struct kv_read_txn *t = NULL;
     struct record r;
 
-    open_both(FORMAT_PACKED, SMALL_QUOTA);
+    open_both(FORMAT_QUEUED, SMALL_QUOTA);
     for (unsigned i = 3010; i <= 3012; i++)
         set(i, 3000);
-    commit();
+    drain();
     set(3010, 3000);
     set(3012, 3000);
     commit();
@@ -800,6 +811,28 @@ START_TEST(the_merge_does_not_copy_a_corrupt_key_over_an_intact_one)
 
     ck_assert_int_eq(kv_read_txn_open(store, &t), 0);
     ck_assert_int_eq(kv_read_txn_get(t, key_of(1011), &r), 0);
+    kv_read_txn_close(t);
+}
+END_TEST
+
+/* Its row then sorts after the queued key, to which a listing must not jump. */
+START_TEST(a_corrupt_key_does_not_let_a_creation_overtake_rows)
+{
+    struct kv_read_txn *t = NULL;
+    struct record r;
+    int err = 0;
+
+    open_both(FORMAT_QUEUED, SMALL_QUOTA);
+    set(KEYS, 100);
+    commit();
+    flip_bits_near("key-00020-", 4, 1);
+
+    ck_assert_int_eq(kv_read_txn_open(store, &t), 0);
+    ck_assert_int_eq(kv_read_txn_seek(t, key_of(0), false), 0);
+    for (unsigned i = 0; i <= 20 && err == 0; i++)
+        err = kv_read_txn_next(t, &r);
+
+    ck_assert_int_eq(err, ERR_CORRUPT);
     kv_read_txn_close(t);
 }
 END_TEST
@@ -843,7 +876,7 @@ static raft_index revision_of(unsigned i)
 START_TEST(a_salvage_merges_the_queue)
 {
     random_seed(1);
-    open_both(FORMAT_PACKED, SMALL_QUOTA);
+    open_both(FORMAT_QUEUED, SMALL_QUOTA);
     for (unsigned n = 1; n <= 4000; n++) {
         write_at_random();
         if (n % 200 == 0)
@@ -901,20 +934,18 @@ static void add(TCase *t)
     tcase_add_test(t, a_concurrent_reader_sees_one_revision);
     if (ONLY_THREADS)
         return;
-    tcase_add_loop_test(t, the_queue_is_invisible_through_restarts_rollbacks_and_snapshots, 0, 2);
-    tcase_add_test(t, nothing_is_queued_before_the_format_upgrade);
-    tcase_add_test(t, only_small_updates_of_existing_keys_are_queued);
+    tcase_add_loop_test(t, the_queue_is_invisible_through_restarts_rollbacks_and_snapshots, 0, 4);
+    tcase_add_loop_test(t, each_format_queues_only_what_its_release_reads, FORMAT_USERS, FORMAT_QUEUED + 1);
+    tcase_add_test(t, a_deletion_in_the_table_does_not_revive_a_creation);
+    tcase_add_test(t, scans_skip_few_deleted_keys);
+    tcase_add_test(t, a_full_disk_merges_no_creation_but_frees_deleted_ones);
+    tcase_add_test(t, a_corrupt_key_does_not_let_a_creation_overtake_rows);
     tcase_add_test(t, a_restore_makes_the_queue_obsolete);
     tcase_add_test(t, a_tight_disk_drains_the_queue);
     tcase_add_test(t, a_full_queue_is_bypassed);
     tcase_add_test(t, a_few_hot_keys_keep_the_queue_short);
     tcase_add_test(t, scattered_updates_take_few_writes);
     tcase_add_test(t, a_merge_writes_no_more_than_admission_keeps_free);
-    tcase_add_test(t, a_scan_finds_small_pieces_after_they_have_moved);
-    tcase_add_test(t, a_scan_may_seek_into_and_out_of_its_batch);
-    tcase_add_test(t, a_candidate_of_another_key_does_not_hide_an_update);
-    tcase_add_test(t, a_long_scan_notices_each_flipped_bit_in_a_queued_record);
-    tcase_add_test(t, a_reader_gets_no_index_that_is_newer_than_its_transaction);
     tcase_add_test(t, no_flipped_bit_in_a_queued_record_brings_back_the_old_value);
     tcase_add_test(t, a_later_record_with_the_hash_of_the_base_is_not_superseded);
     tcase_add_test(t, the_merge_does_not_copy_a_corrupt_key_over_an_intact_one);

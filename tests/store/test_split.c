@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "store/kv/kv_private.h"
 #include "store/lmdb/env.h"
 #include "store/verify.h"
 #include "store_test.h"
@@ -475,10 +476,11 @@ static void close_and_verify(const char *name)
 START_TEST(the_store_applies_every_mix_of_sizes)
 {
     begin_store(kernel_pages[_i]);
-    for (unsigned round = 0; round < 120; round++) {
+    for (unsigned round = 0; round < 180; round++) {
         const struct placing where = {.link_size = round % 3 == 0 ? OLD_KEY_MAX + 1 : 0,
                                       .ttl_ms = round % 4 == 0 ? 1000 : 0};
 
+        store->reserve = round < 120 ? store->max_size : 0; /* the first rounds bypass the queue */
         plan_mix();
         apply_plan(where);
         expect_model_in_store(where);

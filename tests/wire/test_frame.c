@@ -209,28 +209,16 @@ START_TEST(an_about_comes_back_and_may_have_more_fields)
     ck_assert_uint_eq(back.store_format, 3);
     ck_assert(back.tls);
     ck_assert_mem_eq(back.users, a.users, sizeof a.users);
-    ck_assert(!back.has_options);
 
-    a.has_options = true;
     a.options[ABOUT_MAX_DB_SIZE] = UINT64_C(1) << 40;
-    bytes_reset(&b);
-    about_encode(&a, &b);
-    const size_t size_in_0_5_0 = b.size - 1 - 4 - 1;
     a.keeps_peer = true;
-    a.has_old_peers = true;
     strcpy(a.full_name, "a/b");
     bytes_reset(&b);
     about_encode(&a, &b);
-    ck_assert_int_eq(about_decode(view_of(b.data, size_in_0_5_0), &back), 0);
-    ck_assert(back.has_options);
-    ck_assert(back.is_before_0_6);
     bytes_append(&b, "of a later version", 18);
     ck_assert_int_eq(about_decode(bytes_view(&b), &back), 0);
-    ck_assert(back.has_options);
     ck_assert_mem_eq(back.options, a.options, sizeof a.options);
-    ck_assert(!back.is_before_0_6);
     ck_assert(back.keeps_peer);
-    ck_assert(back.has_old_peers);
     ck_assert_str_eq(back.full_name, "a/b");
     bytes_clear(&b);
 }

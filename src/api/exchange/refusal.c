@@ -61,7 +61,6 @@ static const struct refusal {
     [SERVICE_RESTORED_APART] = {503, "restored_apart", MAY_RETRY, APART_TEXT, APART_TEXT},
     [SERVICE_FENCED] = {503, "fenced", MAY_RETRY, FENCED_TEXT, FENCED_TEXT},
     [SERVICE_NOT_READY] = {503, "not_ready", MAY_RETRY, NULL, NULL},
-    [SERVICE_OLD_FORMAT] = {503, "old_format", MAY_RETRY, NULL, NULL},
     [SERVICE_COMPACTED] = {410, "gone", FINAL, NULL, NULL},
     [SERVICE_TOO_LONG] = {500, "failed", FINAL, NULL, NULL},
     [SERVICE_FAILED] = {500, "failed", FINAL, NULL, NULL},
@@ -224,31 +223,6 @@ static void explain_quorum(struct exchange *x, struct draft *d)
     free(c);
 }
 
-/* ---- an old format ---- */
-
-/* Names the members that the format upgrade waits for. */
-static void explain_format(struct exchange *x, struct draft *d)
-{
-    struct service_cluster *c = xmalloc(sizeof *c);
-    unsigned named = 0;
-
-    service_cluster(x->api->node, c);
-    set_text(d, PREFIX);
-    bytes_printf(&d->text,
-                 "this needs store format %u; the format upgrade starts a minute after all members run a version that "
-                 "supports it: ",
-                 COMMAND_FORMAT_NEWEST);
-    for (unsigned i = 0; i < c->count; i++) {
-        if (!c->members[i].delays_format)
-            continue;
-        bytes_printf(&d->text, "%s%s", named == 0 ? "upgrade, start or remove " : ", ", c->members[i].name);
-        named++;
-    }
-    if (named == 0)
-        bytes_append_text(&d->text, "all members already do, so try again within a minute");
-    free(c);
-}
-
 /* ---- a reconfiguration that the cluster refuses ---- */
 
 static void explain_conflict(enum service_conflict conflict, struct draft *d)
@@ -314,9 +288,6 @@ static void add_details(struct exchange *x, enum operation operation, struct dra
     case SERVICE_CONFLICT:
         if (operation == OPERATION_MEMBERS)
             explain_conflict(result->conflict, d);
-        break;
-    case SERVICE_OLD_FORMAT:
-        explain_format(x, d);
         break;
     case SERVICE_QUARANTINED:
         advise_salvage(x, d);

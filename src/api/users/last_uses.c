@@ -1,6 +1,6 @@
 /* A response has "last_uses", an object with the age in seconds under the checksum of each name: so
  * neither the clocks of the members nor the lengths of the names matter. "last_uses_cut" says that
- * it lacks the oldest. "old_token_uses", which 0.4.0 lacks, has the same for the old token of each
+ * it lacks the oldest. "old_token_uses" has the same for the old token of each
  * rotation, or null if that token was not used. */
 #include "api/users/last_uses.h"
 
@@ -110,8 +110,6 @@ static void add_response(const struct last_uses *uses, json_t *response, const c
 
     if (!is_complete)
         json_array_append_new(uses->unheard, json_string(member));
-    if (!is_complete || old_token_ages == NULL)
-        json_array_append_new(uses->old_token_unheard, json_string(member));
     keep_least(uses->ages, ages);
     /* A member that has not applied a rotation yet knows only the old token. */
     json_object_update_missing(old_token_ages, ages);
@@ -121,10 +119,7 @@ static void add_response(const struct last_uses *uses, json_t *response, const c
 struct last_uses last_uses_gather(struct node *node)
 {
     struct service_survey *survey = service_survey(node);
-    const struct last_uses uses = {.ages = json_object(),
-                                   .old_token_ages = json_object(),
-                                   .unheard = json_array(),
-                                   .old_token_unheard = json_array()};
+    const struct last_uses uses = {.ages = json_object(), .old_token_ages = json_object(), .unheard = json_array()};
 
     for (unsigned i = 0; i < survey->cluster.count; i++) {
         json_auto_t *response = rows_of_response(&survey->responses[i]);
@@ -149,5 +144,4 @@ void last_uses_clear(struct last_uses *uses)
     json_decref(uses->ages);
     json_decref(uses->old_token_ages);
     json_decref(uses->unheard);
-    json_decref(uses->old_token_unheard);
 }

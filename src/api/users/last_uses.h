@@ -20,8 +20,7 @@ struct last_uses {
      * token is being replaced (rotated), and has the time since their last request with the old
      * token. Read both with last_uses_of. */
     json_t *ages, *old_token_ages;
-    /* The names of the members whose data is missing from `ages` and from `old_token_ages`. */
-    json_t *unheard, *old_token_unheard;
+    json_t *unheard; /* the names of the members whose data is missing */
 };
 /* Surveys all members and merges their responses. The call blocks. */
 struct last_uses last_uses_gather(struct node *node);

@@ -189,7 +189,7 @@ static void respond_with_list(struct exchange *x)
     bytes_append_text(out, "},\"users\":[");
     append_users(x, &uses, out);
     bytes_append_text(out, "],\"old_token_unheard\":");
-    append_value(out, json_incref(uses.old_token_unheard));
+    append_value(out, json_incref(uses.unheard));
     bytes_append_text(out, "}\n");
     last_uses_clear(&uses);
     response_send(x->request, &(struct response){.status = 200, .type = TYPE_JSON, .body = bytes_view(out)});

@@ -82,7 +82,7 @@ static void note_loss(void *report, const struct kv_loss *loss)
         if (loss->key.size > 0)
             append_key(r, "Lost: the latest value of key ", loss->key, ", which has an earlier one\n");
         else
-            bytes_append_text(&r->text, "Possibly lost: recent updates, so some keys may have earlier values\n");
+            bytes_append_text(&r->text, "Possibly lost: recent updates, creations and deletions of keys\n");
         break;
     case KV_LOSS_LEASES:
         bytes_append_text(&r->text, "Lost: one or more leases\n");

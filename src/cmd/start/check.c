@@ -12,7 +12,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "auth/users.h"
@@ -48,7 +47,6 @@ static bool is_writable(const char *path)
  * they let root write to /proc. A file without a name does, and leaves nothing behind. */
 static int try_directory(const char *path)
 {
-    struct statvfs disk;
     int fd = -1;
 
     if (faccessat(AT_FDCWD, path, W_OK | X_OK, AT_EACCESS) != 0)
@@ -61,9 +59,7 @@ static int try_directory(const char *path)
     if (errno != EOPNOTSUPP)
         return errno;
     /* NFS has no such files either, but unlike the kernel's own file systems it has a size. */
-    if (statvfs(path, &disk) == 0 && disk.f_blocks == 0)
-        return EOPNOTSUPP;
-    return 0;
+    return dir_disk_size(path) == UINT64_MAX ? EOPNOTSUPP : 0;
 }
 
 /* Whether the file can be written, or created in an existing directory or in DATADIR, which the

@@ -29,15 +29,13 @@ static bool may_refuse_login(const struct rpc *r)
     return service_auth_is_known(r->api->node);
 }
 
-/* A member before release 0.6.0 would reject a timed token. */
 static void respond_with_token(struct rpc *r)
 {
     const struct token_ttl ttl = r->api->options.etcd.token_ttl;
     struct view token = bytes_view(&r->fetched);
     char timed[TIMED_TOKEN_SIZE];
 
-    if (ttl.ms != 0 && !service_auth_has_old_members(r->api->node) &&
-        users_issue_timed_token(r->api->users, token, ttl, timed))
+    if (ttl.ms != 0 && users_issue_timed_token(r->api->users, token, ttl, timed))
         token = view_of_text(timed);
     rpc_respond(r, &(struct etcd_authenticate_response){.token = token});
 }

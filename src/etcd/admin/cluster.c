@@ -275,7 +275,10 @@ static void forward_removal(struct rpc *r)
 
 static void remove_member(struct rpc *r)
 {
-    service_remove(r->api->node, (uint64_t)r->request.member.ID, SERVICE_DEADLINE_MS, r->result);
+    struct service_reconfig c = {.kind = RECONFIG_REMOVE, .is_forwarded_by_caller = true};
+
+    member_name_of_id((uint64_t)r->request.member.ID, c.name);
+    service_reconfigure(r->api->node, &c, SERVICE_DEADLINE_MS, r->result);
     if (r->result->code == SERVICE_NOT_LEADER)
         rpc_continue_in_loop(r, forward_removal);
     else if (change_is_made(r))

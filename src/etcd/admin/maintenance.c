@@ -110,8 +110,8 @@ static enum etcd_alarm_type alarm_of_follower(const struct service_member *m, co
     return type == ETCD_ALARM_NOSPACE && !refuses_writes(cluster, own) ? ETCD_ALARM_NONE : type;
 }
 
-/* r->fetched is the leader's response, or empty. This member's alarm comes from its status: a
- * leader of 0.4.0 omits it, and the member list may have been lost with a corrupt store. */
+/* r->fetched is the leader's response, or empty. This member's alarm comes from its status: the
+ * member list may have been lost with a corrupt store. */
 static void respond_with_alarms(struct rpc *r)
 {
     struct service_cluster *cluster = xmalloc(sizeof *cluster);

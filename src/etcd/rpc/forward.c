@@ -395,7 +395,6 @@ static struct rpc *find_awaiting_response(struct etcd *e, uint64_t id)
     return r;
 }
 
-/* A leader of an older release tells nothing, so all stays with TIME_FORWARDING. */
 static void take_times(struct rpc *r, const struct etcd_envelope *response)
 {
     const struct time_spent at_leader = {.us = {[TIME_QUEUE] = (uint64_t)response->queue_us,

@@ -17,7 +17,6 @@ static const struct {
     [SERVICE_COMPACTED] = {GRPC_OUT_OF_RANGE, ETCD_COMPACTED},
     [SERVICE_BUSY] = {GRPC_EXHAUSTED, "too many requests"},
     [SERVICE_NO_SPACE] = {GRPC_EXHAUSTED, "mvcc: database space exceeded"},
-    [SERVICE_OLD_FORMAT] = {GRPC_PRECONDITION, "this needs all members upgraded: see raftctl info"},
     [SERVICE_STOPPING] = {GRPC_UNAVAILABLE, "server stopped"},
     /* Not etcd's "corrupt cluster": the client for Go takes that text for DataLoss, whatever the
      * status is, and asks no other member. */

@@ -144,7 +144,7 @@ static int check_cluster(const struct join_request *j, struct address *to, raft_
     if (member.id == 0 || member.protocol >= PROTOCOL_VERSION_MIN)
         return auth_mode_check(member.backup_auth, j->options, why);
     return why_set(why, ERR_REFUSED,
-                   "%s runs a release before 0.4.0, whose cluster this version cannot join: upgrade its members first",
+                   "%s runs a release before 0.6.0, whose cluster this version cannot join: upgrade its members first",
                    address_format(to, at, sizeof at));
 }
 
@@ -237,7 +237,7 @@ static int attempt(const struct join_request *j, struct address to, raft_time un
     if (status == 404 && j->mode == JOIN_CLAIM)
         return why_set(why, ERR_REFUSED,
                        "%s accepts no added members: --initial-cluster must list peer URLs, not client URLs, and all "
-                       "members must run raftd 0.5.0 or later",
+                       "members must run raftd 0.6.0 or later",
                        address_format(&to, at, sizeof at));
     if (status == 401 && j->options->profile == PROFILE_RAFTD) /* its text is for clients */
         return refuse_secret(j, c.to, why);

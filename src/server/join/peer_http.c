@@ -247,7 +247,6 @@ static void respond_with_result(struct response *a, const struct service_result 
     case SERVICE_NO_SPACE:
     case SERVICE_STOPPING:
     case SERVICE_NOT_READY:
-    case SERVICE_OLD_FORMAT:
         respond_not_possible(a);
         break;
     }

@@ -90,19 +90,13 @@ static void note_cluster(struct shared *s, struct seeker_job *j)
 static void seeker_done(struct shared *s, raft_time now, void *job)
 {
     struct seeker_job *j = job;
-    struct join_self *f = &j->found;
-    const struct member *m = membership_find(&s->membership, f->id);
-    struct address known;
+    const struct join_self *f = &j->found;
 
     (void)now;
     if (!s->seeds.may_be_outdated)
         note_cluster(s, j);
     if (f->cluster != s->self.cluster || f->id == s->self.id || raft_leader(s->raft) != 0)
         return;
-    if (f->peer[0] == '\0' && m != NULL && address_parse(m->peer, &known) == 0) {
-        f->at.port = known.port; /* most likely the host has changed, and the port has not */
-        address_format(&f->at, f->peer, sizeof f->peer);
-    }
     if (f->peer[0] != '\0')
         peers_record_found(s, f->id, f->peer);
 }

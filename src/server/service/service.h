@@ -56,11 +56,10 @@ enum service_code {
     /* This server serves no keys, because it was started with an empty data directory at the
      * address of another cluster's member. */
     SERVICE_FENCED,
-    SERVICE_NOT_READY,  /* the store is empty or awaits its format upgrade; see `text` */
-    SERVICE_OLD_FORMAT, /* the request needs the newest format; not applied */
-    SERVICE_COMPACTED,  /* the history has been compacted; see `text` and `metadata` */
-    SERVICE_TOO_LONG,   /* a read has exhausted its budget of work or time */
-    SERVICE_FAILED      /* this server has failed; `text` says how */
+    SERVICE_NOT_READY, /* the store is empty or awaits its format upgrade; see `text` */
+    SERVICE_COMPACTED, /* the history has been compacted; see `text` and `metadata` */
+    SERVICE_TOO_LONG,  /* a read has exhausted its budget of work or time */
+    SERVICE_FAILED     /* this server has failed; `text` says how */
 };
 
 /* The "stamp" of a response: the responding member and its leader, for the Raftd-* headers. */
@@ -557,13 +556,6 @@ struct service_reconfig {
  * voters would not form a quorum afterwards, unless `force` is set. A leader that would lose its
  * own vote transfers leadership, and leaves the reconfiguration to its successor. */
 void service_reconfigure(struct node *n, struct service_reconfig *c, unsigned deadline_ms, struct service_result *r);
-/* Removes the member `id`. NOT_LEADER, which a leader also returns after it has transferred
- * leadership to be removed, means that the caller must forward the client's request.
- *
- * A leader before 0.6.0 rejects a forwarded removal, so this function sends the request to its peer
- * port instead, authenticated by the cluster secret. That leader has to rely on this member's
- * permission check, so the result is CONFLICT if the two are configured with different users. */
-void service_remove(struct node *n, uint64_t id, unsigned deadline_ms, struct service_result *r);
 /* Transfers leadership to the given voter, or to the most suitable voter if `name_or_id` is "". The
  * result is OK when another member has become the leader. */
 void service_transfer(struct node *n, const char *name_or_id, unsigned deadline_ms, struct service_result *r);

@@ -46,15 +46,6 @@ bool service_auth_may_lag(struct node *n)
     return may_lag;
 }
 
-bool service_auth_has_old_members(struct node *n)
-{
-    struct shared *s = node_lock(n);
-    const bool has_old_members = peers_have_old_release(s);
-
-    node_unlock_unchanged(n, &s);
-    return has_old_members;
-}
-
 void service_auth_vouch_for_thread(uint64_t version)
 {
     vouched_version = version;

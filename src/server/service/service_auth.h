@@ -43,8 +43,6 @@ bool service_auth_is_known(struct node *n);
  * case if another member is the leader, or if this member is the leader and has yet to apply the
  * entries of earlier terms. */
 bool service_auth_may_lag(struct node *n);
-/* Returns whether a member is known to run a release before 0.6.0, which has no timed tokens. */
-bool service_auth_has_old_members(struct node *n);
 /* These functions record the version of the users against which a client's permissions were
  * checked. That version increases with each user change (auth_version).
  * service_auth_vouch_for_thread covers the writes of the current thread, and

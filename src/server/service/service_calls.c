@@ -60,7 +60,6 @@ struct service_call {
     struct entry *entry;            /* CALL_WRITE: until the call has ended */
     uint64_t making_us;             /* that the last try took to make it again */
     bool restricts_users;           /* so the reserve for deletes takes it */
-    unsigned format;                /* of the store, which its entry needs */
     bool changes_users;             /* CALL_WRITE: a COMMAND_AUTH ... */
     enum auth_outcome auth_refusal; /* ... or no entry, for this reason */
 
@@ -163,7 +162,6 @@ static void prepare_write(struct node *n, struct service_call *c, const struct c
 {
     prepare(c, CALL_WRITE, SERVICE_LINEARIZABLE);
     c->entry = service_make_entry(n, command);
-    c->format = command_format(c->entry);
 }
 
 static void prepare_auth(struct node *n, struct service_call *c, const struct service_write *w)
@@ -322,9 +320,6 @@ static enum service_code begin_write(struct shared *s, struct service_call *c)
     code = may_begin(s, c);
     if (code == SERVICE_OK && c->changes_users)
         code = may_change_users(s, c);
-    if (code != SERVICE_OK)
-        return code;
-    code = format_upgrade_state(s, c->format);
     if (code != SERVICE_OK)
         return code;
     if (!space_allows(s, c->entry->cost))

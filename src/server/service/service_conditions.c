@@ -11,13 +11,13 @@
 #include "server/service/service_auth.h"
 #include "server/service/service_private.h"
 #include "server/state/history_conditions.h"
-#include "store/datadir.h"
+#include "store/disk/file.h"
 #include "store/kv/kv_store.h"
 
 /* This runs every second, so it opens no read transaction. */
 static void add_forecasts(struct node *n, const char *quota_remedy, struct conditions *out)
 {
-    const struct datadir_disk disk = datadir_disk(n->datadir);
+    const uint64_t available = dir_free(n->options.datadir), disk = dir_disk_size(n->options.datadir);
     const uint64_t used = kv_store_used(n->kv), max = kv_store_max_size(n->kv);
 
     if (condition_holds(out, CONDITION_NO_SPACE) || condition_holds(out, CONDITION_LITTLE_SPACE))
@@ -25,9 +25,9 @@ static void add_forecasts(struct node *n, const char *quota_remedy, struct condi
     if (100 * used > STORE_WARNING_PERCENT * max)
         conditions_raise(out, CONDITION_STORE_NEARLY_FULL, "the store is %" PRIu64 "%% full; %s", 100 * used / max,
                          quota_remedy);
-    if (disk.free_bytes < MIN(disk.size_bytes / 100 * DISK_WARNING_PERCENT, DISK_WARNING_BYTES))
+    if (available < MIN(disk / 100 * DISK_WARNING_PERCENT, DISK_WARNING_BYTES))
         conditions_raise(out, CONDITION_DISK_NEARLY_FULL,
-                         "the disk of DATADIR has only %" PRIu64 " MiB free; free disk space", disk.free_bytes >> 20);
+                         "the disk of DATADIR has only %" PRIu64 " MiB free; free disk space", available >> 20);
 }
 
 /* A member with -users does not start like this. But etcd's installers enable authentication at any
@@ -46,18 +46,6 @@ static void add_open_peer_port(struct node *n, struct conditions *out)
                          o->etcd.names_etcd_flags
                              ? "peer certificates and --peer-trusted-ca-file, or with the same RAFTD_SECRET"
                              : "the same -secret, or with -peer-cert");
-}
-
-/* Any other message of this condition is about a flag, and was logged at startup. */
-static void add_ignored_token_ttl(struct node *n, struct conditions *out)
-{
-    const bool has_others = condition_holds(out, CONDITION_INEFFECTIVE_PROTECTION);
-
-    if (n->options.etcd.token_ttl.ms != 0 && service_auth_status(n).is_on && service_auth_has_old_members(n))
-        conditions_raise(out, CONDITION_INEFFECTIVE_PROTECTION,
-                         "new login tokens do not expire, because a member runs a release before 0.6.0; upgrade all "
-                         "members, and then change the passwords to revoke these tokens%s",
-                         has_others ? "; the log lists further problems" : "");
 }
 
 /* Only a leader compares the members. Of several that differ, one is named. */
@@ -99,6 +87,5 @@ void service_conditions(struct node *n, struct conditions *out)
     node_unlock(n, &s);
     add_forecasts(n, quota_remedy, out);
     add_open_peer_port(n, out);
-    add_ignored_token_ttl(n, out);
     add_comparisons(n, out);
 }

@@ -3,7 +3,6 @@
  *
  * Each reconfiguration is one entry, one at a time [thesis 4.1]. It waits while another one is in
  * flight, or while the leader has not committed an entry of its term yet. */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -127,7 +126,7 @@ static enum service_code check_format(const struct shared *s, struct reconfig *c
             c->r, SERVICE_CONFLICT,
             "this cluster has store format %u, which needs \"protocol\":%u: upgrade the joining server", present,
             format_upgrade_min_protocol(present));
-    if (format_upgrade_state(s, taken + 1) == SERVICE_NO_LEADER) /* it is known in a moment */
+    if (!format_upgrade_is_within_window(s) || format_upgrade_may_be_in_log(s))
         return reconfig_refuse(c->r, SERVICE_BUSY, "a format upgrade may be in progress in this cluster");
     return SERVICE_OK;
 }
@@ -492,48 +491,4 @@ void service_reconfigure(struct node *n, struct service_reconfig *c, unsigned de
         forward_to_successor(a, c, r);
     node_unlock(n, &a->s);
     free(a);
-}
-
-/* Whether the leader keeps clients out, and not the same ones as this member. */
-static bool leader_has_other_users(struct node *n, raft_id id)
-{
-    struct shared *s = node_lock(n);
-    static const uint8_t none[sizeof s->self.about.users] = {0};
-    const struct peer *leader = peer_find(s, id);
-    const bool has_users = leader != NULL && memcmp(leader->about.users, none, sizeof none) != 0;
-    const bool has_others = has_users && memcmp(leader->about.users, s->self.about.users, sizeof none) != 0;
-
-    node_unlock(n, &s);
-    return has_others;
-}
-
-static bool runs_earlier_release(struct node *n, raft_id id)
-{
-    struct shared *s = node_lock(n);
-    const struct peer *p = peer_find(s, id);
-    const bool is_earlier = p != NULL && p->about.version[0] != '\0' && p->about.is_before_0_6;
-
-    node_unlock(n, &s);
-    return is_earlier;
-}
-
-void service_remove(struct node *n, uint64_t id, unsigned deadline_ms, struct service_result *r)
-{
-    const raft_time until = clock_now_ms() + deadline_ms;
-    const struct secret secret = node_secret(n);
-    struct service_reconfig c = {.kind = RECONFIG_REMOVE, .is_forwarded_by_caller = true};
-
-    member_name_of_id(id, c.name);
-    service_reconfigure(n, &c, deadline_ms, r);
-    if (r->code != SERVICE_NOT_LEADER || !runs_earlier_release(n, r->stamp.leader_id))
-        return;
-    if (leader_has_other_users(n, r->stamp.leader_id)) { /* it sees the secret, not the client */
-        r->code = reconfig_refuse(r, SERVICE_CONFLICT,
-                                  "-users or -tls-client-ca differs between the leader and this member: send the "
-                                  "request to the leader, or configure all members alike");
-        return;
-    }
-    c.id = id;
-    r->code = SERVICE_OK;
-    join_reconfigure(&secret, &c, until, r);
 }

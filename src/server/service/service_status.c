@@ -7,7 +7,7 @@
 #include "server/service/long_read.h"
 #include "server/service/service_events.h"
 #include "server/service/service_private.h"
-#include "store/datadir.h"
+#include "store/disk/file.h"
 #include "store/kv/kv_store.h"
 #include "store/log/log_store.h"
 
@@ -26,7 +26,7 @@ static const char *role_text(const struct shared *s, const struct raft_status *s
 
 void service_status(struct node *n, struct service_status *out)
 {
-    const struct datadir_disk disk = datadir_disk(n->datadir);
+    const uint64_t available = dir_free(n->options.datadir), disk = dir_disk_size(n->options.datadir);
     struct kv_stats stats = {0};
     struct raft_status status;
     struct shared *s = NULL;
@@ -67,8 +67,8 @@ void service_status(struct node *n, struct service_status *out)
     out->counters = s->counters;
     out->backups = backup_schedule_status(&s->backups, clock_now_ms());
     node_unlock(n, &s);
-    out->disk_free = disk.free_bytes;
-    out->disk_size = disk.size_bytes;
+    out->disk_free = available != UINT64_MAX ? available : 0;
+    out->disk_size = disk != UINT64_MAX ? disk : 0;
     out->keys = stats.applied_keys;
     out->store_used = stats.bytes_used;
     out->store_queued = stats.bytes_queued;

@@ -51,7 +51,7 @@ static const uint64_t *options_of(const struct shared *s, const struct member *m
 {
     const struct peer *p = peer_find(s, m->id);
 
-    return p != NULL && p->about.has_options ? p->about.options : NULL;
+    return p != NULL && p->about.store_format != 0 ? p->about.options : NULL;
 }
 
 const char *conditions_quota_remedy(const struct shared *s)

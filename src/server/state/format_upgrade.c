@@ -20,13 +20,13 @@ bool format_upgrade_has_old_store(const struct shared *s)
     return !format_upgrade_is_within_window(s) && s->store.published > 0;
 }
 
-/* A leader of 0.5.0 adds a new member before its format upgrade, too, and then waits for it in
+/* A leader of 0.6.0 adds a new member before its format upgrade, too, and then waits for it in
  * vain. */
 static const char *way_back(const struct shared *s)
 {
     if (!format_upgrade_has_old_store(s))
         return "remove this member, which blocks that format upgrade, and add it again afterwards";
-    return "restart this member with its previous release and upgrade to store format 6 first";
+    return "restart this member with its previous release and upgrade to store format 7 first";
 }
 
 /* An earlier release offers the versions of the protocol that go with its store's format. If this
@@ -39,7 +39,7 @@ bool format_upgrade_refuses_as_too_old(struct shared *s, const struct hello *h)
     if (h->cluster != s->self.cluster)
         return false; /* it is refused for that */
     if (conditions_raise(&s->conditions, CONDITION_CLUSTER_TOO_OLD,
-                         "member %s runs a release before 0.6.0 on a store format before 6, so this member "
+                         "member %s runs a release before 0.7.0 on a store format before 7, so this member "
                          "waits and leaves its data unchanged; start all members with this version, or %s",
                          h->name, way_back(s)))
         log_error("%s", s->conditions.messages[CONDITION_CLUSTER_TOO_OLD].text);
@@ -86,7 +86,7 @@ bool format_upgrade_waits_for(const struct shared *s, raft_time now, raft_id id)
     return is_silent(s, now, id) || format_taken_by(s, id) < KV_STORE_FORMAT;
 }
 
-static bool may_be_in_log(const struct shared *s)
+bool format_upgrade_may_be_in_log(const struct shared *s)
 {
     const raft_term term = raft_current_term(s->raft);
 
@@ -97,18 +97,9 @@ static bool may_be_in_log(const struct shared *s)
     return raft_term_at(s->raft, raft_applied_index(s->raft)) != term;
 }
 
-enum service_code format_upgrade_state(const struct shared *s, unsigned format)
-{
-    if (s->format_upgrade.format >= format)
-        return SERVICE_OK;
-    if (!format_upgrade_is_within_window(s) || may_be_in_log(s))
-        return SERVICE_NO_LEADER;
-    return SERVICE_OLD_FORMAT;
-}
-
 raft_time format_upgrade_due(const struct shared *s)
 {
-    if (s->format_upgrade.format >= KV_STORE_FORMAT || !raft_is_leader(s->raft) || may_be_in_log(s))
+    if (s->format_upgrade.format >= KV_STORE_FORMAT || !raft_is_leader(s->raft) || format_upgrade_may_be_in_log(s))
         return RAFT_NEVER;
     return s->format_upgrade.poll_at;
 }
@@ -170,12 +161,12 @@ void format_upgrade_record_format(struct shared *s, unsigned format)
 
 uint16_t format_upgrade_min_protocol(unsigned format)
 {
-    return format >= FORMAT_PACKED ? PROTOCOL_VERSION_FORMAT_7 : PROTOCOL_VERSION_MIN;
+    return (uint16_t)(PROTOCOL_VERSION_MIN + MAX(format, FORMAT_WINDOW_MIN) - FORMAT_WINDOW_MIN);
 }
 
 unsigned format_upgrade_format_of_protocol(uint64_t version)
 {
     if (version < PROTOCOL_VERSION_MIN)
         return 0;
-    return version >= PROTOCOL_VERSION_FORMAT_7 ? FORMAT_PACKED : FORMAT_WINDOW_MIN;
+    return FORMAT_WINDOW_MIN + (unsigned)MIN(version, PROTOCOL_VERSION_MAX) - PROTOCOL_VERSION_MIN;
 }

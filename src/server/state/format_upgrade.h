@@ -19,7 +19,7 @@
 #include "raft/raft.h"
 #include "server/service/service.h"
 
-#define FORMAT_WINDOW_MIN FORMAT_USERS /* the format of the previous release, 0.5.0 */
+#define FORMAT_WINDOW_MIN FORMAT_PACKED /* the format of the previous release, 0.6.0 */
 
 struct hello;
 struct shared;
@@ -70,10 +70,7 @@ void format_upgrade_record_format(struct shared *s, unsigned format);
 /* Returns whether the format upgrade is waiting for the member `id`, because it runs an older
  * release or does not respond. A follower knows this only about its leader. */
 bool format_upgrade_waits_for(const struct shared *s, raft_time now, raft_id id);
-/* Returns OK if the store has `format` or a newer format. Returns NO_LEADER if the format upgrade
- * may be in progress, so the caller should try again shortly. Otherwise it returns OLD_FORMAT. Call
- * it only on the leader. */
-enum service_code format_upgrade_state(const struct shared *s, unsigned format);
+bool format_upgrade_may_be_in_log(const struct shared *s); /* but not applied; for the leader */
 
 /* format_upgrade_min_protocol returns the first version of the peer protocol that supports
  * `format`. format_upgrade_format_of_protocol is its inverse, and returns 0 for a version older

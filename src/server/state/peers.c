@@ -38,31 +38,12 @@ static void set_address(struct peer *p, const char *address)
     p->stale_link = true;
 }
 
-static void update_has_old_peers(struct shared *s)
-{
-    s->self.about.has_old_peers = false;
-    for (const struct peer *p = s->peers; p < s->peers + RAFT_MEMBERS_MAX; p++)
-        if (p->id != 0 && !p->non_member && p->about.is_before_0_6)
-            s->self.about.has_old_peers = true;
-}
-
-bool peers_have_old_release(const struct shared *s)
-{
-    const raft_id id = raft_leader(s->raft);
-    const struct peer *leader = id != 0 ? peer_find(s, id) : NULL;
-
-    if (leader == NULL)
-        return s->self.about.has_old_peers;
-    return leader->about.is_before_0_6 || leader->about.has_old_peers;
-}
-
 void peer_record_about(struct shared *s, raft_id id, const struct about *about)
 {
     struct peer *p = peer_slot(s, id);
 
     if (p != NULL)
         p->about = *about;
-    update_has_old_peers(s);
     if (p != NULL && p->moved && !about->keeps_peer)
         set_address(p, p->last_hello.peer);
     if (memcmp(about->users, s->self.about.users, sizeof about->users) != 0)
@@ -218,7 +199,6 @@ void peers_assign(struct shared *s)
         else if (!p->connected || p->stale_link)
             set_address(p, m->peer);
     }
-    update_has_old_peers(s);
 }
 
 void peers_record_hello(struct shared *s, const struct hello *h)

@@ -104,9 +104,6 @@ struct peer *peer_slot(struct shared *s, raft_id id);
 bool peer_is_old_copy(const struct shared *s, raft_id id);
 /* Records the description that the server `id` has sent of itself, such as its version. */
 void peer_record_about(struct shared *s, raft_id id, const struct about *about);
-/* Returns whether a member is known to run a release before 0.6.0. A follower relies on its leader,
- * because it may never hear from the other followers. */
-bool peers_have_old_release(const struct shared *s);
 /* Returns whether the member `id`, which may be this one, keeps its configured peer address. */
 bool peer_keeps_address(const struct shared *s, raft_id id);
 /* Counts the payload bytes of a frame from the server `id`. */

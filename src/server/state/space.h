@@ -20,12 +20,13 @@
  *     assumption that they leave their pages half empty. kv_cost_complete adds the existing pages
  *     that LMDB will copy. For an undo, both numbers are computed beforehand, when its keys are
  *     looked up in the history. If only a few keys change, the copied pages are not counted,
- *     because the reserve covers them.
+ *     because the reserve covers them. A delete counts the records that cancel queued creations.
  * S2  The measurement of the free space errs on the low side. kv_store_space subtracts the store's
  *     open transaction and the reserve, and offers puts half of the rest, because a value is
  *     written to both the log and the store. If the file system cannot punch holes, kv_store_space
  *     may offer free pages of the store's file instead. It also subtracts the pages that the next
- *     commits may write to merge the update queue (store/kv/queue/kv_merge.c).
+ *     commits may write to merge the update queue (store/kv/queue/kv_merge.c). A queued
+ *     creation needs no further space, because a full disk does not merge it.
  * S3  An admitted write is "in flight", and is counted, until a measurement includes it.
  *     space_in_flight adds up the batch that awaits proposal, the unapplied entries
  *     (space_promise), and the bytes that the store has gained since the measurement. For copied
@@ -48,7 +49,8 @@
  *     is admitted until the log has been compacted (budget_writes). This rule does not apply to a
  *     member whose store is known to be wrong and is out of use (integrity.h).
  * S8  The quota applies only at admission (exceeds_limit). The store applies a committed entry even
- *     if the entry takes it beyond the quota, so members may have different quotas.
+ *     if the entry takes it beyond the quota, so members may have different quotas. Queued
+ *     creations and deletions count at once, with the size of their records.
  *
  * The argument rests on estimates, and it does not cover these cases:
  * - Another program fills the disk after the measurement. Writes to the log and the store then take

@@ -60,7 +60,7 @@ struct applier_job {
     struct changes *changes;
     uint64_t history_pending;
     struct metadata metadata;
-    bool needs_trim;
+    bool needs_trim, queue_can_shrink;
     struct kv_space space;
     struct paced_commit paced;
     uint64_t commit_us; /* that a commit took */
@@ -319,6 +319,7 @@ static void applier_work(void *job)
     j->history_pending = kv_store_history_pending(j->c.kv);
     j->metadata = kv_store_metadata(j->c.kv);
     j->needs_trim = kv_store_needs_trim(j->c.kv);
+    j->queue_can_shrink = kv_queue_can_shrink(j->c.kv);
     j->store_readable = kv_store_readable(j->c.kv);
 }
 
@@ -589,7 +590,7 @@ static raft_time next_trim(raft_time now, const struct applier_job *j)
         return now + COMMIT_TRIM_PAUSE_MS;
     if (j->space.queued == 0)
         return RAFT_NEVER;
-    return now + (j->step == APPLIER_TRIM ? COMMIT_TRIM_PAUSE_MS : COMMIT_DRAIN_MS);
+    return now + (j->step == APPLIER_TRIM && j->queue_can_shrink ? COMMIT_TRIM_PAUSE_MS : COMMIT_DRAIN_MS);
 }
 
 static void applier_done(struct shared *s, raft_time now, void *job)

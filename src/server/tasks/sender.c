@@ -362,8 +362,6 @@ static void sender_take(struct shared *s, raft_time now, void *job)
         j->about_owed = true;
     if (j->about.keeps_peer != s->self.about.keeps_peer)
         j->about_owed = true;
-    if (j->about.has_old_peers != s->self.about.has_old_peers)
-        j->about_owed = true;
     j->about = s->self.about;
     link_set_secret(j->link, &s->self.secret);
 }

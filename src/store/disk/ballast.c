@@ -9,7 +9,6 @@
 #include <sys/param.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "base/check.h"
@@ -27,12 +26,9 @@ struct ballast {
 
 static uint64_t size_for_disk(const char *directory)
 {
-    uint64_t size = MIN(BALLAST_BYTES_MAX, file_growth(0));
-    struct statvfs fs;
+    const uint64_t size = MIN(BALLAST_BYTES_MAX, file_growth(0));
 
-    if (statvfs(directory, &fs) == 0 && fs.f_blocks != 0)
-        size = MIN(size, (uint64_t)fs.f_blocks * fs.f_frsize / BALLAST_DISK_PART);
-    return size / BALLAST_STEP_MIN * BALLAST_STEP_MIN;
+    return MIN(size, dir_disk_size(directory) / BALLAST_DISK_PART) / BALLAST_STEP_MIN * BALLAST_STEP_MIN;
 }
 
 /* Bytes that root has taken from its reserve on ext4. Freed blocks refill that first, and until

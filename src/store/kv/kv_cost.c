@@ -31,6 +31,7 @@ struct replaced_rows {
 struct kv_copies {
     struct kv_read_txn *txn;
     struct kv_cursors cursors;
+    struct queue_cursor keys;
     uint64_t work_left;
 
     /* The last key. */
@@ -51,6 +52,7 @@ struct kv_copies {
     } replaced_leaves;
     bool has_puts;
     uint64_t rewritten; /* bytes of values that the command keeps */
+    uint64_t cancelled; /* bytes of the records that cancel queued creations */
     uint64_t freed;     /* bytes, whose pages go into LMDB's list of free pages */
 };
 
@@ -74,11 +76,16 @@ static void add_tails(struct kv_copies *c, struct view key)
 }
 
 /* For the key at the cursor. Long keys that were written one after another have adjacent tails. */
-static void add_deleted_tails(struct kv_copies *c)
+static void add_deleted_key(struct kv_copies *c)
 {
-    const struct key_cursor *at = &c->cursors.records;
-    const uint64_t link = key_cursor_link(at), distance = MAX(link, c->link) - MIN(link, c->link);
+    const struct key_state *at = &c->keys.at;
+    const uint64_t link = at->has_row ? key_cursor_link(&c->cursors.records) : 0;
+    const uint64_t distance = MAX(link, c->link) - MIN(link, c->link);
 
+    if (key_has_creation(at))
+        c->cancelled += QUEUE_RECORD_HEAD + at->key.size;
+    if (!at->has_row) /* it may have tails in the index of leases, and on other members */
+        add_tails(c, at->key);
     if (link == 0)
         return;
     if (c->link == 0 || distance > at->key.size / OLD_KEY_MAX)
@@ -95,26 +102,24 @@ static void add_index_place(struct kv_copies *c, uint64_t lease)
 }
 
 /* The record at the cursor. False: it is corrupt. */
-static bool read_old_record(const struct kv_copies *c, struct record *old)
+static bool read_old_record(struct kv_copies *c, struct record *old)
 {
-    const struct key_cursor *at = &c->cursors.records;
-    MDB_val value = at->value;
+    MDB_val value;
     uint64_t hash = 0;
 
-    if (!env_holds(c->txn->reader, value.mv_data, value.mv_size))
-        return false;
-    return queue_resolve(&c->txn->queue, at->key, &value) == 0 && kv_record_head(at->key, &value, old, &hash) == 0;
+    return queue_value(&c->txn->queue, &c->keys.at, &value) == 0 &&
+           kv_record_head(c->keys.at.key, &value, old, &hash) == 0;
 }
 
-/* For the record at the cursor, which is replaced or deleted. */
-static void add_old_record(struct kv_copies *c)
+/* For the record at the cursor, which is replaced or deleted. Returns the size of its value. */
+static size_t add_old_record(struct kv_copies *c)
 {
-    const struct key_cursor *at = &c->cursors.records;
     struct record old = {.revision = 0};
 
-    c->freed += at->key.size + at->value.mv_size;
     if (read_old_record(c, &old) && record_expires(&old))
         add_index_place(c, old.lease);
+    c->freed += c->keys.at.key.size + sizeof(struct kv_head) + old.value.size;
+    return sizeof(struct kv_head) + old.value.size;
 }
 
 /* A short key at the cursor is a view of its leaf. */
@@ -123,13 +128,13 @@ static uintptr_t leaf_of(const struct kv_copies *c, struct view key)
     return (uintptr_t)key.data / page_size(c);
 }
 
-/* For the result of a seek. The leaf of a long key is not known. */
+/* For the result of a seek. The leaf of a long key or a queued creation is not known. */
 static void add_leaf(struct kv_copies *c, int err)
 {
     const struct view key = c->cursors.records.key;
     const uintptr_t leaf = err == 0 ? leaf_of(c, key) : AFTER_LAST_LEAF;
 
-    if (leaf == c->leaf && (err != 0 || key.size <= OLD_KEY_MAX))
+    if (leaf == c->leaf && (err != 0 || (c->keys.at.has_row && key.size <= OLD_KEY_MAX)))
         return;
     c->leaf = leaf;
     c->places.records++;
@@ -139,7 +144,7 @@ static void add_leaf(struct kv_copies *c, int err)
 /* 0 or ERR_NOT_FOUND as of key_cursor_seek. After any other error the worst case is counted. */
 static int seek(struct kv_copies *c, struct view key)
 {
-    const int err = may_work(c, KV_FIND_WORK) ? key_cursor_seek(&c->cursors.records, key) : ERR_TIMEOUT;
+    const int err = may_work(c, KV_FIND_WORK) ? queue_cursor_seek(&c->keys, key) : ERR_TIMEOUT;
 
     c->is_at_deleted = false;
     c->is_at_replaced = false;
@@ -154,9 +159,9 @@ static int seek(struct kv_copies *c, struct view key)
     return err;
 }
 
-static int move_on(struct kv_copies *c, struct key_cursor *cursor)
+static int move_on(struct kv_copies *c)
 {
-    return may_work(c, KV_KEY_WORK) ? key_cursor_next(cursor) : ERR_TIMEOUT;
+    return may_work(c, KV_KEY_WORK) ? queue_cursor_step(&c->keys) : ERR_TIMEOUT;
 }
 
 /* The run has moved on to the next leaf. */
@@ -172,11 +177,11 @@ static void end_replaced_leaf(struct kv_copies *c)
 /* Moves the cursor to the next key. False: there is no run, or the put is for another key. */
 static bool continue_replacing(struct kv_copies *c, struct view key)
 {
-    struct key_cursor *at = &c->cursors.records;
+    const struct key_state *at = &c->keys.at;
 
     if (!c->is_at_replaced || key.size > OLD_KEY_MAX)
         return false;
-    if (move_on(c, at) != 0 || !view_equal(at->key, key))
+    if (move_on(c) != 0 || !at->has_row || !view_equal(at->key, key))
         return false;
     if (leaf_of(c, at->key) != c->leaf)
         end_replaced_leaf(c);
@@ -190,13 +195,13 @@ static void add_replaced_row(struct kv_copies *c, const struct txn_step *put)
     struct record old = {.revision = 0};
     const uint64_t of_old = read_old_record(c, &old) ? cost_in_leaf(&old, page_size(c)) : 0;
 
-    c->is_at_replaced = of_new != 0 && of_old != 0;
+    c->is_at_replaced = c->keys.at.has_row && of_new != 0 && of_old != 0;
     c->run.excess += cost_of_leaf(put->key.size, page_size(c)) - of_new;
 }
 
 static void add_put(struct kv_copies *c, const struct txn_step *put)
 {
-    const struct key_cursor *at = &c->cursors.records;
+    const struct key_state *at = &c->keys.at;
     const int err = continue_replacing(c, put->key) ? 0 : seek(c, put->key);
 
     c->has_puts = true;
@@ -206,10 +211,11 @@ static void add_put(struct kv_copies *c, const struct txn_step *put)
     else if (put->keeps_value)
         c->rewritten += OPTIONS_VALUE_SIZE_MAX;
     if (err == 0 && view_equal(at->key, put->key)) {
-        add_old_record(c);
+        const size_t old_size = add_old_record(c);
+
         add_replaced_row(c, put);
-        if (put->keeps_value && at->value.mv_size > page_size(c) / 4) /* maybe in its own pages */
-            c->rewritten += at->value.mv_size + page_size(c);
+        if (put->keeps_value && old_size > page_size(c) / 4) /* maybe in its own pages */
+            c->rewritten += old_size + page_size(c);
     }
     if (put->lease != 0 || put->ttl_ms != 0)
         add_index_place(c, put->lease);
@@ -223,15 +229,15 @@ void kv_copies_add_put(struct kv_copies *c, struct view key)
 
 void kv_copies_add_delete(struct kv_copies *c, struct view key)
 {
-    struct key_cursor *at = &c->cursors.records;
-    const bool continues_run = c->is_at_deleted && move_on(c, at) == 0 && view_equal(at->key, key);
+    const struct key_state *at = &c->keys.at;
+    const bool continues_run = c->is_at_deleted && move_on(c) == 0 && view_equal(at->key, key);
 
     if (!continues_run) {
         if (seek(c, key) != 0 || !view_equal(at->key, key))
             return;
         add_leaf(c, 0);
     }
-    add_deleted_tails(c);
+    add_deleted_key(c);
     add_old_record(c);
     c->is_at_deleted = true;
 }
@@ -241,20 +247,21 @@ void kv_copies_add_delete(struct kv_copies *c, struct view key)
 /* The keys are adjacent, but their tails and their rows in the index of leases may not be. */
 static void add_range(struct kv_copies *c, const struct txn_step *range)
 {
-    struct key_cursor *at = &c->cursors.records;
+    const struct key_state *at = &c->keys.at;
     int err = seek(c, range->key);
 
     c->places.records += 2;
     c->has_index_place = false;
     while (err == 0 && txn_range_has(range, at->key)) {
-        add_deleted_tails(c);
+        add_deleted_key(c);
         add_old_record(c);
-        err = move_on(c, at);
+        err = move_on(c);
     }
     if (err == 0 || err == ERR_NOT_FOUND)
         return;
     c->places.index = EVERYWHERE;
     c->places.tails = EVERYWHERE;
+    c->cancelled = c->txn->state.queue.end - c->txn->state.queue.begin;
     c->freed = kv_store_used(c->txn->store);
 }
 
@@ -274,6 +281,7 @@ static void add_keys_of_lease(struct kv_copies *c, uint64_t lease)
         return;
     c->places.records = EVERYWHERE;
     c->places.tails = EVERYWHERE;
+    c->cancelled = c->txn->state.queue.end - c->txn->state.queue.begin;
     c->freed = kv_store_used(c->txn->store);
 }
 
@@ -311,6 +319,7 @@ struct kv_copies *kv_copies_new(struct kv_read_txn *t)
 
     *c = (struct kv_copies){.txn = t, .work_left = UINT64_MAX};
     kv_cursors_open(&c->cursors, t->store->env, t->reader->txn, t->table);
+    c->keys = (struct queue_cursor){.queue = &t->queue, .rows = &c->cursors.records};
     return c;
 }
 
@@ -323,7 +332,9 @@ static uint64_t pages_of_places(const struct kv_copies *c, unsigned table, uint6
     MDB_stat st;
 
     if (places == 0 || mdb_stat(c->txn->reader->txn, env_table(c->txn->store->env, table), &st) != 0)
-        return 0; /* the format lacks the table */
+        return 0;                                                 /* the format lacks the table */
+    if (table == c->txn->table || table == TAILS + c->txn->table) /* others may have merged more */
+        st.ms_leaf_pages += 2 * c->txn->queue.extent->created.bytes / page_size(c);
     return MIN(2 * leaves, of_each * st.ms_leaf_pages) + MIN(places * st.ms_depth, of_each * st.ms_branch_pages);
 }
 
@@ -351,9 +362,11 @@ uint64_t kv_copies_finish(struct kv_copies *c)
                            pages_of_places(c, TAILS + LEASES + live, c->places.tails) +
                            pages_of_places(c, LEASE_RECORDS + live, c->places.leases);
     const uint64_t free_list = MIN(c->freed, used) / page_size(c) * PAGE_NUMBER_BYTES;
-    const uint64_t bytes = pages * page_size(c) + c->replaced_leaves.bytes + MIN(c->rewritten, used) + free_list;
+    const uint64_t bytes =
+        pages * page_size(c) + c->replaced_leaves.bytes + MIN(c->rewritten, used) + c->cancelled + free_list;
 
     kv_cursors_close(&c->cursors);
+    queue_cursor_close(&c->keys);
     free(c);
     return bytes;
 }

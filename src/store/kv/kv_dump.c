@@ -163,6 +163,8 @@ static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file,
             .store = t->store, .reader = t->reader, .state = t->state, .table = kv_staging_table(&t->state.restoring)};
 
         kv_cursors_open(&staged.cursors, s->env, t->reader->txn, staged.table);
+        staged.keys = (struct queue_cursor){.queue = &staged.queue, .rows = &staged.cursors.records};
+        staged.queue.reader = t->reader;
         dump_encode_staged(&d.encoder);
         err = write_records(&d, &staged);
         kv_cursors_close(&staged.cursors);
@@ -341,7 +343,7 @@ static int load_piece(struct loading *l)
     kv_cursors_close(&partial);
     if (err == 0 && l->r->ended)
         err = put_installed(l->store, txn, l->as, &l->state);
-    l->usage = kv_usage_of(l->fresh, txn);
+    l->usage = kv_usage_of(l->fresh, txn, &l->state.queue);
     return env_write_end(l->fresh, txn, err);
 }
 
@@ -384,7 +386,7 @@ static int replace(struct loading *l)
     if (err != 0)
         return err;
     s->state = l->state;
-    queue_index_slot_set(s->queue_index, NULL);
+    CHECK(queue_build_index(&(struct queue){.extent = &s->state.queue}, s->queue_versions) == 0);
     s->needs_trim = false;
     kv_update_committed(s, l->usage);
     kv_recent_restart(s->recent, s->state.applied.index);

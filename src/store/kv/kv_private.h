@@ -8,8 +8,7 @@
 #include "store/kv/kv_store.h"
 #include "store/kv/kv_tables.h"
 #include "store/kv/limits.h"
-#include "store/kv/queue/queue.h"
-#include "store/kv/queue/queue_scan.h"
+#include "store/kv/queue/queue_cursor.h"
 #include "store/lmdb/env.h"
 #include "wire/content.h"
 
@@ -105,7 +104,7 @@ struct kv_read_txn {
      * current key instead of advancing. */
     bool waiting;
     bool at_end;
-    struct queue_scan scan;
+    struct queue_cursor keys;
 
     /* The remaining fields implement struct kv_tables for this transaction (kv_read_txn_tables). */
     struct kv_tables tables;
@@ -116,7 +115,7 @@ struct kv_read_txn {
 
 /* A key's record in the table, which a queued record may supersede (queue/queue.h). */
 struct kv_base {
-    uint64_t hash; /* 0: the key is absent */
+    uint64_t hash; /* all is 0 if the key has no row */
     raft_index revision;
     size_t value_size;
 };
@@ -147,12 +146,15 @@ struct kv_store {
          * this record. */
         struct record found;
         uint64_t found_hash; /* the hash of `found`; 0: the key is absent */
+        size_t found_size;   /* of its stored value, or of a row that the queue has deleted */
         struct kv_base base; /* of the key that the last lookup found */
         uint64_t bytes;      /* the size of the records that were set */
         uint64_t changes;    /* records that were set or deleted */
         bool is_disk_tight;  /* true if kv_spare_disk was 0 when the transaction began */
         struct queue queue;
-        uint64_t queue_limit; /* the length at which the queue is full */
+        struct queue_cursor keys; /* at the key of the last lookup */
+        bool is_index_pinned;     /* true if readers keep too many versions of the index */
+        uint64_t queue_limit;     /* the length at which the queue is full */
         struct kv_merge merge;
         struct kv_row_reader row_reader;
         struct kv_row_writer row_writer;
@@ -174,7 +176,7 @@ struct kv_store {
     /* Bytes that the update queue uses as of the last commit. `used` and `committed` do not include
      * them either. */
     atomic_ullong queue_committed;
-    struct queue_index_slot *queue_index;
+    struct queue_versions *queue_versions;
     struct kv_merge merge; /* as of the last commit; for the applier only */
     /* True if history rows below the compact revision remain to be deleted. */
     bool needs_trim;
@@ -256,8 +258,6 @@ void kv_record_encode_head(const struct record *r, uint64_t hash, struct kv_head
 /* Decodes a record, and sets *hash to its stored hash without verifying it. Returns ERR_CORRUPT if
  * the data is too short. */
 int kv_record_head(struct view key, const MDB_val *data, struct record *out, uint64_t *hash);
-/* Reads only the hash of a stored record. Returns false if the record is too short. */
-bool kv_record_stored_hash(const MDB_val *data, uint64_t *hash);
 /* Verifies a record from kv_record_head against its hash. Returns 0 or ERR_CORRUPT. */
 int kv_record_verify(const struct record *r, uint64_t hash);
 /* Decodes and verifies a record, with kv_record_head and kv_record_verify. */
@@ -279,17 +279,13 @@ struct kv_tables kv_write_txn_tables(struct kv_store *s);
 /* Returns the weight of queued records, which measures the queue's length and the merge's work. It
  * bounds both the queue's disk space and the memory of its index. */
 uint64_t kv_queue_weight(uint64_t bytes, uint64_t records);
-uint64_t kv_queue_length(const struct queue_extent *extent);
+uint64_t kv_queue_length(const struct queue_extent *extent, const struct queue_index *index);
 /* Returns whether the committed queue exceeds its limit, for example on a filling disk. */
 bool kv_queue_is_too_long(const struct kv_store *s);
 /* Sets up s->open.queue for a transaction that has just begun. */
 void kv_queue_begin(struct kv_store *s);
-/* Updates the index once the transaction has ended, and s->state is that of the last commit. */
-void kv_queue_end(struct kv_store *s);
-/* Returns whether a new record of the key that was found last should go to the queue. */
-bool kv_queue_accepts(const struct kv_store *s, const struct record *r);
-/* Queues such a record, and adds its hash to the store's. */
-int kv_queue_put(struct kv_store *s, const struct record *r);
+/* Writes the key that was found last to the queue or the table, and adds its hash to the sum. */
+int kv_queue_write(struct kv_store *s, const struct key_change *change);
 
 /* ---- kv_merge.c ---- */
 
@@ -362,11 +358,12 @@ int kv_apply_restore(struct kv_store *s, const struct command *c, raft_index ind
 
 /* ---- kv_space.c ---- */
 
-/* The bytes of the LMDB pages in use, for the table's data, the history and the update queue. */
+/* The bytes of the LMDB pages in use, for the table's data, the history and the update queue.
+ * Queued creations count as data, and the rows of queued deletions as part of the queue. */
 struct kv_usage {
     uint64_t data, history, queue;
 };
-struct kv_usage kv_usage_of(struct env *e, MDB_txn *txn);
+struct kv_usage kv_usage_of(struct env *e, MDB_txn *txn, const struct queue_extent *extent);
 /* These functions record the usage of the open transaction, and the usage after a commit. Only the
  * applier may call them. */
 void kv_update_used(struct kv_store *s, struct kv_usage usage);

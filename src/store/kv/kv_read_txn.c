@@ -43,6 +43,7 @@ static int begin_txn(struct kv_store *s, struct kv_read_txn **out)
     t->file = file_of_reader(s->env, moves);
     kv_cursors_open(&t->cursors, s->env, r->txn, t->table);
     t->queue = (struct queue){.env = s->env, .txn = r->txn, .reader = r, .extent = &t->state.queue};
+    t->keys = (struct queue_cursor){.queue = &t->queue, .rows = &t->cursors.records};
     *out = t;
     return 0;
 }
@@ -50,21 +51,19 @@ static int begin_txn(struct kv_store *s, struct kv_read_txn **out)
 int kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out)
 {
     for (;;) {
-        const uint64_t version = queue_index_slot_version(s->queue_index);
+        const uint64_t version = queue_versions_number(s->queue_versions);
         struct kv_read_txn *t = NULL;
         const int err = begin_txn(s, &t);
 
         if (err != 0)
             return err;
         if (t->state.queue.count > 0)
-            t->queue.index = queue_index_slot_ref(s->queue_index, version);
+            t->queue.index = queue_versions_ref(s->queue_versions, version, mdb_txn_id(t->reader->txn));
         if (t->state.queue.count == 0 || t->queue.index != NULL) {
             *out = t;
             return 0;
         }
         kv_read_txn_close(t);
-        if (queue_index_slot_version(s->queue_index) == version)
-            return ERR_IO; /* a commit has failed, but is visible */
     }
 }
 
@@ -73,7 +72,7 @@ void kv_read_txn_close(struct kv_read_txn *t)
     if (t == NULL)
         return;
     kv_cursors_close(&t->cursors);
-    queue_scan_close(&t->scan);
+    queue_cursor_close(&t->keys);
     queue_close(&t->queue);
     queue_index_unref(t->queue.index);
     mdb_cursor_close(t->rows.cursor); /* NULL is fine */
@@ -100,16 +99,12 @@ uint64_t kv_read_txn_records_hash(const struct kv_read_txn *t)
     return t->state.records;
 }
 
-static int split(struct kv_read_txn *t, struct view key, const MDB_val *data, struct record *out)
-{
-    return env_holds(t->reader, data->mv_data, data->mv_size) ? kv_record_split(key, data, out) : ERR_CORRUPT;
-}
-
 static int check_neighbour(void *context, struct view key, const MDB_val *data)
 {
+    const struct kv_read_txn *t = context;
     struct record record;
 
-    return split(context, key, data, &record);
+    return queue_is_in_file(&t->queue, data) ? kv_record_split(key, data, &record) : ERR_CORRUPT;
 }
 
 static int confirm_absent(struct kv_read_txn *t, struct view key)
@@ -125,12 +120,13 @@ int kv_read_txn_get(struct kv_read_txn *t, struct view key, struct record *out)
 
     env_work_begin(env);
     err = key_table_get(&t->cursors.records.table, key, &data);
-    if (err == 0)
-        err = queue_resolve(&t->queue, key, &data);
-    if (err == 0)
-        err = split(t, key, &data, out);
-    else if (err == ERR_NOT_FOUND)
+    struct key_state k = queue_look_up(&t->queue, key, err == 0 ? &data : NULL);
+    if (err == ERR_NOT_FOUND) /* a missing row would also revive an obsolete creation */
         err = confirm_absent(t, key);
+    if (err == 0 || err == ERR_NOT_FOUND)
+        err = queue_value(&t->queue, &k, &data);
+    if (err == 0)
+        err = kv_record_split(key, &data, out);
     env_work_end(env);
     return err;
 }
@@ -138,16 +134,14 @@ int kv_read_txn_get(struct kv_read_txn *t, struct view key, struct record *out)
 /* Moves the cursor as kv_read_txn_seek does. ERR_NOT_FOUND: there is no such key. */
 static int move_cursor(struct kv_read_txn *t, struct view from, bool after)
 {
-    struct key_cursor *c = &t->cursors.records;
-    const int err = key_cursor_seek(c, from);
-    int confirmed = 0;
+    MDB_val row;
+    int err = key_table_get(&t->cursors.records.table, from, &row);
 
-    if (err != 0 && err != ERR_NOT_FOUND)
-        return err;
-    if (err == 0 && view_equal(c->key, from))
-        return after ? key_cursor_next(c) : 0;
-    confirmed = confirm_absent(t, from);
-    return confirmed == ERR_NOT_FOUND ? err : confirmed;
+    if (err == ERR_NOT_FOUND)
+        err = confirm_absent(t, from);
+    if (err == 0 || err == ERR_NOT_FOUND)
+        err = queue_cursor_seek(&t->keys, from);
+    return err == 0 && after && view_equal(t->keys.at.key, from) ? queue_cursor_step(&t->keys) : err;
 }
 
 int kv_read_txn_seek(struct kv_read_txn *t, struct view from, bool after)
@@ -165,39 +159,35 @@ int kv_read_txn_seek(struct kv_read_txn *t, struct view from, bool after)
 /* Reads as much of the record at the cursor as the flags of `find` ask for. */
 static int read_at_cursor(struct kv_read_txn *t, unsigned flags, struct record *out)
 {
-    const struct key_cursor *c = &t->cursors.records;
-    MDB_val value = c->value;
+    const struct key_state *c = &t->keys.at;
+    MDB_val value;
     uint64_t hash = 0;
     int err = 0;
 
-    if (c->key.size > RECORD_KEY_MAX || !env_holds(t->reader, value.mv_data, value.mv_size))
+    if (c->key.size > RECORD_KEY_MAX)
         return ERR_CORRUPT;
     if ((flags & KV_FIND_KEY) != 0)
         return 0;
-    err = queue_scan_resolve(&t->scan, &t->queue, c, &value);
+    err = queue_cursor_value(&t->keys, &value);
     if (err != 0)
         return err;
-    if ((flags & KV_FIND_HEAD) != 0)
+    if ((flags & KV_FIND_HEAD) != 0 || (t->keys.is_row_verified && !c->has_entry))
         return kv_record_head(c->key, &value, out, &hash);
     return kv_record_split(c->key, &value, out);
 }
 
 static int read_next(struct kv_read_txn *t, unsigned flags, struct record *out)
 {
-    struct key_cursor *c = &t->cursors.records;
-    const bool reads_values_forward = (flags & (KV_FIND_BEFORE | KV_FIND_KEY)) == 0;
     int err = 0;
 
     if (t->at_end)
         return ERR_NOT_FOUND;
     env_work_begin(t->store->env);
-    if (t->waiting || !reads_values_forward)
-        queue_scan_restart(&t->scan);
     if (!t->waiting)
-        err = (flags & KV_FIND_BEFORE) != 0 ? key_cursor_previous(c) : key_cursor_next(c);
+        err = queue_cursor_step(&t->keys);
     t->at_end = err == ERR_NOT_FOUND;
     if (!t->at_end)
-        out->key = c->key;
+        out->key = t->keys.at.key;
     if (err == 0)
         err = read_at_cursor(t, flags, out);
     t->waiting = false;
@@ -219,7 +209,7 @@ static int seek_before(struct kv_read_txn *t, struct view end)
     if (end.size > 0)
         err = move_cursor(t, end, false); /* it notices corruption on the way to that place */
     if (err == 0 || err == ERR_NOT_FOUND)
-        err = key_cursor_seek_before(&t->cursors.records, end);
+        err = queue_cursor_seek_before(&t->keys, end);
     env_work_end(t->store->env);
     t->at_end = err == ERR_NOT_FOUND;
     t->waiting = err == 0;

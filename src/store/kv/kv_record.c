@@ -223,14 +223,6 @@ int kv_record_head(struct view key, const MDB_val *data, struct record *out, uin
     return 0;
 }
 
-bool kv_record_stored_hash(const MDB_val *data, uint64_t *hash)
-{
-    if (data->mv_size < RECORD_HEAD)
-        return false;
-    *hash = codec_get_u64((const uint8_t *)data->mv_data + HASH_AT);
-    return true;
-}
-
 int kv_record_verify(const struct record *r, uint64_t hash)
 {
     /* record_encode takes 0 for the default of these two, so the hash may not show this

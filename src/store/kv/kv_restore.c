@@ -88,6 +88,7 @@ static int switch_tables(struct kv_store *s)
     struct kv_restoring *r = &s->open.state.restoring;
 
     kv_cursors_close(&s->open.cursors);
+    queue_clear(&s->open.queue);
     s->open.state.records = r->sum;
     metadata_record_restore(&s->open.state.metadata, s->open.state.applied.index);
     r->live = kv_staging_table(r);

@@ -19,7 +19,7 @@
 #define LIKE_LEASES BOTH_TABLES(LEASE_RECORDS)
 
 struct kv_salvage {
-    struct kv_store from; /* has only its environment and its state */
+    struct kv_store from; /* has only its environment, its state and its index */
     struct env_reader *reader;
     struct env_salvage *pages;
     struct kv_position position;
@@ -41,12 +41,14 @@ struct pass {
     void *context;
     unsigned table; /* TABLE_1 or TABLE_2 with their leases, AUTH_RECORDS, or one of the history */
     enum env_pages pages;
-    bool is_complete;      /* all records were found, although some may be corrupt */
-    bool has_gap;          /* one was reported */
-    uint64_t corrupt_keys; /* that were reported */
-    uint64_t found_sum;    /* of the stored hashes */
-    struct bytes links;    /* struct link, of the long keys */
-    struct bytes batch;    /* record_append: verified, but not written yet */
+    bool is_complete;           /* all records were found, although some may be corrupt */
+    bool has_gap;               /* one was reported */
+    uint64_t corrupt_keys;      /* that were reported */
+    uint64_t found_sum;         /* of the stored hashes */
+    struct bytes links;         /* struct link, of the long keys */
+    struct bytes batch;         /* record_append: verified, but not written yet */
+    struct queue_index *unseen; /* the index without merged creations; NULL for staged keys */
+    bool has_seen_rows;
     struct written written, committed;
 };
 
@@ -226,24 +228,22 @@ static int detach_if_lease_is_lost(const struct pass *p, struct record *r)
     return 0;
 }
 
-/* Returns the row with the key's current value. If that is corrupt, the value is empty. */
-static struct env_row with_update(const struct pass *p, struct env_row row)
-{
-    struct queue queue = p->salvage->queue;
-    MDB_val value = env_val(row.value);
-
-    if (queue_resolve(&queue, row.key, &value) != 0)
-        value.mv_size = 0;
-    row.value = view_of(value.mv_data, value.mv_size);
-    return row;
-}
-
 static int take_key(struct pass *p, const struct env_row *stored)
 {
-    const struct env_row row = with_update(p, *stored);
+    struct queue queue = p->salvage->queue;
+    struct env_row row = *stored;
+    MDB_val value = env_val(row.value);
     struct record r;
-    int err = verify(p, (struct record_name){.key = row.key}, &row, &r);
 
+    queue.index = p->unseen;
+    struct key_state k = queue_look_up(&queue, row.key, p->has_seen_rows ? NULL : &value);
+    int err = queue_value(&queue, &k, &value);
+    if (err == ERR_NOT_FOUND)
+        return 0;
+    row.value = view_of(value.mv_data, err == 0 ? value.mv_size : 0);
+    err = verify(p, (struct record_name){.key = row.key}, &row, &r);
+    if (k.has_row && key_has_creation(&k))
+        queue_index_set(p->unseen, row.key, NULL);
     if (err == ERR_CORRUPT) {
         p->corrupt_keys++;
         report(p, KV_LOSS_KEY, row.key);
@@ -380,13 +380,29 @@ static int take_tail(void *pass, const struct env_row *row)
 
 /* ---- the groups of tables ---- */
 
+static int take_creations(struct pass *p)
+{
+    struct queue_gap gap = queue_index_before(p->unseen, view_of_text(""));
+    struct bytes key = {.limit = BYTES_NO_LIMIT};
+    struct queue_entry entry;
+    int err = 0;
+
+    p->has_seen_rows = true;
+    while (err == 0 && queue_index_next(&gap, &key, &entry))
+        err = take_key(p, &(struct env_row){.key = bytes_view(&key)});
+    bytes_clear(&key);
+    return err == 0 ? flush(p) : err;
+}
+
 /* Leases come first, because their keys refer to them. */
 static int pass_over_keys(struct pass *p)
 {
     const unsigned leases = format_of(p) >= FORMAT_HISTORY ? LEASE_RECORDS + p->table : p->table;
     const unsigned tails = TAILS + p->table;
     int err = visit(p, (struct env_salvage_visit){.table = leases, .lookalikes = LIKE_LEASES, .on_row = take_lease});
+    struct queue_index *copy = queue_versions_begin(p->salvage->from.queue_versions);
 
+    p->unseen = p->table == p->salvage->from.state.restoring.live ? copy : NULL;
     if (err == 0)
         err = visit(p, (struct env_salvage_visit){
                            .table = p->table, .lookalikes = LIKE_KEYS, .on_row = take_head, .on_gap = note_range_gap});
@@ -397,6 +413,9 @@ static int pass_over_keys(struct pass *p)
     if (err == 0)
         err = visit(p, (struct env_salvage_visit){
                            .table = tails, .lookalikes = LIKE_TAILS, .on_row = take_tail, .on_gap = note_tail_gap});
+    if (err == 0)
+        err = take_creations(p);
+    queue_versions_abort(p->salvage->from.queue_versions);
     bytes_clear(&p->links);
     return err;
 }
@@ -464,7 +483,7 @@ static int count_original(const struct kv_salvage *s, struct kv_salvage_counts *
     int err = 0;
 
     kv_cursors_open(&c, leases.env, leases.txn, leases.table);
-    err = key_table_count(&c.records.table, &counts->original_keys);
+    err = queue_count_keys(&s->queue, &c.records.table, &counts->original_keys);
     kv_cursors_close(&c);
     if (err == ERR_CORRUPT) { /* the count of links, which the copy does not need */
         counts->original_keys = KV_SALVAGE_UNKNOWN;
@@ -627,7 +646,7 @@ static int find_lost_update(void *context, const struct history_row *row, const 
     const struct history_check *check = context;
     struct record r;
 
-    if (!check->pass->salvage->has_corrupt_queue || old->revision == row->position.revision)
+    if (old->revision == row->position.revision)
         return 0;
     if (kv_read_txn_get(check->txn, row->key, &r) == 0 && r.revision == old->revision)
         report(check->pass, KV_LOSS_UPDATES, row->key);
@@ -703,11 +722,12 @@ static void read_queue(struct kv_salvage *s)
         .table = QUEUE, .pages = ENV_PAGES_LINKED, .context = &s->queue, .on_row = take_queue_piece};
 
     s->queue = (struct queue){.extent = extent};
+    s->from.queue_versions = queue_versions_new();
     if (extent->count == 0)
         return;
     s->queue.held = (struct bytes){.data = xcalloc(size, 1), .size = size, .capacity = size, .limit = size};
     CHECK(env_salvage_table(s->pages, &pieces) == 0);
-    s->has_corrupt_queue = queue_build_index(&s->queue) != 0;
+    s->has_corrupt_queue = queue_build_index(&s->queue, s->from.queue_versions) != 0;
 }
 
 static int read_metadata(struct kv_salvage *s)
@@ -755,7 +775,7 @@ void kv_salvage_close(struct kv_salvage *s)
     if (s == NULL)
         return;
     queue_close(&s->queue);
-    queue_index_unref(s->queue.index);
+    queue_versions_free(s->from.queue_versions);
     env_salvage_close(s->pages);
     if (s->reader != NULL)
         env_read_end(s->from.env, s->reader);

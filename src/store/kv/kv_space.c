@@ -15,11 +15,14 @@
 #include "store/kv/kv_private.h"
 #include "store/kv/limits.h"
 
-struct kv_usage kv_usage_of(struct env *e, MDB_txn *txn)
+struct kv_usage kv_usage_of(struct env *e, MDB_txn *txn, const struct queue_extent *extent)
 {
     const uint64_t history = kv_rows_used(e, txn), queue = env_table_used(e, txn, QUEUE);
+    const uint64_t tables = env_used(e, txn) - history - queue, deleted = MIN(extent->deleted.bytes, tables);
 
-    return (struct kv_usage){.data = env_used(e, txn) - history - queue, .history = history, .queue = queue};
+    return (struct kv_usage){.data = tables - deleted + extent->created.bytes,
+                             .history = history,
+                             .queue = queue + deleted - MIN(extent->created.bytes, queue)};
 }
 
 void kv_update_used(struct kv_store *s, struct kv_usage usage)

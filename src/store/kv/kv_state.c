@@ -5,7 +5,7 @@
  *     "members"     u64 index of the configuration entry, then its payload (wire/members.h)
  *     "installed"   u64 index of the snapshot loaded last
  *     "restoring"   see kv_restore.c
- *     "queue.extent" from format 7 on: the three u64 of struct queue_extent
+ *     "queue.extent" from format 7 on: the u64 of struct queue_extent, from format 8 on with totals
  *     "history"     from format 5 on: the metadata (wire/metadata.h), u64 bytes and u64 sum of the
  *                   dropped rows, u64 end of the stream of old records, from format 6 on the hash
  *                   key and struct auth_metadata */
@@ -19,7 +19,12 @@
 /* The numbers of the records "position", "restoring" and "queue.extent". */
 enum { APPLIED_INDEX, APPLIED_TERM, RECORDS_HASH, STORE_REVISION, POSITION_NUMBERS };
 enum { LIVE_TABLE, RESTORE_BEGIN, STAGED_COUNT, STAGED_HASH, RESTORING_NUMBERS };
-enum { QUEUE_BEGIN, QUEUE_END, QUEUE_COUNT, QUEUE_NUMBERS };
+enum { QUEUE_BEGIN, QUEUE_END, QUEUE_COUNT, CREATED, DELETED = CREATED + 2, QUEUE_NUMBERS = DELETED + 2 };
+
+static size_t queue_numbers(unsigned format)
+{
+    return format >= FORMAT_QUEUED ? QUEUE_NUMBERS : CREATED;
+}
 
 static size_t position_numbers(unsigned format)
 {
@@ -75,13 +80,14 @@ int kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out)
     if (err == 0)
         err = env_numbers_get(s->env, txn, "restoring", r, RESTORING_NUMBERS);
     if (err == 0)
-        err = env_numbers_get(s->env, txn, "queue.extent", q, QUEUE_NUMBERS);
+        err = env_numbers_get(s->env, txn, "queue.extent", q, queue_numbers(format));
     *out = (struct kv_state){
         .applied = {p[APPLIED_INDEX], p[APPLIED_TERM]},
         .records = p[RECORDS_HASH],
         .metadata = {.format = format, .store_revision = p[STORE_REVISION]},
         .restoring = {(unsigned)r[LIVE_TABLE], r[RESTORE_BEGIN], r[STAGED_COUNT], r[STAGED_HASH]},
-        .queue = {q[QUEUE_BEGIN], q[QUEUE_END], q[QUEUE_COUNT]},
+        .queue =
+            {q[QUEUE_BEGIN], q[QUEUE_END], q[QUEUE_COUNT], {q[CREATED], q[CREATED + 1]}, {q[DELETED], q[DELETED + 1]}},
     };
     if (err == 0 && format >= FORMAT_HISTORY)
         err = read_history_state(s, txn, out);
@@ -121,7 +127,9 @@ int kv_put_state(struct kv_store *s, MDB_txn *txn, const struct kv_state *state)
     const uint64_t position[POSITION_NUMBERS] = {state->applied.index, state->applied.term, state->records,
                                                  state->metadata.store_revision};
     const uint64_t restoring[RESTORING_NUMBERS] = {r->live, r->begin, r->count, r->sum};
-    const uint64_t queue[QUEUE_NUMBERS] = {state->queue.begin, state->queue.end, state->queue.count};
+    const struct queue_extent *q = &state->queue;
+    const uint64_t queue[QUEUE_NUMBERS] = {q->begin,         q->end,          q->count,        q->created.keys,
+                                           q->created.bytes, q->deleted.keys, q->deleted.bytes};
     /* Outside a restore the record "restoring" stays as it is, and need not be written. */
     const bool restores = r->begin != 0 || was->begin != 0 || r->live != was->live;
     int err = env_numbers_put(s->env, txn, "position", position, position_numbers(state->metadata.format));
@@ -129,7 +137,7 @@ int kv_put_state(struct kv_store *s, MDB_txn *txn, const struct kv_state *state)
     if (err == 0 && restores)
         err = env_numbers_put(s->env, txn, "restoring", restoring, RESTORING_NUMBERS);
     if (err == 0 && state->metadata.format >= FORMAT_PACKED)
-        err = env_numbers_put(s->env, txn, "queue.extent", queue, QUEUE_NUMBERS);
+        err = env_numbers_put(s->env, txn, "queue.extent", queue, queue_numbers(state->metadata.format));
     if (err == 0 && metadata_has_history(&state->metadata))
         err = put_history_state(s, txn, *state);
     return err;

@@ -63,9 +63,8 @@ const struct env_options kv_env_options = {
 static int load_queue_index(struct kv_store *s, struct env_reader *r)
 {
     struct queue queue = {.env = s->env, .txn = r->txn, .reader = r, .extent = &s->state.queue};
-    const int err = queue_build_index(&queue);
+    const int err = queue_build_index(&queue, s->queue_versions);
 
-    queue_index_slot_set(s->queue_index, queue.index);
     queue_close(&queue);
     return err;
 }
@@ -85,7 +84,7 @@ static int load(struct kv_store *s)
         err = load_queue_index(s, r);
     if (err == 0) {
         s->state.config = content_config_hash(position.config_index, &position.members);
-        kv_update_committed(s, kv_usage_of(s->env, r->txn));
+        kv_update_committed(s, kv_usage_of(s->env, r->txn, &s->state.queue));
         kv_update_compact_revision(s, s->state.metadata.compact_revision);
         s->needs_trim = s->state.metadata.dropped.bytes > 0; /* the first commit finds out */
     }
@@ -133,7 +132,7 @@ int kv_store_open(const char *path, uint64_t max_size, unsigned readers, struct 
     s->max_size = MAX(max_size, KV_SIZE_MIN);
     s->reserve = kv_reserve_of(s->max_size);
     atomic_init(&s->open_keys, -1);
-    s->queue_index = queue_index_slot_new();
+    s->queue_versions = queue_versions_new();
     err = open_env(s, path, readers, why);
     s->recent = kv_recent_new(s->state.applied.index);
     s->bookmarks = kv_bookmarks_new();
@@ -152,7 +151,7 @@ void kv_store_close(struct kv_store *s)
     /* a write transaction must end in the thread that began it, the applier's */
     CHECK(s->open.txn == NULL);
     env_close(s->env);
-    queue_index_slot_free(s->queue_index);
+    queue_versions_free(s->queue_versions);
     kv_recent_free(s->recent);
     kv_bookmarks_free(s->bookmarks);
     kv_bookmarks_free(s->history_bookmarks);
@@ -224,15 +223,25 @@ static int apply_config(struct kv_store *s, struct entry *e, raft_index index)
 /* Ends the open transaction, and with it its cursors: commits if err is 0, else aborts. */
 static int open_end(struct kv_store *s, int err)
 {
+    const uint64_t txn_id = mdb_txn_id(s->open.txn);
+    MDB_env *mdb = mdb_txn_env(s->open.txn);
+    MDB_envinfo info;
+
     kv_cursors_close(&s->open.cursors);
+    queue_cursor_close(&s->open.keys);
     queue_close(&s->open.queue);
+    queue_versions_offer(s->queue_versions, txn_id);
     err = env_write_end(s->env, s->open.txn, err);
     if (err == 0) {
         s->state = s->open.state;
         s->merge = s->open.merge;
     }
     atomic_store(&s->open_keys, -1);
-    kv_queue_end(s);
+    /* Even a commit that has failed may be visible to readers. */
+    if (err == 0 || (mdb_env_info(mdb, &info) == 0 && info.me_last_txnid == txn_id))
+        queue_versions_commit(s->queue_versions);
+    else
+        queue_versions_abort(s->queue_versions);
     kv_rows_clear(&s->open.row_writer);
     memset(&s->open, 0, sizeof s->open);
     return err;
@@ -266,7 +275,7 @@ static int commit(struct kv_store *s, int err)
         err = kv_rows_finish(s, &needs_trim);
     if (err == 0)
         err = kv_put_state(s, s->open.txn, &s->open.state);
-    usage = kv_usage_of(s->env, s->open.txn);
+    usage = kv_usage_of(s->env, s->open.txn, &s->open.state.queue);
     FAILPOINT("store-ready");
     err = open_end(s, err);
     FAILPOINT("store-committed");
@@ -358,10 +367,10 @@ int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigne
             break;
     }
     if (err == 0) {
-        struct kv_usage usage = kv_usage_of(s->env, s->open.txn);
+        struct kv_usage usage = kv_usage_of(s->env, s->open.txn, &s->open.state.queue);
         uint64_t keys = 0;
 
-        if (key_table_count(&s->open.cursors.records.table, &keys) == 0)
+        if (queue_count_keys(&s->open.queue, &s->open.cursors.records.table, &keys) == 0)
             atomic_store(&s->open_keys, (long long)keys);
         usage.history += kv_rows_held_bytes(&s->open.row_writer);
         kv_update_used(s, usage);
@@ -463,7 +472,7 @@ int kv_store_commit(struct kv_store *s)
     /* A commit could spread the corruption. The log still has the entries. */
     if (s->open.txn != NULL && atomic_load(&s->quarantined))
         return discard_open(s);
-    if (s->open.txn == NULL && (kv_store_needs_trim(s) || s->state.queue.count > 0))
+    if (s->open.txn == NULL && (kv_store_needs_trim(s) || kv_queue_can_shrink(s)))
         err = open_begin(s);
     if (s->open.txn != NULL)
         err = commit_and_return_pages(s);
@@ -517,7 +526,7 @@ int kv_store_stats(struct kv_store *s, struct kv_stats *out)
     int err = kv_read_txn_open(s, &t);
 
     if (err == 0)
-        err = key_table_count(&t->cursors.records.table, &keys);
+        err = queue_count_keys(&t->queue, &t->cursors.records.table, &keys);
     if (err == 0) {
         const struct kv_leases of_table = kv_read_leases(t);
 

@@ -107,6 +107,8 @@ int kv_store_explain(const struct kv_store *s, int err, struct why *why);
  * releasing free pages or merging the update queue because the disk needs the space. Only the
  * applier may call it. */
 bool kv_store_needs_trim(const struct kv_store *s);
+/* Returns whether a commit without entries would shorten the update queue. For the applier only. */
+bool kv_queue_can_shrink(const struct kv_store *s);
 /* Returns the bytes of the pages that the open transaction has added to the history. Only the
  * applier may call it. */
 uint64_t kv_store_history_pending(const struct kv_store *s);
@@ -307,8 +309,7 @@ struct kv_space {
     /* The space for other files, mainly the log, within quotas and file size limits. */
     uint64_t disk_left;
     uint64_t used; /* kv_store_used at the time of the measurement */
-    /* The size of the update queue (queue/queue.h), which `used` does not include. Repeated
-     * calls of kv_store_commit without entries empty the queue. */
+    /* The size of the update queue (queue/queue.h), which `used` does not include. */
     uint64_t queued;
     /* True if the open transaction takes much of the remaining space, and should be committed. Only
      * a commit shows how much space the transaction really takes, and makes the pages that it has

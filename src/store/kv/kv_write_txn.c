@@ -9,41 +9,40 @@ static bool is_step_of_count(unsigned flags)
     return (flags & KV_FIND_KEY) != 0 && (flags & KV_FIND_NEXT) != 0;
 }
 
-static int move_to_key(struct key_cursor *c, struct view key, unsigned flags)
+static int move_to_key(struct queue_cursor *c, struct view key, unsigned flags)
 {
+    c->shows_all = false;
     if (is_step_of_count(flags))
-        return key_cursor_next(c);
-    return (flags & KV_FIND_FROM) != 0 ? key_cursor_seek(c, key) : key_cursor_find(c, key);
+        return queue_cursor_step(c);
+    return (flags & KV_FIND_FROM) != 0 ? queue_cursor_seek(c, key) : queue_cursor_find(c, key);
 }
 
 /* Reads the current record of the key at the cursor into s->open.found, and notes its base. */
 static int read_found(struct kv_store *s)
 {
-    const struct key_cursor *c = &s->open.cursors.records;
-    struct queued current;
-    int err = kv_record_head(c->key, &c->value, &s->open.found, &s->open.found_hash);
+    struct key_state *k = &s->open.keys.at;
+    struct record row = {.revision = 0};
+    MDB_val value = k->row;
+    uint64_t hash = 0;
+    int err = k->has_row ? kv_record_head(k->key, &k->row, &row, &hash) : 0;
 
-    if (err != 0)
-        return err;
-    s->open.base = (struct kv_base){s->open.found_hash, s->open.found.revision, s->open.found.value.size};
-    err = queue_find_current(&s->open.queue, c->key, &c->value, &current);
-    if (err != 0)
-        return err == ERR_NOT_FOUND ? 0 : err;
-    return kv_record_head(c->key, &current.value, &s->open.found, &s->open.found_hash);
+    s->open.base = (struct kv_base){hash, row.revision, row.value.size};
+    if (err == 0)
+        err = queue_value(&s->open.queue, k, &value);
+    s->open.found_size = value.mv_size;
+    return err == 0 ? kv_record_head(k->key, &value, &s->open.found, &s->open.found_hash) : err;
 }
 
 /* The cursor stays at the record, and write_change needs its hash and its place in the index of
  * leases. An absent key has neither. */
 static int find_key(struct kv_store *s, struct view key, unsigned flags, struct record *out)
 {
-    struct key_cursor *c = &s->open.cursors.records;
-    int err = move_to_key(c, key, flags);
+    int err = move_to_key(&s->open.keys, key, flags);
 
     s->open.found.lease = 0;
     s->open.found.ttl_ms = 0;
     s->open.found_hash = 0;
-    s->open.base.hash = 0;
-    if (err == 0)
+    if (err == 0 || err == ERR_NOT_FOUND)
         err = read_found(s);
     *out = s->open.found;
     if (err != 0 || is_step_of_count(flags) || (flags & (KV_FIND_VERIFIED | KV_FIND_KEY)) == 0)
@@ -71,19 +70,11 @@ static int find_leased(void *context, uint64_t lease, struct view *key)
 
 static int write_key(struct kv_store *s, const struct key_change *change)
 {
-    const struct record *r = &change->record;
-    struct kv_cursors *c = &s->open.cursors;
-    int err = 0;
+    int err = kv_queue_write(s, change);
 
     s->open.state.records -= s->open.found_hash;
-    if (change->kind != KEY_SET)
-        err = key_cursor_delete(&c->records);
-    else if (kv_queue_accepts(s, r))
-        err = kv_queue_put(s, r);
-    else
-        err = kv_record_set(c, r, &s->open.state.records);
     if (err == 0 && kv_has_index(&s->open.state))
-        err = kv_record_update_index(&c->index, &s->open.found, r);
+        err = kv_record_update_index(&s->open.cursors.index, &s->open.found, &change->record);
     return err;
 }
 

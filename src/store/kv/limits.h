@@ -102,8 +102,10 @@ _Static_assert(KV_DUMP_REST_MS < 1000, "it is given as tv_nsec");
 /* Maximum number of such units in one LMDB value, which the disk writes with one request. */
 #define KV_PIECE_PAGES_MAX 16u
 /* Records weigh their size, but at least this many bytes each. That limits the queue to under a
- * million records, and its index to 34 MB at the moment when it is replaced. */
+ * million records. */
 #define KV_QUEUE_RECORD_WEIGHT 560u
+/* The weight of a current creation or deletion. They slow reads down more than updates do. */
+#define KV_QUEUE_KEY_WEIGHT 2048u
 /* Maximum total weight of the queue's records. Further writes go directly to the table. A longer
  * queue would put more updates into each page, but startup has to read all of it. */
 #define KV_QUEUE_MAX (512u << 20)
@@ -113,22 +115,22 @@ _Static_assert(KV_DUMP_REST_MS < 1000, "it is given as tv_nsec");
 /* Maximum weight of the queue as a multiple of the store's size. A longer queue would consist
  * mostly of obsolete records. */
 #define KV_QUEUE_STORE_FACTOR 4u
-/* Size of the smallest store that uses the queue, in bytes. A smaller one has few pages. */
-#define KV_QUEUE_STORE_MIN (512u << 10)
 /* Size of the largest value that is queued, or is replaced by a queued one, in bytes. A larger
  * value is not worth writing twice, and its space should be counted and freed at once. */
 #define KV_QUEUE_VALUE_MAX (32u << 10)
-/* Number of records for which a new index has space, in addition to 1.25 times the queue's. */
-#define KV_QUEUE_INDEX_MIN 1024u
-/* Bytes of the queue for each slot of its piece cache, which then takes 384 KiB. Readers may have
- * to search LMDB for a smaller piece. */
-#define KV_PIECE_CACHE_STEP (32u << 10)
-/* Number of keys that a scan resolves one by one, before it begins to read ahead. */
-#define KV_SCAN_KEYS_MIN 8u
-/* Number of keys whose queued records a scan then loads into the CPU cache together. */
-#define KV_SCAN_BATCH_KEYS 64u
-/* Bytes that are loaded of each such record. */
-#define KV_SCAN_PREFETCH_BYTES 384u
+/* An entry's creations and deletions are queued only among its first so many changes. Those of a
+ * larger entry are mostly adjacent, and a large deletion should free its space at once. */
+#define KV_QUEUE_ENTRY_KEYS 16u
+/* Number of adjacent queued deletions that are merged at once, so that no scan skips more. */
+#define KV_QUEUE_DELETED_RUN 32u
+/* A full disk rewrites the queued creations if that frees 1/KV_QUEUE_WASTE_PART of their size. */
+#define KV_QUEUE_WASTE_PART 16u
+/* Bytes of items at which a leaf of the index splits. Each change copies one leaf. */
+#define KV_QUEUE_LEAF_BYTES 768u
+/* Size of the index, in bytes, at which the queue weighs KV_QUEUE_MAX whatever its length. */
+#define KV_QUEUE_INDEX_MAX (32u << 20)
+/* Size of old versions of the index above which the queue rests, until long reads have ended. */
+#define KV_QUEUE_VERSIONS_MAX (2 * (uint64_t)KV_QUEUE_INDEX_MAX)
 
 _Static_assert(KV_QUEUE_VALUE_MAX + 2 * RECORD_KEY_MAX < (KV_PIECE_PAGES_MAX - 1) * KV_PIECE_PAGE,
                "a piece of the queue holds the largest record");

@@ -9,7 +9,7 @@
 /* Maximum number of tables in an environment. */
 #define ENV_TABLES_MAX 16
 /* Maximum number of integers that env_numbers_put can store in one record. */
-#define ENV_NUMBERS_MAX 4
+#define ENV_NUMBERS_MAX 7
 /* Number of read transactions that LMDB allows beyond those that raftd needs, so that tools such as
  * mdb_stat can read the file. */
 #define ENV_RESERVED_READERS 8u

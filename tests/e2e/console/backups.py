@@ -109,10 +109,9 @@ def incomplete_downloads():
 
 
 def unavailable_members():
-    """A member of release 0.4.0 sends no CORS headers for /backups, so the browser blocks the request."""
     devtools("Network.setBlockedURLs", urls=[members.urls["b"] + "/backups"])
     visit(CONSOLE)
-    shows(card("b"), "before 0.5.0.*raftctl backup -list")
+    shows(card("b"), "did not respond.*raftctl backup -list")
     shows(card("a"), "Download")
     fits("older-member")
     visit(CONSOLE.replace("localhost", "alias.localhost"))

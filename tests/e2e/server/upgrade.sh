@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# A rolling upgrade from release 0.5.0 under load, in which one member goes back, and the format
-# upgrade from format 6 to 7. Until then every feature of that release works.
+# A rolling upgrade from release 0.6.0 under load, in which one member goes back, and the format
+# upgrade from format 7 to 8. Until then every feature of that release works.
 . "$(dirname "$0")/lib.sh"
-has_release 0.5.0 || skip "the git history has no release 0.5.0"
+has_release 0.6.0 || skip "the git history has no release 0.6.0"
 begin 23
-build_release 0.5.0
-new=$raftd old=$build/released/0.5.0/raftd
+build_release 0.6.0
+new=$raftd old=$build/released/0.6.0/raftd
 # An old member with this option does not take over, as it might on a busy machine.
 patient=(-election-timeout 10000)
 
@@ -61,13 +61,13 @@ equals "and so does a transaction that is sent in pieces" 200 "$status"
 eventually "both releases have the same store" 10 leader_shows "$all_agree"
 run "$old" 2 "${patient[@]}"
 eventually "and so has a member that went back" 10 leader_shows "$all_agree"
-check "the format is still that of the release" leader_shows '"format":6'
+check "the format is still that of the release" leader_shows '"format":7'
 run "$new" 2
 run "$new" 3
 curl -sN "localhost:$(port 2)/db/?watch&prefix=watched&since=$before" -o "$dir/watch" &
 helpers+=($!)
 for n in 1 2 3; do
-    eventually "member $n upgrades to format 7" 70 shows $n '"format":7'
+    eventually "member $n upgrades to format 8" 70 shows $n '"format":8'
 done
 check "a key is written" write_until watched after 1
 eventually "a watch continues across the format upgrade" 10 grep -qs '"value":"after"' "$dir/watch"
@@ -75,16 +75,16 @@ answers GET 3 "/db/watched?at=$before" 200
 equals "and the history stays" before "$body"
 stop_writers
 stop 3
-matches "the release refuses the directory" 'format 7.*format 6' "$(refusal_of "$old" 3 "$dir/node.3")"
+matches "the release refuses the directory" 'format 8.*format 7' "$(refusal_of "$old" 3 "$dir/node.3")"
 run "$new" 3
 matches "and cannot join" '409.*upgrade the joining server' \
     "$(refusal_of "$old" 4 "$dir/old" -name n4 -join "localhost:$(port 1)")"
 
-eventually "the single member has upgraded its format" 70 grep -q 'store format raised' "$dir/node.6.log"
+eventually "the single member has upgraded its format" 80 grep -q 'store format raised' "$dir/node.6.log"
 answers POST 6 /v3/kv/put 200 -H "Authorization: $token" -d '{"key":"YQ=="}'
 stop 6
 run "$new" 4 -join "localhost:$(port 1)"
-check "a server of this version joins, and has the new format" shows 4 '"format":7'
+check "a server of this version joins, and has the new format" shows 4 '"format":8'
 every_acked_is_found_everywhere
 eventually "all stores are equal" 10 leader_shows '("map_agrees":true.*){4}'
 finish

@@ -87,7 +87,7 @@ stop 4
 
 check "raftd recover takes it" "$new" recover -force-new-cluster "$dir/node.1"
 run "$new" 1
-check "the member upgrades its format before it is ready" shows 1 '"format":7'
+check "the member upgrades its format before it is ready" shows 1 '"format":8'
 equals "it has the keys and the leases" "c:7 b:8 a:9, 7 8 9" "$(candidates 1), $(leases 1)"
 answers POST 1 /v3/lease/keepalive 200 -d '{"ID":7}'
 matches "a lease of the old release is renewed" '"TTL":"3600"' "$body"

@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# Clusters from before the upgrade window, of 0.1.0, of 0.2.0 with -secret, and of 0.3.0, at the
-# same time. One member is upgraded too early, and goes back. Then all are stopped, and two are
+# Clusters from before the upgrade window, of 0.1.0, of 0.2.0 with -secret, of 0.3.0 and of
+# 0.5.0. One member is upgraded too early, and goes back. Then all are stopped, and two are
 # started with this version, of which one needs a snapshot of the old store.
 . "$(dirname "$0")/lib.sh"
-has_release 0.5.0 || skip "the git history has no release 0.5.0"
+has_release 0.6.0 || skip "the git history has no release 0.6.0"
 if [ $# -eq 0 ]; then
     "$0" 0.1.0 &
     first=$!
-    "$0" 0.3.0 &
+    { "$0" 0.3.0 && "$0" 0.5.0; } &
     "$0" 0.2.0
     status=$?
     wait $! || status=$?
@@ -77,18 +77,18 @@ fi
 stop 3
 too_early "$1"
 check "its log says so, too" grep -q 'start all members with this version' "$dir/node.3.log"
-matches "a new server does not join" 'release before 0.4.0' \
+matches "a new server does not join" 'release before 0.6.0' \
     "$(refusal_of "$new" 4 "$dir/node.4" -name n4 -join "localhost:$(port 1)")"
 look 1 /cluster
 check "and is not listed" test "${body/\"n4\"/}" = "$body"
 [ "$1" != 0.3.0 ] || hides_hash
 run "$old" 3
-if [ "$1" = 0.3.0 ]; then
-    build_release 0.5.0
-    run "$build/released/0.5.0/raftd" 1
-    run "$build/released/0.5.0/raftd" 2
+if [ "$1" = 0.5.0 ]; then
+    build_release 0.6.0
+    run "$build/released/0.6.0/raftd" 1
+    run "$build/released/0.6.0/raftd" 2
     stop 3
-    too_early "0.5.0 before its format upgrade"
+    too_early "0.6.0 before its format upgrade"
     run "$old" 3
 fi
 
@@ -108,7 +108,7 @@ launch 1
 launch 3
 for n in 1 3; do
     eventually "member $n is ready" 30 ready $n
-    check "with the new format, although member 2 is down" shows $n '"format":7'
+    check "with the new format, although member 2 is down" shows $n '"format":8'
 done
 eventually "it makes its ballast after the format upgrade" 10 test -s "$dir/node.3/ballast"
 check "member 3 has got a snapshot" grep -q 'snapshot' "$dir/node.3.log"
@@ -123,7 +123,7 @@ if [ "$1" = 0.2.0 ]; then
 fi
 stop 3
 check "the directory is sound" "$new" verify "$dir/node.3"
-matches "and the release refuses it" 'format 7.*format [345]' "$(refusal_of "$old" 3 "$dir/node.3")"
+matches "and the release refuses it" 'format 8.*format [3456]' "$(refusal_of "$old" 3 "$dir/node.3")"
 matches "nor can that join" '409.*upgrade the joining server' \
     "$(refusal_of "$old" 4 "$dir/old" -name n4 -join "localhost:$(port 1)")"
 finish

@@ -13,6 +13,8 @@
 #include <string.h>
 
 #include "../../store/corrupt.h"
+#include "store/kv/kv_store.h"
+#include "store/kv/limits.h"
 
 static int said(int rc)
 {
@@ -21,16 +23,29 @@ static int said(int rc)
     return rc == 0 ? 0 : 1;
 }
 
+/* Moves all records into the table of keys, where corrupt.c looks for them. */
+static int merge_queue(const char *path)
+{
+    struct kv_store *kv = NULL;
+    struct why why = {""};
+    int err = kv_store_open(path, KV_NO_QUOTA, 2, &kv, &why);
+
+    for (unsigned i = 0; i < 10000 && err == 0 && kv_queue_can_shrink(kv); i++)
+        err = kv_store_commit(kv);
+    kv_store_close(kv);
+    return said(err);
+}
+
 int main(int argc, char **argv)
 {
     long flipped = 0;
 
     if (argc == 5 && strcmp(argv[1], "bit") == 0)
-        return said(corrupt_record(argv[2], argv[3], strtoul(argv[4], NULL, 10)));
+        return merge_queue(argv[2]) || said(corrupt_record(argv[2], argv[3], strtoul(argv[4], NULL, 10)));
     if (argc == 5 && strcmp(argv[1], "user") == 0)
         return said(corrupt_user_record(argv[2], argv[3], strtoul(argv[4], NULL, 10)));
     if (argc == 5 && strcmp(argv[1], "value") == 0)
-        return said(corrupt_value(argv[2], argv[3], argv[4], strlen(argv[4])));
+        return merge_queue(argv[2]) || said(corrupt_value(argv[2], argv[3], argv[4], strlen(argv[4])));
     if (argc == 3 && strcmp(argv[1], "sum") == 0)
         return said(corrupt_sum(argv[2], 1));
     if (argc == 3 && strcmp(argv[1], "branches") == 0)

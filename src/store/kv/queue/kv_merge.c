@@ -7,7 +7,10 @@
  *
  * Each write adds to a debt, which the merge pays. The fuller the queue, the more a write adds. If
  * all writes go to different keys, the merge keeps pace when the queue is five sixths full. The
- * pages that a commit writes for the merge are limited by kv_merge_budget, whatever the debt. */
+ * pages that a commit writes for the merge are limited by kv_merge_budget, whatever the debt.
+ *
+ * A creation may take more space in the table than in the queue. On a full disk it therefore moves
+ * to the end of the queue instead, so that the records behind it can still free their space. */
 #include <string.h>
 #include <sys/param.h>
 
@@ -22,6 +25,7 @@ struct merging {
     uint64_t budget;    /* bytes of pages that may still be written */
     uint64_t droppable; /* the weight of the obsolete records that may still be dropped */
     uint64_t search;    /* the number of keys without an update that ends a sweep */
+    bool is_disk_full;
 };
 
 static void pay(uint64_t *account, uint64_t amount)
@@ -49,16 +53,19 @@ static void continue_at(struct merging *m, struct view key)
  * between them. Their pages then move together, and the freed pages form a run for a later slice.
  * With values of 4 KB, that saves a fifth of the disk requests. */
 struct slice {
-    struct bytes records; /* record_append, with the stored values */
+    struct bytes records; /* record_append, with the stored values; a deletion has none */
     size_t size;          /* of `records` up to the last update */
     /* The last update's base in the mapped file; 0 if the following records are not included. */
     uintptr_t address;
     uint64_t gap_keys, gap_bytes; /* of the unchanged records since the last update */
 };
 
-static void add_to_slice(struct slice *slice, struct view key, const MDB_val *value)
+/* The revision tells write_slice to remove the key from the index. */
+static void add_to_slice(struct slice *slice, const struct key_state *k, const MDB_val *value)
 {
-    record_append(&slice->records, &(struct record){.key = key, .value = view_of(value->mv_data, value->mv_size)});
+    record_append(&slice->records, &(struct record){.key = k->key,
+                                                    .value = view_of(value->mv_data, value->mv_size),
+                                                    .revision = k->has_entry && !key_has_creation(k)});
 }
 
 static bool is_close(const struct slice *slice, const MDB_val *value)
@@ -67,20 +74,24 @@ static bool is_close(const struct slice *slice, const MDB_val *value)
 }
 
 /* A record with a corrupt key would overwrite another one, so it must verify. */
-static void add_unchanged(struct slice *slice, const struct key_cursor *c)
+static void add_unchanged(struct slice *slice, const struct key_state *k)
 {
     struct record r;
 
     slice->gap_keys++;
-    slice->gap_bytes += c->key.size + c->value.mv_size;
-    if (slice->address != 0 && slice->gap_bytes <= KV_MERGE_GAP_BYTES && kv_record_split(c->key, &c->value, &r) == 0)
-        add_to_slice(slice, c->key, &c->value);
+    if (!k->has_row)
+        return;
+    slice->gap_bytes += k->key.size + k->row.mv_size;
+    if (slice->address != 0 && slice->gap_bytes <= KV_MERGE_GAP_BYTES && kv_record_split(k->key, &k->row, &r) == 0)
+        add_to_slice(slice, k, &k->row);
     else
         slice->address = 0;
 }
 
-static void add_update(struct merging *m, struct slice *slice, const MDB_val *base, const struct queued *update)
+/* For a creation, k->row is the next row. It may split a page, and then counts twice. */
+static void add_update(struct merging *m, struct slice *slice, const struct key_state *k, const struct queued *update)
 {
+    const MDB_val *base = &k->row;
     const uintptr_t address = (uintptr_t)base->mv_data;
 
     if (is_close(slice, base)) {
@@ -89,7 +100,10 @@ static void add_update(struct merging *m, struct slice *slice, const MDB_val *ba
         slice->records.size = slice->size;
         pay(&m->budget, update->size + 2 * m->store->env->page_size); /* a leaf and a branch page */
     }
-    add_to_slice(slice, update->key, &update->value);
+    if (!k->has_row)
+        pay(&m->budget, update->size);
+    queue_uncount(&m->store->open.queue, k, k->has_row ? base->mv_size : update->value.mv_size);
+    add_to_slice(slice, k, &update->value);
     *slice = (struct slice){.records = slice->records, .size = slice->records.size, .address = address};
     pay(&m->progress->debt, kv_queue_weight(update->size, 1));
     continue_at(m, update->key);
@@ -100,17 +114,17 @@ static void add_update(struct merging *m, struct slice *slice, const MDB_val *ba
  * row. */
 static int collect_slice(struct merging *m, struct slice *slice)
 {
-    struct key_cursor *c = &m->store->open.cursors.records;
-    int err = key_cursor_seek(c, view_of(m->progress->key, m->progress->key_size));
+    struct queue_cursor *c = &m->store->open.keys;
+    int err = queue_cursor_seek(c, view_of(m->progress->key, m->progress->key_size));
 
-    for (; err == 0; err = key_cursor_next(c)) {
+    for (; err == 0; err = queue_cursor_step(c)) {
         struct queued update;
 
-        err = queue_find_current(&m->store->open.queue, c->key, &c->value, &update);
+        err = m->is_disk_full && !c->at.has_row ? ERR_NOT_FOUND : queue_find_current(c->queue, &c->at, &update);
         if (err == 0)
-            add_update(m, slice, &c->value, &update);
+            add_update(m, slice, &c->at, &update);
         else if (err == ERR_NOT_FOUND)
-            add_unchanged(slice, c);
+            add_unchanged(slice, &c->at);
         else
             return err;
         if (slice->gap_keys >= m->search)
@@ -125,21 +139,32 @@ static int collect_slice(struct merging *m, struct slice *slice)
 }
 
 /* Values are copied with their stored hashes, so that corruption stays corruption. */
+static int write_row(struct key_cursor *c, const struct record *r)
+{
+    uint8_t *space = NULL;
+    const int err = r->value.size > 0 ? key_cursor_put(c, r->key, r->value.size, &space) : key_cursor_find(c, r->key);
+
+    if (err != 0)
+        return err == ERR_NOT_FOUND ? ERR_CORRUPT : err;
+    if (space == NULL)
+        return key_cursor_delete(c);
+    memcpy(space, r->value.data, r->value.size);
+    return 0;
+}
+
 static int write_slice(struct kv_store *s, const struct slice *slice)
 {
     struct view rest = view_of(slice->records.data, slice->size);
     struct record r;
+    int err = 0;
 
-    while (record_take(&rest, &r)) {
-        uint8_t *space = NULL;
-        const int err = key_cursor_put(&s->open.cursors.records, r.key, r.value.size, &space);
-
-        if (err != 0)
-            return err;
-        memcpy(space, r.value.data, r.value.size);
+    while (err == 0 && record_take(&rest, &r)) {
+        if (r.revision != 0)
+            queue_index_set(s->open.queue.index, r.key, NULL);
+        err = write_row(&s->open.cursors.records, &r);
         kv_count_step(s);
     }
-    return 0;
+    return err;
 }
 
 static int merge_slice(struct merging *m, struct bytes *buffer)
@@ -159,18 +184,32 @@ static int merge_slice(struct merging *m, struct bytes *buffer)
 
 /* ---- the beginning of the queue ---- */
 
-/* Returns ERR_NOT_FOUND if the record is obsolete. */
-static int check_current(struct kv_store *s, const struct queued *r)
+/* Returns ERR_NOT_FOUND if the record is obsolete, and then removes it from the index. */
+static int check_current(struct queue_cursor *c, const struct queued *r)
 {
-    struct key_cursor *c = &s->open.cursors.records;
+    struct queue_entry newest;
     struct queued current;
-    int err = key_cursor_find(c, r->key);
 
-    if (err == 0)
-        err = queue_find_current(&s->open.queue, r->key, &c->value, &current);
-    if (err != 0)
-        return err;
-    return current.position == r->position ? 0 : ERR_NOT_FOUND;
+    if (!queue_index_find(c->queue->index, r->key, &newest) || newest.position != (uint32_t)r->position)
+        return ERR_NOT_FOUND;
+    int err = queue_cursor_find(c, r->key);
+    if (err == 0 || err == ERR_NOT_FOUND)
+        err = queue_find_current(c->queue, &c->at, &current);
+    if (err == ERR_NOT_FOUND)
+        queue_index_set(c->queue->index, r->key, NULL);
+    return err;
+}
+
+static int requeue(struct merging *m, const struct queued *creation, struct bytes *buffer)
+{
+    bytes_append(buffer, creation->key.data, creation->key.size); /* the append may move them */
+    bytes_append(buffer, creation->value.mv_data, creation->value.mv_size);
+    const struct view key = view_of(buffer->data, creation->key.size);
+    const int err = queue_append(&m->store->open.queue, key, 0, view_of(key.data + key.size, buffer->size - key.size),
+                                 view_of_text(""));
+    pay(&m->budget, creation->size);
+    bytes_reset(buffer);
+    return err;
 }
 
 /* Drops obsolete records from the beginning of the queue, while m->droppable lasts. Finds the first
@@ -183,7 +222,7 @@ static int drop_obsolete(struct merging *m, struct queued *oldest)
         int err = queue_read(q, q->extent->begin, oldest);
 
         if (err == 0)
-            err = check_current(m->store, oldest);
+            err = check_current(&m->store->open.keys, oldest);
         if (err != ERR_NOT_FOUND)
             return err;
         q->extent->begin += oldest->size;
@@ -210,7 +249,7 @@ static int pay_debt(struct merging *m)
             break;
         if (m->progress->key_size == 0)
             continue_at(m, oldest.key);
-        err = merge_slice(m, &buffer);
+        err = m->is_disk_full && oldest.base == 0 ? requeue(m, &oldest, &buffer) : merge_slice(m, &buffer);
     }
     bytes_clear(&buffer);
     m->progress->debt = 0;
@@ -220,7 +259,7 @@ static int pay_debt(struct merging *m)
 /* Direct writes count too, so that the queue also empties under a load without updates. */
 static uint64_t debt_of_writes(const struct kv_store *s, uint64_t written)
 {
-    const uint64_t length = kv_queue_length(&s->open.state.queue);
+    const uint64_t length = kv_queue_length(&s->open.state.queue, s->open.queue.index);
     const uint64_t percent = KV_MERGE_FULL_PERCENT * length / MAX(s->open.queue_limit, length);
 
     return written * percent / 100;
@@ -243,16 +282,22 @@ int kv_merge(struct kv_store *s)
     struct merging m = {.store = s,
                         .progress = &s->open.merge,
                         .budget = budget_of(s, has_entries),
-                        .search = s->open.is_disk_tight ? 1 : KV_MERGE_SEARCH_KEYS};
+                        .search = s->open.is_disk_tight ? 1 : KV_MERGE_SEARCH_KEYS,
+                        .is_disk_full = kv_merge_budget(s) == 0};
     struct queued oldest;
     int err = 0;
 
-    if (s->open.state.queue.count == 0)
+    if (s->open.state.queue.end == s->state.queue.begin)
         return 0;
+    if (s->open.state.queue.count == 0 || s->open.is_index_pinned)
+        return queue_finish(&s->open.queue);
+    s->open.keys.shows_all = true;
     m.progress->debt += debt_of_writes(s, written);
     if (!has_entries || kv_queue_is_too_long(s))
         m.progress->debt = MAX(m.progress->debt, KV_MERGE_SLICE);
     m.droppable = KV_MERGE_DROPPED_FACTOR * MAX(written, m.progress->debt);
     err = m.progress->debt >= KV_MERGE_COMMIT_MIN ? pay_debt(&m) : drop_obsolete(&m, &oldest);
+    if (s->open.state.queue.count == 0)
+        queue_clear(&s->open.queue); /* corruption may have falsified its totals */
     return err == 0 || err == ERR_NOT_FOUND ? queue_finish(&s->open.queue) : err;
 }

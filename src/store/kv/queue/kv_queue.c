@@ -1,12 +1,11 @@
-/* kv_queue.c -- decides which writes go to the update queue (queue.h), and keeps the queue's index
- * in step with the store's transactions.
+/* kv_queue.c -- decides which writes go to the update queue (queue.h), and writes the others
+ * to the table of keys.
  *
  * A write that finds the queue full goes directly to the table, so no entry has to wait for the
  * merge. The queue's limit is a share of the free space, and falls to 0 well before the disk or the
  * quota is exhausted. */
 #include <sys/param.h>
 
-#include "base/check.h"
 #include "store/kv/kv_private.h"
 #include "store/kv/limits.h"
 
@@ -15,9 +14,12 @@ uint64_t kv_queue_weight(uint64_t bytes, uint64_t records)
     return MAX(bytes, records * KV_QUEUE_RECORD_WEIGHT);
 }
 
-uint64_t kv_queue_length(const struct queue_extent *extent)
+uint64_t kv_queue_length(const struct queue_extent *extent, const struct queue_index *index)
 {
-    return kv_queue_weight(extent->end - extent->begin, extent->count);
+    const uint64_t of_records = kv_queue_weight(extent->end - extent->begin + extent->deleted.bytes, extent->count);
+    const uint64_t of_keys = (extent->created.keys + extent->deleted.keys) * KV_QUEUE_KEY_WEIGHT;
+
+    return MAX(MAX(of_records, of_keys), KV_QUEUE_MAX / KV_QUEUE_INDEX_MAX * queue_index_bytes(index));
 }
 
 static uint64_t limit_of(const struct kv_store *s)
@@ -25,14 +27,26 @@ static uint64_t limit_of(const struct kv_store *s)
     const uint64_t quota = s->max_size - s->reserve, in_quota = quota - MIN(s->committed, quota);
     const uint64_t useful = MIN(KV_QUEUE_STORE_FACTOR * s->committed, KV_QUEUE_MAX);
 
-    if (s->state.metadata.format < FORMAT_PACKED || s->committed < KV_QUEUE_STORE_MIN)
+    if (s->state.metadata.format < FORMAT_PACKED)
         return 0;
     return MIN(MIN(in_quota, kv_spare_disk(s)) / KV_QUEUE_SPACE_PART, useful);
 }
 
+bool kv_queue_can_shrink(const struct kv_store *s)
+{
+    const struct queue_extent *e = &s->state.queue;
+
+    if (e->count == 0 || queue_versions_bytes(s->queue_versions) > KV_QUEUE_VERSIONS_MAX)
+        return false;
+    if (kv_merge_budget(s) > 0 || e->deleted.keys > 0)
+        return true;
+    return e->end - e->begin > e->created.bytes + e->created.bytes / KV_QUEUE_WASTE_PART;
+}
+
 bool kv_queue_is_too_long(const struct kv_store *s)
 {
-    return kv_queue_length(&s->state.queue) > limit_of(s);
+    return kv_queue_can_shrink(s) &&
+           kv_queue_length(&s->state.queue, queue_versions_committed(s->queue_versions)) > limit_of(s);
 }
 
 /* ---- the open transaction ---- */
@@ -42,56 +56,116 @@ void kv_queue_begin(struct kv_store *s)
     s->open.queue = (struct queue){.env = s->env,
                                    .txn = s->open.txn,
                                    .extent = &s->open.state.queue,
-                                   .index = queue_index_slot_get(s->queue_index)};
-    s->open.queue_limit = limit_of(s);
+                                   .index = queue_versions_begin(s->queue_versions)};
+    s->open.keys = (struct queue_cursor){.queue = &s->open.queue, .rows = &s->open.cursors.records};
+    s->open.is_index_pinned = queue_versions_bytes(s->queue_versions) > KV_QUEUE_VERSIONS_MAX;
+    s->open.queue_limit = s->open.is_index_pinned ? 0 : limit_of(s);
     s->open.merge = s->merge;
 }
 
-/* A rollback lets later records reuse positions, so the index must forget them. */
-void kv_queue_end(struct kv_store *s)
-{
-    const struct queue_extent *committed = &s->state.queue;
-    const struct queue_index *index = s->open.queue.index;
-
-    if (index != NULL && committed->count == 0)
-        queue_index_slot_set(s->queue_index, NULL);
-    else if (index != NULL && committed->end != s->open.state.queue.end)
-        queue_index_slot_set(s->queue_index, queue_index_copy(index, committed->begin, committed->end));
-}
-
-/* A record with its base's revision, from a renewal or from a second write in one entry, could be
- * followed by one that equals the base again. */
-bool kv_queue_accepts(const struct kv_store *s, const struct record *r)
+static bool is_queued(const struct kv_store *s, const struct key_change *change)
 {
     const struct kv_base *base = &s->open.base;
+    const bool has_row = s->open.keys.at.has_row, is_update = has_row && change->kind == KEY_SET;
 
-    if (base->hash == 0 || r->revision <= base->revision)
+    if (!is_update && (s->state.metadata.format < FORMAT_QUEUED || change->number >= KV_QUEUE_ENTRY_KEYS))
         return false;
-    if (MAX(base->value_size, r->value.size) > KV_QUEUE_VALUE_MAX)
+    if (has_row && (base->hash == 0 || base->revision == 0)) /* 0 stands for no base */
         return false;
-    return kv_queue_length(&s->open.state.queue) < s->open.queue_limit;
+    /* A record with its base's revision, from a renewal or from a second write in one entry, could
+     * be followed by one that equals the base again. */
+    if (change->record.revision <= base->revision)
+        return false;
+    if (MAX(base->value_size, change->record.value.size) > KV_QUEUE_VALUE_MAX)
+        return false;
+    return kv_queue_length(&s->open.state.queue, s->open.queue.index) < s->open.queue_limit;
 }
 
-/* Readers of the last commit may take the new index too, so it begins where their queue does. */
-static void renew_index(struct kv_store *s)
+static void count(struct queue_totals *totals, struct view key, size_t value_size)
 {
-    struct queue *q = &s->open.queue;
-
-    if (q->index == NULL)
-        q->index = queue_index_new(s->state.queue);
-    else
-        q->index = queue_index_copy(q->index, s->state.queue.begin, q->extent->end);
-    queue_index_slot_set(s->queue_index, q->index);
+    totals->keys++;
+    totals->bytes += QUEUE_RECORD_HEAD + key.size + value_size;
 }
 
-int kv_queue_put(struct kv_store *s, const struct record *r)
+static int queue_put(struct kv_store *s, const struct record *r)
 {
-    struct queue *q = &s->open.queue;
-    const struct queue_index_entry entry = {.key = r->key, .base_hash = s->open.base.hash, .position = q->extent->end};
+    const uint64_t hash = content_record_hash(r);
+    struct kv_head head;
 
-    if (q->index == NULL || !queue_index_add(q->index, &entry)) {
-        renew_index(s);
-        CHECK(queue_index_add(q->index, &entry));
+    kv_record_encode_head(r, hash, &head);
+    s->open.state.records += hash;
+    if (!s->open.keys.at.has_row)
+        count(&s->open.state.queue.created, r->key, head.size + r->value.size);
+    return queue_append(&s->open.queue, r->key, s->open.base.hash, view_of(head.bytes, head.size), r->value);
+}
+
+/* Counts the deleted keys on both sides of `key`, up to the limit. */
+static unsigned count_deleted_around(struct queue_cursor *c, struct view key)
+{
+    unsigned found = 0;
+
+    for (int side = 0; side < 2; side++) {
+        int err = side == 0 ? queue_cursor_seek(c, key) : queue_cursor_seek_before(c, key);
+
+        while (err == 0 && !key_exists(&c->at) && ++found < KV_QUEUE_DELETED_RUN)
+            err = queue_cursor_step(c);
     }
-    return queue_append(q, r, s->open.base.hash, &s->open.state.records);
+    return found;
+}
+
+/* Merges the queued deletions around `key`. Their rows share pages, and scans would skip them. */
+static int merge_deleted_around(struct queue_cursor *c, struct view key)
+{
+    int err = 0;
+
+    for (int side = 0; side < 2 && err == 0;) {
+        if ((side == 0 ? queue_cursor_seek(c, key) : queue_cursor_seek_before(c, key)) != 0 || key_exists(&c->at)) {
+            side++;
+            continue;
+        }
+        queue_uncount(c->queue, &c->at, c->at.row.mv_size);
+        queue_index_set(c->queue->index, c->at.key, NULL);
+        err = c->at.has_row ? key_cursor_delete(c->rows) : 0;
+    }
+    return err;
+}
+
+static int queue_deletion(struct kv_store *s, struct view key)
+{
+    struct queue_cursor *c = &s->open.keys;
+    const int err = queue_append(c->queue, key, s->open.base.revision, view_of_text(""), view_of_text(""));
+
+    if (c->at.has_row)
+        count(&s->open.state.queue.deleted, key, c->at.row.mv_size);
+    if (err != 0 || count_deleted_around(c, key) < KV_QUEUE_DELETED_RUN)
+        return err;
+    return merge_deleted_around(c, key);
+}
+
+/* A run of deletions must empty its pages, as kv_cost.c assumes, and leave nothing to skip. */
+static int delete_directly(struct queue_cursor *c, struct view key)
+{
+    int err = c->at.has_row ? key_cursor_delete(c->rows) : 0;
+
+    if (err == 0 && key_has_creation(&c->at))
+        err = queue_append(c->queue, key, 0, view_of_text(""), view_of_text(""));
+    if (err == 0 && (c->queue->extent->deleted.keys > 0 || c->has_skipped))
+        err = merge_deleted_around(c, key);
+    return err;
+}
+
+int kv_queue_write(struct kv_store *s, const struct key_change *change)
+{
+    const struct record *r = &change->record;
+    struct queue_cursor *c = &s->open.keys;
+
+    c->shows_all = true;
+    queue_uncount(c->queue, &c->at, s->open.found_size);
+    if (is_queued(s, change))
+        return change->kind == KEY_SET ? queue_put(s, r) : queue_deletion(s, r->key);
+    if (c->at.has_entry && !key_has_creation(&c->at))
+        queue_index_set(c->queue->index, r->key, NULL);
+    if (change->kind == KEY_SET)
+        return kv_record_set(&s->open.cursors, r, &s->open.state.records);
+    return delete_directly(c, r->key);
 }

@@ -3,7 +3,7 @@
  * No record spans two pieces, so reads need no copy, and no piece is ever rewritten. A record is:
  *
  *      0  u64  checksum of the fields up to the end of the key, seeded with the record's position
- *      8  u64  hash of the base
+ *      8  u64  the base (struct queued)
  *     16  u32  size of the key
  *     20  u32  size of the value
  *     24  the key, and then the value as in kv_record.c, which has its own hash */
@@ -11,6 +11,7 @@
 
 #include <endian.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "base/checksum.h"
@@ -18,11 +19,11 @@
 #include "base/err.h"
 #include "store/kv/kv_private.h"
 
-enum { BASE_HASH_AT = 8, KEY_SIZE_AT = 16, VALUE_SIZE_AT = 20, KEY_AT = 24 };
+enum { BASE_AT = 8, KEY_SIZE_AT = 16, VALUE_SIZE_AT = 20, KEY_AT = QUEUE_RECORD_HEAD };
 
 static uint64_t checksum_of(const uint8_t *record, size_t key_size, uint64_t position)
 {
-    return checksum(record + BASE_HASH_AT, KEY_AT - BASE_HASH_AT + key_size, position);
+    return checksum(record + BASE_AT, KEY_AT - BASE_AT + key_size, position);
 }
 
 /* Returns 0 if the key is invalid. */
@@ -49,167 +50,144 @@ void queue_close(struct queue *q)
 
 /* ---- reading ---- */
 
-static bool is_in_file(const struct queue *q, const MDB_val *data)
-{
-    return q->reader == NULL || env_holds(q->reader, data->mv_data, data->mv_size);
-}
-
 static bool is_held(const struct queue *q, uint64_t position)
 {
     return position >= q->extent->end - q->held.size;
 }
 
-static int search_piece(struct queue *q, uint64_t position, struct queue_piece *out)
+/* Sets *rest to the bytes from the position to the end of its piece. */
+static int locate(struct queue *q, uint64_t position, struct view *rest)
 {
-    uint64_t after = htobe64(position + 1);
-    MDB_val key = {sizeof after, &after}, value;
-    struct queue_piece piece;
-    int err = open_cursor(q);
+    uint64_t after = htobe64(position + 1), end = q->extent->end;
+    MDB_val key = {sizeof after, &after}, piece = env_val(bytes_view(&q->held));
 
-    if (err == 0)
-        err = env_error(q->env, mdb_cursor_get(q->pieces, &key, &value, MDB_SET_RANGE));
-    if (err != 0)
-        return err == ERR_NOT_FOUND ? ERR_CORRUPT : err;
-    if (!is_in_file(q, &value))
+    if (!is_held(q, position)) {
+        int err = open_cursor(q);
+
+        if (err == 0)
+            err = env_error(q->env, mdb_cursor_get(q->pieces, &key, &piece, MDB_SET_RANGE));
+        if (err != 0)
+            return err == ERR_NOT_FOUND ? ERR_CORRUPT : err;
+        end = end_of_piece(&key);
+    }
+    if (position >= end || end - position > piece.mv_size || !queue_is_in_file(q, &piece))
         return ERR_CORRUPT;
-    piece = (struct queue_piece){.end = end_of_piece(&key), .bytes = view_of(value.mv_data, value.mv_size)};
-    if (!queue_piece_has(piece, position))
-        return ERR_CORRUPT;
-    *out = piece;
+    *rest = view_of((const uint8_t *)piece.mv_data + piece.mv_size - (end - position), end - position);
     return 0;
 }
 
-static int find_piece(struct queue *q, uint64_t position, struct queue_piece *out)
+int queue_read(struct queue *q, uint64_t position, struct queued *out)
 {
-    int err = 0;
-
-    if (position >= q->extent->end)
-        return ERR_CORRUPT;
-    if (is_held(q, position)) {
-        *out = (struct queue_piece){.end = q->extent->end, .bytes = bytes_view(&q->held)};
-        return 0;
-    }
-    if (q->reader == NULL) /* the writer's newest pieces are not in the file yet */
-        return search_piece(q, position, out);
-    if (piece_cache_find(queue_index_pieces(q->index), position, out))
-        return 0;
-    err = search_piece(q, position, out);
-    if (err == 0 && out->bytes.size > q->env->page_size)
-        piece_cache_add(queue_index_pieces(q->index), *out);
-    return err;
-}
-
-int queue_locate(struct queue *q, uint64_t position, struct queue_location *out)
-{
-    struct queue_piece piece = {.end = 0};
-    const int err = find_piece(q, position, &piece);
+    uint64_t key_size = 0, value_size = 0;
+    struct view rest;
+    const int err = locate(q, position, &rest);
 
     if (err != 0)
         return err;
-    out->position = position;
-    out->rest = view_of(piece.bytes.data + piece.bytes.size - (piece.end - position), piece.end - position);
-    return 0;
-}
-
-static int decode(struct queue_location at, struct queued *out)
-{
-    const struct view rest = at.rest;
-    uint64_t key_size = 0, value_size = 0;
-
     if (rest.size < KEY_AT)
         return ERR_CORRUPT;
     key_size = codec_get_u32(rest.data + KEY_SIZE_AT);
     value_size = codec_get_u32(rest.data + VALUE_SIZE_AT);
     if (key_size == 0 || key_size > RECORD_KEY_MAX || KEY_AT + key_size + value_size > rest.size)
         return ERR_CORRUPT;
-    if (codec_get_u64(rest.data) != checksum_of(rest.data, key_size, at.position))
+    if (codec_get_u64(rest.data) != checksum_of(rest.data, key_size, position))
         return ERR_CORRUPT;
-    *out = (struct queued){.position = at.position,
+    *out = (struct queued){.position = position,
                            .size = KEY_AT + key_size + value_size,
-                           .base_hash = codec_get_u64(rest.data + BASE_HASH_AT),
+                           .base = codec_get_u64(rest.data + BASE_AT),
                            .key = view_of(rest.data + KEY_AT, key_size),
                            .value = env_val(view_of(rest.data + KEY_AT + key_size, value_size))};
     return 0;
 }
 
-int queue_read(struct queue *q, uint64_t position, struct queued *out)
+enum presence queue_presence(const struct queue *q, const struct key_state *k)
 {
-    struct queue_location at;
-    const int err = queue_locate(q, position, &at);
+    struct record row;
+    uint64_t hash = 0;
 
-    return err == 0 ? decode(at, out) : err;
+    if (!k->has_row)
+        return key_has_creation(k) ? PRESENCE_CREATED : PRESENCE_NONE;
+    if (!k->has_entry || !k->entry.is_deletion || !queue_is_in_file(q, &k->row))
+        return PRESENCE_STORED;
+    const bool is_base = kv_record_head(k->key, &k->row, &row, &hash) == 0 && row.revision == k->entry.base;
+    return is_base ? PRESENCE_DELETED : PRESENCE_STORED;
 }
 
-static int find_newest(struct queue *q, struct view key, struct queued *out)
+struct key_state queue_look_up(const struct queue *q, struct view key, const MDB_val *row)
 {
-    struct queue_search search = queue_index_search(q->index, queue_index_hash(q->index, key));
-    uint64_t position = 0;
+    struct key_state k = {.key = key, .has_row = row != NULL, .row = row != NULL ? *row : (MDB_val){0, NULL}};
 
-    while (queue_search_next(&search, q->extent, &position)) {
-        const int err = queue_read(q, position, out);
-
-        if (err != 0 || view_equal(out->key, key))
-            return err;
-    }
-    return ERR_NOT_FOUND;
+    k.has_entry = queue_index_find(q->index, key, &k.entry);
+    k.presence = queue_presence(q, &k);
+    return k;
 }
 
-/* A flipped bit must not make an obsolete record current, so the hash identifies the base. The
+static int read_entry(struct queue *q, const struct key_state *k, struct queued *out)
+{
+    return queue_read(q, q->extent->begin + (uint32_t)(k->entry.position - q->extent->begin), out);
+}
+
+/* A flipped bit must not make an obsolete update current, so the hash identifies the base. The
  * revisions are compared as well, because a client could construct a value with the same hash. If a
  * flipped bit hides a current record, the reader gets the corrupt base, and notices that. */
-static int check_current(const struct queue *q, const struct queued *r, const MDB_val *stored)
+static int find_update(struct queue *q, const struct key_state *k, struct queued *out)
 {
     struct record base, newest;
-    uint64_t base_hash = 0, hash = 0;
-    int err = is_in_file(q, stored) ? kv_record_head(r->key, stored, &base, &base_hash) : ERR_CORRUPT;
+    uint64_t hash = 0;
+    int err = kv_record_head(k->key, &k->row, &base, &hash);
 
-    if (err != 0)
-        return err;
-    if (base_hash != r->base_hash)
-        return ERR_NOT_FOUND;
-    err = kv_record_head(r->key, &r->value, &newest, &hash);
+    if (err == 0)
+        err = hash == k->entry.base ? read_entry(q, k, out) : ERR_NOT_FOUND;
+    if (err == 0)
+        err = kv_record_head(k->key, &out->value, &newest, &hash);
     if (err != 0 || newest.revision > base.revision)
         return err;
     return kv_record_verify(&newest, hash) == 0 ? ERR_NOT_FOUND : ERR_CORRUPT;
 }
 
-int queue_find_current(struct queue *q, struct view key, const MDB_val *stored, struct queued *out)
+int queue_find_current(struct queue *q, const struct key_state *k, struct queued *out)
 {
-    const int err = q->index != NULL ? find_newest(q, key, out) : ERR_NOT_FOUND;
-
-    return err == 0 ? check_current(q, out, stored) : err;
+    if (k->presence == PRESENCE_CREATED || k->presence == PRESENCE_DELETED)
+        return read_entry(q, k, out);
+    if (!k->has_row || !k->has_entry || k->entry.is_deletion || key_has_creation(k))
+        return ERR_NOT_FOUND;
+    return find_update(q, k, out);
 }
 
-int queue_resolve(struct queue *q, struct view key, MDB_val *value)
+int queue_value(struct queue *q, struct key_state *k, MDB_val *value)
 {
     struct queued current;
-    const int err = queue_find_current(q, key, value, &current);
 
-    if (err == 0)
-        *value = current.value;
+    if (!key_exists(k))
+        return ERR_NOT_FOUND;
+    if (k->has_row && !queue_is_in_file(q, &k->row))
+        return ERR_CORRUPT;
+    const int err = queue_find_current(q, k, &current);
+    *value = err == 0 ? current.value : k->row;
+    if (err == 0 && !k->has_row)
+        k->key = current.key;
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 
-int queue_resolve_at(struct queue *q, struct queue_location candidate, struct view key, MDB_val *value)
+int queue_count_keys(const struct queue *q, const struct key_table *table, uint64_t *keys)
 {
-    struct queued newest;
-    int err = decode(candidate, &newest);
+    const int err = key_table_count(table, keys);
 
-    if (err != 0)
-        return err;
-    if (!view_equal(newest.key, key))
-        return queue_resolve(q, key, value);
-    err = check_current(q, &newest, value);
-    if (err == 0)
-        *value = newest.value;
-    return err == ERR_NOT_FOUND ? 0 : err;
+    if (err == 0 && q->index != NULL)
+        *keys += q->extent->created.keys - q->extent->deleted.keys;
+    return err;
 }
 
-int queue_build_index(struct queue *q)
+/* A key that is created and deleted leaves nothing for scans to skip. */
+static void index_record(struct queue *q, struct view key, struct queue_entry entry)
+{
+    queue_index_set(q->index, key, entry.is_deletion && entry.base == 0 ? NULL : &entry);
+}
+
+static int index_records(struct queue *q)
 {
     uint64_t position = q->extent->begin, count = 0;
 
-    q->index = q->extent->count > 0 ? queue_index_new(*q->extent) : NULL;
     while (position < q->extent->end && count < q->extent->count) {
         struct queued r;
         const int err = queue_read(q, position, &r);
@@ -220,11 +198,20 @@ int queue_build_index(struct queue *q)
             position++; /* the checksum shows where the next intact record begins */
             continue;
         }
-        CHECK(queue_index_add(q->index, &(struct queue_index_entry){r.key, r.base_hash, position}));
+        index_record(q, r.key, (struct queue_entry){r.base, (uint32_t)position, r.value.mv_size == 0});
         position += r.size;
         count++;
     }
     return position == q->extent->end && count == q->extent->count ? 0 : ERR_CORRUPT;
+}
+
+int queue_build_index(struct queue *q, struct queue_versions *versions)
+{
+    q->index = queue_versions_begin(versions);
+    queue_index_clear(q->index);
+    const int err = index_records(q);
+    queue_versions_commit(versions);
+    return err;
 }
 
 void queue_hold_piece(struct queue *q, struct view key, struct view piece)
@@ -260,15 +247,11 @@ static int write_held(struct queue *q)
     return rc == MDB_KEYEXIST ? ERR_CORRUPT : env_error(q->env, rc);
 }
 
-int queue_append(struct queue *q, const struct record *r, uint64_t base_hash, uint64_t *sum)
+int queue_append(struct queue *q, struct view key, uint64_t base, struct view head, struct view rest)
 {
-    const uint64_t hash = content_record_hash(r);
-    struct kv_head head;
+    const size_t size = KEY_AT + key.size + head.size + rest.size;
     uint8_t *bytes = NULL;
-    size_t size = 0;
 
-    kv_record_encode_head(r, hash, &head);
-    size = KEY_AT + r->key.size + head.size + r->value.size;
     if (q->held.size + size > KV_PIECE_PAGES_MAX * KV_PIECE_PAGE - q->env->file->page_header) {
         const int err = write_held(q);
 
@@ -277,18 +260,35 @@ int queue_append(struct queue *q, const struct record *r, uint64_t base_hash, ui
     }
     q->held.limit = BYTES_NO_LIMIT;
     bytes = bytes_reserve(&q->held, size);
-    codec_put_u64(bytes + BASE_HASH_AT, base_hash);
-    codec_put_u32(bytes + KEY_SIZE_AT, (uint32_t)r->key.size);
-    codec_put_u32(bytes + VALUE_SIZE_AT, (uint32_t)(head.size + r->value.size));
-    memcpy(bytes + KEY_AT, r->key.data, r->key.size);
-    codec_put_u64(bytes, checksum_of(bytes, r->key.size, q->extent->end));
-    q->held.size += KEY_AT + r->key.size;
-    bytes_append(&q->held, head.bytes, head.size);
-    bytes_append(&q->held, r->value.data, r->value.size);
+    codec_put_u64(bytes + BASE_AT, base);
+    codec_put_u32(bytes + KEY_SIZE_AT, (uint32_t)key.size);
+    codec_put_u32(bytes + VALUE_SIZE_AT, (uint32_t)(head.size + rest.size));
+    memcpy(bytes + KEY_AT, key.data, key.size);
+    codec_put_u64(bytes, checksum_of(bytes, key.size, q->extent->end));
+    q->held.size += KEY_AT + key.size;
+    bytes_append(&q->held, head.data, head.size);
+    bytes_append(&q->held, rest.data, rest.size);
+    index_record(q, key, (struct queue_entry){base, (uint32_t)q->extent->end, head.size == 0});
     q->extent->end += size;
     q->extent->count++;
-    *sum += hash;
     return 0;
+}
+
+/* A corrupt row may have another size than when it was counted. */
+void queue_uncount(struct queue *q, const struct key_state *k, size_t value_size)
+{
+    struct queue_totals *totals = k->presence == PRESENCE_CREATED ? &q->extent->created : &q->extent->deleted;
+
+    if (k->presence != PRESENCE_CREATED && k->presence != PRESENCE_DELETED)
+        return;
+    totals->keys -= MIN(totals->keys, 1);
+    totals->bytes -= MIN(totals->bytes, KEY_AT + k->key.size + value_size);
+}
+
+void queue_clear(struct queue *q)
+{
+    *q->extent = (struct queue_extent){.begin = q->extent->end, .end = q->extent->end};
+    queue_index_clear(q->index);
 }
 
 static int delete_passed_pieces(struct queue *q)

@@ -1,24 +1,36 @@
-/* queue.h -- the update queue: new values of existing keys, which are written to the disk in the
- * order of their arrival, and merged into the table of keys later, in key order (kv_merge.c).
+/* queue.h -- the update queue: changes of keys, which are written to the disk in the order of their
+ * arrival, and merged into the table of keys later, in key order (kv_merge.c).
  *
- * Overwriting a key in the table would rewrite a page at a random place, which costs at least one
- * disk request for each write. Cloud disks allow only a few thousand requests per second.
+ * Changing a key in the table would rewrite pages at random places, which costs up to three disk
+ * requests for each write. Cloud disks allow only a few thousand requests per second.
  *
- * The table alone determines which keys exist, so creations and deletions bypass the queue, and
- * searches and counts ignore it. Each queued record names its "base", the table's record that it
- * replaces. The newest queued record of a key is "current" while that base is in the table, and
- * reads then return it instead. Any write of the key in the table, including the merge, makes it
- * obsolete. The queue therefore needs no tombstones.
+ * Each queued record names its "base", the key's row in the table; a creation has none. A key's
+ * newest record is "current" while the table has that base, and reads then obey it. Any write of
+ * the key in the table, including the merge, makes it obsolete. Only a creation could become
+ * current again, so a deletion in the table cancels it with a queued deletion that has no base.
  *
- * The queue is a table in the store's file, from FORMAT_PACKED on, and is committed together with
- * the other tables. Its content differs between members, and no hash or dump depends on it. */
+ * The queue is a table in the store's file, and is committed together with the other tables. It has
+ * updates from FORMAT_PACKED on, and all changes from FORMAT_QUEUED on. Its content differs between
+ * members, and no hash or dump depends on it. */
 #ifndef STORE_KV_QUEUE_QUEUE_H
 #define STORE_KV_QUEUE_QUEUE_H
 
 #include "store/kv/key_table.h"
 #include "store/kv/queue/queue_index.h"
 #include "store/lmdb/env.h"
-#include "wire/record.h"
+
+#define QUEUE_RECORD_HEAD 24u /* the bytes before a record's key */
+
+/* The part of the queue that exists in one transaction. A position is a byte offset in the sequence
+ * of all records that were ever queued in the store's file. */
+struct queue_extent {
+    uint64_t begin, end;
+    uint64_t count; /* the number of records */
+    /* The current creations, and the rows that current deletions hide, each as large as queued. */
+    struct queue_totals {
+        uint64_t keys, bytes;
+    } created, deleted;
+};
 
 /* The queue as one transaction sees it. If `index` is NULL, no record is current. */
 struct queue {
@@ -26,7 +38,7 @@ struct queue {
     MDB_txn *txn;
     struct env_reader *reader; /* NULL in a write transaction */
     struct queue_extent *extent;
-    struct queue_index *index; /* not owned */
+    struct queue_index *index; /* not owned; it has all current records and uncancelled creations */
     struct bytes held;         /* the newest records, which are in memory instead of in LMDB */
     MDB_cursor *pieces;        /* opened at its first use */
 };
@@ -35,43 +47,70 @@ void queue_close(struct queue *q);
 
 struct queued {
     uint64_t position, size; /* in the queue */
-    uint64_t base_hash;
+    uint64_t base;           /* the row's hash or, for a deletion, its revision; 0: there is none */
     struct view key;
-    MDB_val value; /* as it is stored in the table (kv_record.c) */
+    MDB_val value; /* as it is stored in the table (kv_record.c); empty for a deletion */
 };
+
+enum presence {
+    PRESENCE_NONE,
+    PRESENCE_STORED, /* the key has a row, and perhaps a current update */
+    PRESENCE_CREATED,
+    PRESENCE_DELETED /* a current deletion hides its row */
+};
+
+/* The state of one key in the table and the index. */
+struct key_state {
+    struct view key;
+    enum presence presence;
+    bool has_row, has_entry;
+    MDB_val row;
+    struct queue_entry entry;
+};
+
+static inline bool key_exists(const struct key_state *k)
+{
+    return k->presence == PRESENCE_STORED || k->presence == PRESENCE_CREATED;
+}
+
+static inline bool key_has_creation(const struct key_state *k) /* current or obsolete */
+{
+    return k->has_entry && k->entry.base == 0;
+}
+
+static inline bool queue_is_in_file(const struct queue *q, const MDB_val *data)
+{
+    return q->reader == NULL || env_holds(q->reader, data->mv_data, data->mv_size);
+}
 
 /* ---- reading. Views are valid until the next write or the end of the transaction ---- */
 
 /* Reads the record at a position. Returns ERR_CORRUPT unless everything but its value verifies. */
 int queue_read(struct queue *q, uint64_t position, struct queued *out);
-/* Finds the current record of a key whose value in the table is `stored`. Returns ERR_NOT_FOUND if
- * the table is up to date. */
-int queue_find_current(struct queue *q, struct view key, const MDB_val *stored, struct queued *out);
-/* Replaces *value, which was read from the table, with the key's current value. */
-int queue_resolve(struct queue *q, struct view key, MDB_val *value);
+enum presence queue_presence(const struct queue *q, const struct key_state *k);
+/* `row` is NULL if the table lacks the key. */
+struct key_state queue_look_up(const struct queue *q, struct view key, const MDB_val *row);
+/* Reads the key's current record. Returns ERR_NOT_FOUND if the table is up to date. */
+int queue_find_current(struct queue *q, const struct key_state *k, struct queued *out);
+/* Sets *value to the key's stored value, or returns ERR_NOT_FOUND. It may repoint k->key. */
+int queue_value(struct queue *q, struct key_state *k, MDB_val *value);
+int queue_count_keys(const struct queue *q, const struct key_table *table, uint64_t *keys);
 
-struct queue_location {
-    uint64_t position;
-    struct view rest; /* the bytes from that position to the end of its piece */
-};
-/* Finds the record at a position without touching its bytes. */
-int queue_locate(struct queue *q, uint64_t position, struct queue_location *out);
-/* Works like queue_resolve, given the result of queue_search_next_with_base for the key. */
-int queue_resolve_at(struct queue *q, struct queue_location candidate, struct view key, MDB_val *value);
-
-/* Reads all records, and sets q->index to a new index, which the caller must release even after an
- * error. An empty queue needs none. After ERR_CORRUPT the index has the intact records that precede
- * the corruption, and also the later ones if they are in q->held. */
-int queue_build_index(struct queue *q);
+/* Reads all records into a new version, and sets q->index to it. After ERR_CORRUPT it has the
+ * intact records that precede the corruption, and also the later ones if they are in q->held. */
+int queue_build_index(struct queue *q, struct queue_versions *versions);
 /* Copies a row of the queue's table to its place in q->held, which must span the whole extent. It
  * ignores a row that does not belong there. This is for salvaging a corrupt store. */
 void queue_hold_piece(struct queue *q, struct view key, struct view piece);
 
 /* ---- writing ---- */
 
-/* Appends a record, and adds its hash to *sum. The caller must add it to the index, under the
- * position at which the queue ended. Its revision must be higher than that of its base. */
-int queue_append(struct queue *q, const struct record *r, uint64_t base_hash, uint64_t *sum);
+/* Appends a record whose value is `head` and `rest`. Its revision must exceed that of its base. */
+int queue_append(struct queue *q, struct view key, uint64_t base, struct view head, struct view rest);
+/* Takes a key out of the extent's totals, when its current record becomes obsolete. `value_size` is
+ * that of its creation or hidden row. */
+void queue_uncount(struct queue *q, const struct key_state *k, size_t value_size);
+void queue_clear(struct queue *q);
 /* Writes the held records to LMDB, and deletes the rows that precede the queue's beginning. Call it
  * before the transaction commits. */
 int queue_finish(struct queue *q);

@@ -1,229 +1,426 @@
+/* A version is a sorted array of leaves, and a change replaces one leaf. A leaf begins with its
+ * "fence", a lower bound of its keys. Its items omit the prefix that they share with the fence. */
 #include "store/kv/queue/queue_index.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/queue.h>
 
 #include "base/check.h"
-#include "base/checksum.h"
-#include "base/clock.h"
 #include "store/kv/limits.h"
 
-#define ITEM_NUMBER_BITS 24u
-#define ITEM_NUMBER_MAX  ((1u << ITEM_NUMBER_BITS) - 1)
+#define CACHE_LINE 64u
 
-_Static_assert(4 * (KV_QUEUE_MAX / KV_QUEUE_RECORD_WEIGHT) < ITEM_NUMBER_MAX,
-               "an index holds the longest queue, one more from the open transaction, and its spare items");
-
-/* Items are numbered from 1, and 0 ends a chain. An item never changes once a bucket leads to
- * it. */
-struct item {
-    uint32_t hash;
-    uint32_t next : ITEM_NUMBER_BITS;
-    uint32_t base_tag : 8; /* the lowest byte of the base's hash */
-    uint32_t offset;       /* the position, relative to queue_index.base */
+struct __attribute__((packed)) item {
+    uint64_t base;
+    uint32_t position;
+    uint16_t shared, suffix_size;
+    bool is_deletion;
+    uint8_t suffix[];
 };
 
-struct bucket {
-    _Atomic uint32_t newest;
+struct leaf {
+    uint64_t version; /* the first one that has it */
+    uint32_t fence_size, size;
+    uint8_t bytes[];
 };
 
 struct queue_index {
-    atomic_uint references;
-    uint64_t seed; /* random, so that clients cannot choose keys that share a bucket */
-    uint64_t base;
-    uint32_t bucket_mask;
-    struct bucket *buckets;
-    struct piece_cache *pieces;
-    uint32_t count, capacity; /* for the writer only */
-    struct item items[];
+    struct queue_versions *all;
+    uint64_t number, bytes;
+    struct bytes leaves;  /* struct leaf *; the first fence is empty */
+    struct bytes retired; /* struct leaf *: those that this version has, but no later one */
+    unsigned references;
+    LIST_ENTRY(queue_index) older;
 };
 
-struct queue_index *queue_index_new(struct queue_extent extent)
-{
-    const uint64_t capacity = extent.count + extent.count / 4 + KV_QUEUE_INDEX_MIN;
-    struct queue_index *index = NULL;
-    uint32_t buckets = 1;
+struct queue_versions {
+    pthread_mutex_t lock; /* guards the next three fields, `references`, and older `retired` */
+    LIST_HEAD(version_list, queue_index) committed; /* the newest first */
+    _Atomic uint64_t number;                        /* of the newest */
+    uint64_t offered_txn_id;                        /* 0 unless readers may take `open` */
+    struct queue_index *open;
+    _Atomic uint64_t bytes;
+    struct bytes draft, key; /* buffers for a new leaf */
+};
 
-    CHECK(capacity <= ITEM_NUMBER_MAX);
-    while (buckets < capacity / 4 * 3)
-        buckets *= 2;
-    index = xmalloc(sizeof *index + (capacity + 1) * sizeof(struct item));
-    *index = (struct queue_index){.references = 1,
-                                  .seed = clock_random(),
-                                  .base = extent.begin,
-                                  .bucket_mask = buckets - 1,
-                                  .buckets = xcalloc(buckets, sizeof *index->buckets),
-                                  .pieces = piece_cache_new(extent.begin),
-                                  .capacity = (uint32_t)capacity};
-    index->items[0] = (struct item){.next = 0}; /* for queue_search_prefetch */
-    return index;
+static size_t count_of(const struct bytes *leaves)
+{
+    return leaves->size / sizeof(struct leaf *);
 }
 
-void queue_index_unref(struct queue_index *index)
+static struct leaf **array_of(const struct bytes *leaves)
 {
-    if (index == NULL || atomic_fetch_sub(&index->references, 1) > 1)
-        return;
-    piece_cache_free(index->pieces);
-    free(index->buckets);
-    free(index);
+    return (struct leaf **)(void *)leaves->data;
 }
 
-struct piece_cache *queue_index_pieces(const struct queue_index *index)
+static struct leaf *leaf_of(struct queue_gap gap)
 {
-    return index->pieces;
+    return array_of(&gap.index->leaves)[gap.leaf];
 }
 
-static uint64_t position_of(const struct queue_index *index, uint32_t number)
+static const struct item *item_at(const struct leaf *leaf, size_t offset)
 {
-    return index->base + index->items[number].offset;
+    return (const struct item *)(leaf->bytes + offset);
 }
 
-static bool add_item(struct queue_index *index, uint32_t hash, uint8_t base_tag, uint64_t position)
+static size_t end_of_item(const struct leaf *leaf, size_t offset)
 {
-    _Atomic uint32_t *bucket = &index->buckets[hash & index->bucket_mask].newest;
+    return offset + sizeof(struct item) + item_at(leaf, offset)->suffix_size;
+}
 
-    if (index->count == index->capacity || position - index->base > UINT32_MAX)
+static size_t shared_size(struct view a, struct view b)
+{
+    size_t size = 0;
+
+    while (size + 8 <= MIN(a.size, b.size) && memcmp(a.data + size, b.data + size, 8) == 0)
+        size += 8;
+    while (size < MIN(a.size, b.size) && a.data[size] == b.data[size])
+        size++;
+    return size;
+}
+
+/* ---- reading ---- */
+
+/* Returns whether the item after *gap has the key. */
+static bool search(const struct queue_index *index, struct view key, struct queue_gap *gap)
+{
+    *gap = (struct queue_gap){.index = index};
+    if (index == NULL)
         return false;
-    index->count++;
-    index->items[index->count] =
-        (struct item){.hash = hash,
-                      .next = atomic_load_explicit(bucket, memory_order_relaxed) & ITEM_NUMBER_MAX,
-                      .base_tag = base_tag,
-                      .offset = (uint32_t)(position - index->base)};
-    atomic_store_explicit(bucket, index->count, memory_order_release);
-    return true;
-}
+    for (size_t end = count_of(&index->leaves); gap->leaf + 1 < end;) {
+        const size_t middle = (gap->leaf + end) / 2;
+        const struct leaf *leaf = array_of(&index->leaves)[middle];
 
-struct queue_index *queue_index_copy(const struct queue_index *from, uint64_t begin, uint64_t end)
-{
-    uint32_t first = 1, last = from->count;
-    struct queue_index *index = NULL;
+        __builtin_prefetch(array_of(&index->leaves)[(gap->leaf + middle) / 2]->bytes);
+        __builtin_prefetch(array_of(&index->leaves)[(middle + end) / 2]->bytes);
+        if (view_compare(view_of(leaf->bytes, leaf->fence_size), key) <= 0)
+            gap->leaf = middle;
+        else
+            end = middle;
+    }
+    const struct leaf *leaf = leaf_of(*gap);
+    for (size_t at = 0; at < leaf->size; at += CACHE_LINE)
+        __builtin_prefetch(leaf->bytes + at);
+    const size_t shared = shared_size(key, view_of(leaf->bytes, leaf->fence_size));
+    const struct view suffix = shared > 0 ? view_of(key.data + shared, key.size - shared) : key;
 
-    while (first <= last && position_of(from, first) < begin)
-        first++;
-    while (first <= last && position_of(from, last) >= end)
-        last--;
-    index = queue_index_new((struct queue_extent){.begin = begin, .end = end, .count = last + 1 - first});
-    index->seed = from->seed;
-    for (uint32_t number = first; number <= last; number++)
-        CHECK(add_item(index, from->items[number].hash, from->items[number].base_tag, position_of(from, number)));
-    return index;
-}
+    for (gap->offset = leaf->fence_size; gap->offset < leaf->size; gap->offset = end_of_item(leaf, gap->offset)) {
+        const struct item *item = item_at(leaf, gap->offset);
+        /* A key that shares less with the fence is greater. */
+        const int order = item->shared != shared ? (int)shared - item->shared
+                                                 : view_compare(view_of(item->suffix, item->suffix_size), suffix);
 
-uint32_t queue_index_hash(const struct queue_index *index, struct view key)
-{
-    return (uint32_t)checksum(key.data, key.size, index->seed);
-}
-
-void queue_index_prefetch(const struct queue_index *index, uint32_t hash)
-{
-    __builtin_prefetch(&index->buckets[hash & index->bucket_mask]);
-}
-
-bool queue_index_add(struct queue_index *index, const struct queue_index_entry *entry)
-{
-    return add_item(index, queue_index_hash(index, entry->key), (uint8_t)entry->base_hash, entry->position);
-}
-
-struct queue_search queue_index_search(const struct queue_index *index, uint32_t hash)
-{
-    const struct bucket *bucket = &index->buckets[hash & index->bucket_mask];
-    const uint32_t newest = atomic_load_explicit(&bucket->newest, memory_order_acquire);
-
-    __builtin_prefetch(&index->items[newest]);
-    return (struct queue_search){.index = index, .hash = hash, .next = newest};
-}
-
-void queue_search_prefetch(const struct queue_search *search)
-{
-    const struct item *items = search->index->items;
-
-    __builtin_prefetch(&items[items[search->next].next]);
-}
-
-bool queue_search_next(struct queue_search *search, const struct queue_extent *extent, uint64_t *position)
-{
-    while (search->next != 0) {
-        const struct item *item = &search->index->items[search->next];
-        const uint64_t at = position_of(search->index, search->next);
-
-        if (at < extent->begin)
-            return false;
-        search->next = item->next;
-        if (item->hash == search->hash && at < extent->end) {
-            *position = at;
-            search->base_tag = item->base_tag;
-            return true;
-        }
+        if (order >= 0)
+            return order == 0;
     }
     return false;
 }
 
-bool queue_search_next_with_base(struct queue_search *search, const struct queue_extent *extent, uint64_t base_hash,
-                                 uint64_t *position)
+struct queue_gap queue_index_before(const struct queue_index *index, struct view key)
 {
-    while (queue_search_next(search, extent, position))
-        if (search->base_tag == (uint8_t)base_hash)
-            return true;
-    return false;
+    struct queue_gap gap;
+
+    (void)search(index, key, &gap);
+    return gap;
 }
 
-/* ---- the slot ---- */
-
-struct queue_index_slot {
-    pthread_mutex_t lock; /* a leaf: guards changes of both fields */
-    struct queue_index *index;
-    _Atomic uint64_t version;
-};
-
-struct queue_index_slot *queue_index_slot_new(void)
+struct queue_gap queue_index_after_all(const struct queue_index *index)
 {
-    struct queue_index_slot *slot = xcalloc(1, sizeof *slot);
+    struct queue_gap gap = {.index = index};
 
-    pthread_mutex_init(&slot->lock, NULL);
-    return slot;
+    if (index != NULL) {
+        gap.leaf = count_of(&index->leaves) - 1;
+        gap.offset = leaf_of(gap)->size;
+    }
+    return gap;
 }
 
-void queue_index_slot_free(struct queue_index_slot *slot)
+static struct queue_entry read_item(const struct leaf *leaf, size_t offset, struct bytes *key)
 {
-    if (slot == NULL)
+    const struct item *item = item_at(leaf, offset);
+
+    if (key != NULL) {
+        key->size = 0;
+        key->limit = BYTES_NO_LIMIT;
+        bytes_append(key, leaf->bytes, item->shared);
+        bytes_append(key, item->suffix, item->suffix_size);
+    }
+    return (struct queue_entry){item->base, item->position, item->is_deletion};
+}
+
+bool queue_index_next(struct queue_gap *gap, struct bytes *key, struct queue_entry *out)
+{
+    while (gap->index == NULL || gap->offset == leaf_of(*gap)->size) {
+        if (gap->index == NULL || gap->leaf + 1 == count_of(&gap->index->leaves))
+            return false;
+        gap->leaf++;
+        gap->offset = leaf_of(*gap)->fence_size;
+    }
+    *out = read_item(leaf_of(*gap), gap->offset, key);
+    gap->offset = end_of_item(leaf_of(*gap), gap->offset);
+    return true;
+}
+
+/* Returns the offset of the item that has the byte before `end`. */
+static size_t item_before(const struct leaf *leaf, size_t end)
+{
+    size_t offset = leaf->fence_size;
+
+    while (end_of_item(leaf, offset) < end)
+        offset = end_of_item(leaf, offset);
+    return offset;
+}
+
+bool queue_index_previous(struct queue_gap *gap, struct bytes *key, struct queue_entry *out)
+{
+    while (gap->index == NULL || gap->offset == leaf_of(*gap)->fence_size) {
+        if (gap->leaf == 0)
+            return false;
+        gap->leaf--;
+        gap->offset = leaf_of(*gap)->size;
+    }
+    gap->offset = item_before(leaf_of(*gap), gap->offset);
+    *out = read_item(leaf_of(*gap), gap->offset, key);
+    return true;
+}
+
+bool queue_index_find(const struct queue_index *index, struct view key, struct queue_entry *out)
+{
+    struct queue_gap gap;
+
+    return search(index, key, &gap) && queue_index_next(&gap, NULL, out);
+}
+
+/* ---- writing ---- */
+
+static size_t memory_of(const struct leaf *leaf)
+{
+    return 3 * sizeof *leaf + leaf->size; /* with the allocator's header, and pointers to it */
+}
+
+static struct leaf *new_leaf(struct queue_index *index, size_t fence_size, struct view bytes)
+{
+    struct leaf *leaf = xmalloc(sizeof *leaf + bytes.size);
+
+    *leaf = (struct leaf){index->number, (uint32_t)fence_size, (uint32_t)bytes.size};
+    memcpy(leaf->bytes, bytes.data, bytes.size);
+    index->bytes += memory_of(leaf);
+    index->all->bytes += memory_of(leaf);
+    return leaf;
+}
+
+/* Frees the leaf, unless the version `older` has it too. */
+static void retire(struct queue_versions *all, struct queue_index *older, struct leaf *leaf)
+{
+    if (older != NULL && leaf->version <= older->number) {
+        bytes_append(&older->retired, (const void *)&leaf, sizeof(struct leaf *));
         return;
-    queue_index_unref(slot->index);
-    pthread_mutex_destroy(&slot->lock);
-    free(slot);
+    }
+    all->bytes -= memory_of(leaf);
+    free(leaf);
 }
 
-void queue_index_slot_set(struct queue_index_slot *slot, struct queue_index *index)
+/* Replaces leaf number `n` with up to two others. */
+static void replace(struct queue_index *index, size_t n, struct leaf *const *others, size_t count)
 {
-    struct queue_index *old = slot->index;
+    (void)bytes_reserve(&index->leaves, sizeof(struct leaf *));
+    struct leaf **at = array_of(&index->leaves) + n;
+    const size_t following = count_of(&index->leaves) - n - 1;
 
-    pthread_mutex_lock(&slot->lock);
-    slot->index = index;
-    slot->version++;
-    pthread_mutex_unlock(&slot->lock);
-    queue_index_unref(old);
+    index->bytes -= memory_of(*at);
+    retire(index->all, LIST_FIRST(&index->all->committed), *at);
+    if (count != 1)
+        memmove((void *)(at + count), (const void *)(at + 1), following * sizeof(struct leaf *));
+    for (size_t i = 0; i < count; i++)
+        at[i] = others[i];
+    index->leaves.size = (n + count + following) * sizeof(struct leaf *);
 }
 
-struct queue_index *queue_index_slot_get(const struct queue_index_slot *slot)
+static void append_item(struct bytes *draft, size_t fence_size, struct view key, struct queue_entry e)
 {
-    return slot->index;
+    const size_t shared = shared_size(key, view_of(draft->data, fence_size));
+    const struct item item = {e.base, e.position, (uint16_t)shared, (uint16_t)(key.size - shared), e.is_deletion};
+
+    bytes_append(draft, &item, sizeof item);
+    bytes_append(draft, key.data + shared, item.suffix_size);
 }
 
-uint64_t queue_index_slot_version(const struct queue_index_slot *slot)
+static void split(struct queue_index *index, size_t n)
 {
-    return slot->version;
+    const struct leaf *leaf = array_of(&index->leaves)[n];
+    const size_t middle =
+        MAX(item_before(leaf, (leaf->fence_size + leaf->size) / 2), end_of_item(leaf, leaf->fence_size));
+    struct bytes *draft = &index->all->draft, *key = &index->all->key;
+
+    if (middle == leaf->size) /* it has one long key */
+        return;
+    (void)read_item(leaf, middle, draft);
+    const size_t fence_size = draft->size;
+    for (size_t offset = middle; offset < leaf->size; offset = end_of_item(leaf, offset)) {
+        const struct queue_entry entry = read_item(leaf, offset, key);
+
+        append_item(draft, fence_size, bytes_view(key), entry);
+    }
+    struct leaf *left = new_leaf(index, leaf->fence_size, view_of(leaf->bytes, middle));
+    replace(index, n, (struct leaf *[]){left, new_leaf(index, fence_size, bytes_view(draft))}, 2);
 }
 
-struct queue_index *queue_index_slot_ref(struct queue_index_slot *slot, uint64_t version)
+void queue_index_set(struct queue_index *index, struct view key, const struct queue_entry *entry)
+{
+    struct bytes *draft = &index->all->draft;
+    struct queue_gap gap;
+    const bool is_found = search(index, key, &gap);
+    struct leaf *leaf = leaf_of(gap);
+    const size_t rest = is_found ? end_of_item(leaf, gap.offset) : gap.offset;
+
+    bytes_reset(draft);
+    bytes_append(draft, leaf->bytes, gap.offset);
+    if (entry != NULL)
+        append_item(draft, leaf->fence_size, key, *entry);
+    bytes_append(draft, leaf->bytes + rest, leaf->size - rest);
+    if (draft->size == leaf->fence_size && gap.leaf > 0) {
+        replace(index, gap.leaf, NULL, 0);
+        return;
+    }
+    leaf = new_leaf(index, leaf->fence_size, bytes_view(draft));
+    replace(index, gap.leaf, &leaf, 1);
+    if (leaf->size - leaf->fence_size > KV_QUEUE_LEAF_BYTES)
+        split(index, gap.leaf);
+}
+
+void queue_index_clear(struct queue_index *index)
+{
+    struct leaf *empty = new_leaf(index, 0, view_of_text(""));
+
+    while (index->leaves.size > 0)
+        replace(index, count_of(&index->leaves) - 1, NULL, 0);
+    bytes_append(&index->leaves, (const void *)&empty, sizeof(struct leaf *));
+}
+
+uint64_t queue_index_bytes(const struct queue_index *index)
+{
+    return index->bytes;
+}
+
+/* ---- versions ---- */
+
+/* `own` lists the leaves that no later version has. */
+static void free_version(struct queue_index *index, const struct bytes *own, struct queue_index *older)
+{
+    for (size_t i = 0; i < count_of(own); i++)
+        retire(index->all, older, array_of(own)[i]);
+    bytes_clear(&index->leaves);
+    bytes_clear(&index->retired);
+    free(index);
+}
+
+struct queue_versions *queue_versions_new(void)
+{
+    struct queue_versions *all = xmalloc(sizeof *all);
+
+    *all = (struct queue_versions){.lock = PTHREAD_MUTEX_INITIALIZER, .draft.limit = BYTES_NO_LIMIT};
+    queue_index_clear(queue_versions_begin(all));
+    queue_versions_commit(all);
+    return all;
+}
+
+void queue_versions_free(struct queue_versions *all)
+{
+    if (all == NULL)
+        return;
+    free_version(LIST_FIRST(&all->committed), &LIST_FIRST(&all->committed)->leaves, NULL);
+    bytes_clear(&all->draft);
+    bytes_clear(&all->key);
+    free(all);
+}
+
+struct queue_index *queue_versions_begin(struct queue_versions *all)
+{
+    const struct queue_index *last = LIST_FIRST(&all->committed);
+
+    all->open = xmalloc(sizeof *all->open);
+    *all->open = (struct queue_index){.all = all,
+                                      .number = all->number + 1,
+                                      .leaves.limit = BYTES_NO_LIMIT,
+                                      .retired.limit = BYTES_NO_LIMIT,
+                                      .references = 1};
+    if (last != NULL) {
+        bytes_append(&all->open->leaves, last->leaves.data, last->leaves.size);
+        all->open->bytes = last->bytes;
+    }
+    return all->open;
+}
+
+void queue_versions_offer(struct queue_versions *all, uint64_t txn_id)
+{
+    pthread_mutex_lock(&all->lock);
+    all->offered_txn_id = txn_id;
+    pthread_mutex_unlock(&all->lock);
+}
+
+void queue_versions_commit(struct queue_versions *all)
+{
+    struct queue_index *last = LIST_FIRST(&all->committed);
+
+    pthread_mutex_lock(&all->lock);
+    LIST_INSERT_HEAD(&all->committed, all->open, older);
+    all->offered_txn_id = 0;
+    all->number++;
+    pthread_mutex_unlock(&all->lock);
+    queue_index_unref(last);
+}
+
+void queue_versions_abort(struct queue_versions *all)
+{
+    queue_versions_offer(all, 0);
+    free_version(all->open, &all->open->leaves, LIST_FIRST(&all->committed));
+    bytes_clear(&LIST_FIRST(&all->committed)->retired);
+}
+
+const struct queue_index *queue_versions_committed(const struct queue_versions *all)
+{
+    return LIST_FIRST(&all->committed);
+}
+
+uint64_t queue_versions_bytes(const struct queue_versions *all)
+{
+    return all->bytes - queue_index_bytes(queue_versions_committed(all));
+}
+
+struct queue_index *queue_versions_ref(struct queue_versions *all, uint64_t number, uint64_t txn_id)
 {
     struct queue_index *index = NULL;
 
-    pthread_mutex_lock(&slot->lock);
-    if (slot->version == version)
-        index = slot->index;
-    if (index != NULL)
+    pthread_mutex_lock(&all->lock);
+    if (all->number == number) {
+        index = txn_id == all->offered_txn_id ? all->open : LIST_FIRST(&all->committed);
         index->references++;
-    pthread_mutex_unlock(&slot->lock);
+    }
+    pthread_mutex_unlock(&all->lock);
     return index;
+}
+
+uint64_t queue_versions_number(const struct queue_versions *all)
+{
+    return all->number;
+}
+
+void queue_index_unref(struct queue_index *index)
+{
+    if (index == NULL)
+        return;
+    struct queue_versions *all = index->all;
+
+    pthread_mutex_lock(&all->lock);
+    if (--index->references == 0) {
+        struct queue_index *older = LIST_NEXT(index, older);
+
+        LIST_REMOVE(index, older);
+        free_version(index, &index->retired, older);
+    }
+    pthread_mutex_unlock(&all->lock);
 }

@@ -1,13 +1,7 @@
-/* queue_index.h -- the in-memory hash index that finds a key's records in the update queue
- * (queue.h).
+/* queue_index.h -- the ordered in-memory index of each key's newest record in the queue (queue.h).
  *
- * The index maps a key to positions in the queue, newest first. It stores only part of each key's
- * hash, so the caller must compare the key of the record. Positions are only added, in ascending
- * order and by one thread, so other threads can search without a lock. A reader skips the positions
- * that are newer than its transaction.
- *
- * When an index is full, the writer replaces it with a copy that omits the positions before the
- * queue's beginning. Open read transactions keep their references to the old index. */
+ * Like LMDB, the index is copied on write. Each write transaction makes a new version, which shares
+ * its unchanged parts with the last one, so readers need no lock. */
 #ifndef STORE_KV_QUEUE_QUEUE_INDEX_H
 #define STORE_KV_QUEUE_QUEUE_INDEX_H
 
@@ -15,64 +9,50 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
-#include "store/kv/queue/piece_cache.h"
 
-/* The part of the queue that exists in one transaction. A position is a byte offset in the sequence
- * of all records that were ever queued in the store's file. */
-struct queue_extent {
-    uint64_t begin, end;
-    uint64_t count; /* the number of records */
+struct queue_index; /* one version */
+
+struct queue_entry {
+    uint64_t base;     /* as in struct queued */
+    uint32_t position; /* the low bits of the record's position */
+    bool is_deletion;
 };
 
-struct queue_index;
+/* A position between two entries. It is valid until the index changes. */
+struct queue_gap {
+    const struct queue_index *index; /* NULL is an empty index */
+    size_t leaf, offset;
+};
+struct queue_gap queue_index_before(const struct queue_index *index, struct view key);
+struct queue_gap queue_index_after_all(const struct queue_index *index);
+/* These move over one entry, or return false at the end. They replace *key, which may be NULL. */
+bool queue_index_next(struct queue_gap *gap, struct bytes *key, struct queue_entry *out);
+bool queue_index_previous(struct queue_gap *gap, struct bytes *key, struct queue_entry *out);
+bool queue_index_find(const struct queue_index *index, struct view key, struct queue_entry *out);
 
-/* Returns an empty index with one reference, and with space for more than extent.count
- * positions. */
-struct queue_index *queue_index_new(struct queue_extent extent);
-/* Returns a new index with the positions in begin..end of `from`, and with space for more. */
-struct queue_index *queue_index_copy(const struct queue_index *from, uint64_t begin, uint64_t end);
+/* Adds or replaces the key's entry, or removes it if `entry` is NULL. */
+void queue_index_set(struct queue_index *index, struct view key, const struct queue_entry *entry);
+void queue_index_clear(struct queue_index *index);
+uint64_t queue_index_bytes(const struct queue_index *index);
+
+/* ---- versions. Only the writer calls these functions, up to queue_versions_ref ---- */
+
+struct queue_versions;
+struct queue_versions *queue_versions_new(void);
+void queue_versions_free(struct queue_versions *all); /* `all` may be NULL */
+/* Returns a copy of the committed version, which the writer may change. */
+struct queue_index *queue_versions_begin(struct queue_versions *all);
+/* Offers that copy to the readers of LMDB's transaction `txn_id`, before that is committed. */
+void queue_versions_offer(struct queue_versions *all, uint64_t txn_id);
+void queue_versions_commit(struct queue_versions *all);
+void queue_versions_abort(struct queue_versions *all);
+const struct queue_index *queue_versions_committed(const struct queue_versions *all);
+uint64_t queue_versions_bytes(const struct queue_versions *all); /* beyond the committed one */
+
+/* A reader gets the number before it begins its transaction, and the version afterwards. That is
+ * NULL if a commit came between them, and the reader must then begin again. */
+struct queue_index *queue_versions_ref(struct queue_versions *all, uint64_t number, uint64_t txn_id);
+uint64_t queue_versions_number(const struct queue_versions *all);
 void queue_index_unref(struct queue_index *index); /* `index` may be NULL */
-struct piece_cache *queue_index_pieces(const struct queue_index *index);
-
-struct queue_index_entry {
-    struct view key;
-    uint64_t base_hash, position;
-};
-/* Returns false if the index is full. */
-bool queue_index_add(struct queue_index *index, const struct queue_index_entry *entry);
-
-struct queue_search {
-    const struct queue_index *index;
-    uint32_t hash, next;
-    uint8_t base_tag; /* part of the base hash of the record that was found last */
-};
-uint32_t queue_index_hash(const struct queue_index *index, struct view key);
-struct queue_search queue_index_search(const struct queue_index *index, uint32_t hash);
-/* These optional steps come before and after queue_index_search. They load the memory that the
- * following step reads into the CPU cache. */
-void queue_index_prefetch(const struct queue_index *index, uint32_t hash);
-void queue_search_prefetch(const struct queue_search *search);
-/* Finds the next older position within `extent` that may belong to the key. */
-bool queue_search_next(struct queue_search *search, const struct queue_extent *extent, uint64_t *position);
-/* Also skips most records that have another base. About half of a full queue has been merged
- * already, and this saves reading those records. */
-bool queue_search_next_with_base(struct queue_search *search, const struct queue_extent *extent, uint64_t base_hash,
-                                 uint64_t *position);
-
-/* ---- passing the writer's index to readers ---- */
-
-/* Holds the current index, which covers both the last commit and the open transaction. */
-struct queue_index_slot;
-struct queue_index_slot *queue_index_slot_new(void);
-void queue_index_slot_free(struct queue_index_slot *slot); /* `slot` may be NULL */
-/* Takes over the caller's reference to `index`, which may be NULL. For the writer only. */
-void queue_index_slot_set(struct queue_index_slot *slot, struct queue_index *index);
-/* Returns the current index without a new reference, or NULL. For the writer only. */
-struct queue_index *queue_index_slot_get(const struct queue_index_slot *slot);
-/* A reader calls queue_index_slot_version before it begins its transaction, and
- * queue_index_slot_ref afterwards. The latter returns NULL if the index was replaced in between.
- * The new index may not cover that transaction, so the reader must begin again. */
-uint64_t queue_index_slot_version(const struct queue_index_slot *slot);
-struct queue_index *queue_index_slot_ref(struct queue_index_slot *slot, uint64_t version);
 
 #endif

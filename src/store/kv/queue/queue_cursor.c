@@ -1,0 +1,114 @@
+#include "store/kv/queue/queue_cursor.h"
+
+#include "store/kv/kv_private.h"
+
+static void read_entry(struct queue_cursor *c)
+{
+    c->has_entry = (c->is_backward ? queue_index_previous : queue_index_next)(&c->gap, &c->entry_key, &c->at.entry);
+}
+
+static void advance(struct queue_cursor *c)
+{
+    if (c->at.has_row) {
+        c->row_err = c->is_backward ? key_cursor_previous(c->rows) : key_cursor_next(c->rows);
+        c->is_row_verified = false;
+    }
+    if (c->at.has_entry)
+        read_entry(c);
+}
+
+/* A row with a corrupt key lets entries overtake the rows behind it, which a reader would miss. */
+static int verify_next_row(struct queue_cursor *c)
+{
+    const MDB_val *row = &c->rows->value;
+    struct record r;
+
+    if (c->row_err != 0 || c->is_row_verified || c->queue->reader == NULL)
+        return 0;
+    c->is_row_verified = queue_is_in_file(c->queue, row) && kv_record_split(c->rows->key, row, &r) == 0;
+    return c->is_row_verified ? 0 : ERR_CORRUPT;
+}
+
+/* The result is negative if the row comes first, and positive if the entry does. */
+static int compare_sides(const struct queue_cursor *c)
+{
+    if (c->row_err == ERR_NOT_FOUND)
+        return 1;
+    if (c->row_err != 0 || !c->has_entry)
+        return -1;
+    const int order = view_compare(c->rows->key, bytes_view(&c->entry_key));
+    return c->is_backward ? -order : order;
+}
+
+static int settle(struct queue_cursor *c)
+{
+    for (; c->row_err != ERR_NOT_FOUND || c->has_entry; advance(c)) {
+        const int order = compare_sides(c);
+
+        c->at.has_row = order <= 0;
+        c->at.has_entry = order >= 0;
+        c->at.key = c->at.has_row ? c->rows->key : bytes_view(&c->entry_key);
+        c->at.row = c->rows->value;
+        c->at.presence = PRESENCE_STORED;
+        if (!c->at.has_entry)
+            return c->row_err;
+        c->at.presence = queue_presence(c->queue, &c->at);
+        if (key_exists(&c->at) || c->shows_all)
+            return 0;
+        c->has_skipped = true;
+        if (c->at.presence == PRESENCE_NONE && verify_next_row(c) != 0)
+            c->row_err = ERR_CORRUPT;
+    }
+    c->at = (struct key_state){.presence = PRESENCE_NONE};
+    return ERR_NOT_FOUND;
+}
+
+static int start(struct queue_cursor *c, int row_err)
+{
+    c->row_err = row_err;
+    c->has_skipped = false;
+    c->is_row_verified = false;
+    read_entry(c);
+    return settle(c);
+}
+
+int queue_cursor_find(struct queue_cursor *c, struct view key)
+{
+    c->row_err = key_cursor_find(c->rows, key);
+    c->at = queue_look_up(c->queue, c->row_err == 0 ? c->rows->key : key, c->row_err == 0 ? &c->rows->value : NULL);
+    if (c->row_err != 0 && c->row_err != ERR_NOT_FOUND)
+        return c->row_err;
+    return key_exists(&c->at) ? 0 : ERR_NOT_FOUND;
+}
+
+int queue_cursor_seek(struct queue_cursor *c, struct view from)
+{
+    c->is_backward = false;
+    c->gap = queue_index_before(c->queue->index, from);
+    return start(c, key_cursor_seek(c->rows, from));
+}
+
+int queue_cursor_seek_before(struct queue_cursor *c, struct view end)
+{
+    c->is_backward = true;
+    c->gap = end.size > 0 ? queue_index_before(c->queue->index, end) : queue_index_after_all(c->queue->index);
+    return start(c, key_cursor_seek_before(c->rows, end));
+}
+
+int queue_cursor_step(struct queue_cursor *c)
+{
+    advance(c);
+    return settle(c);
+}
+
+int queue_cursor_value(struct queue_cursor *c, MDB_val *value)
+{
+    const int err = c->at.has_row ? 0 : verify_next_row(c);
+
+    return err == 0 ? queue_value(c->queue, &c->at, value) : err;
+}
+
+void queue_cursor_close(struct queue_cursor *c)
+{
+    bytes_clear(&c->entry_key);
+}

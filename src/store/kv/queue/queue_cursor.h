@@ -1,0 +1,32 @@
+/* queue_cursor.h -- walks the table of keys and the queue (queue.h) as one table. The functions and
+ * their errors are those of struct key_cursor. A step must follow a seek in the same direction. */
+#ifndef STORE_KV_QUEUE_QUEUE_CURSOR_H
+#define STORE_KV_QUEUE_QUEUE_CURSOR_H
+
+#include "store/kv/queue/queue.h"
+
+/* To initialize it, set `queue` and `rows`, and zero the rest. */
+struct queue_cursor {
+    struct queue *queue;
+    struct key_cursor *rows; /* at the key's row, or else at the next one; not owned */
+    bool shows_all;          /* true to stop at keys that no longer exist, too */
+    bool has_skipped;        /* true if it has passed such a key since the last seek */
+    bool is_row_verified;    /* true if it has verified the record at `rows` */
+    struct key_state at;     /* its key is valid until the next call */
+
+    /* For queue_cursor.c: */
+    bool is_backward, has_entry;
+    int row_err;
+    struct queue_gap gap; /* beyond at.entry, which may belong to a later key */
+    struct bytes entry_key;
+};
+
+int queue_cursor_find(struct queue_cursor *c, struct view key); /* it always sets c->at */
+int queue_cursor_seek(struct queue_cursor *c, struct view from);
+int queue_cursor_seek_before(struct queue_cursor *c, struct view end);
+int queue_cursor_step(struct queue_cursor *c);
+/* Reads the current value, as queue_value does. */
+int queue_cursor_value(struct queue_cursor *c, MDB_val *value);
+void queue_cursor_close(struct queue_cursor *c);
+
+#endif
