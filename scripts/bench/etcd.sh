@@ -54,7 +54,7 @@ distant|range-distant||leader|get rate=700
 idle|quiet|cloud|once|put calls=1 rate=2 keys=12 value=500 warm_up=15 seconds=60'
 
 # A shorter warm-up would flatter raftd, which postpones work until its update queue has filled.
-declare -A long_warm_ups=([update-64-watches]=20 [put-million]=60)
+declare -A long_warm_ups=([update-64-watches]=20 [churn]=15 [put-million]=60 [churn-million]=45)
 
 arguments=("$@")
 disk=local rounds=1 seconds='' warm_up='' age=20000 scheme=https other=etcd selected=''
