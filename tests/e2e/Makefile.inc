@@ -49,7 +49,7 @@ EXTRA_PROGRAMS += tests/e2e/tools/bad_key.so
 tests_e2e_tools_bad_key_so_SOURCES = tests/e2e/tools/bad_key.c
 tests_e2e_tools_bad_key_so_CFLAGS = $(AM_CFLAGS) -fPIC
 tests_e2e_tools_bad_key_so_LDFLAGS = -shared
-tests_e2e_tools_bad_key_so_LDADD = -ldl
+tests_e2e_tools_bad_key_so_LDADD = $(LMDB_LIBS) -ldl
 tests/e2e/cmd/failed-entry.log tests/e2e/operations/disaster.log: tests/e2e/tools/bad_key.so$(EXEEXT)
 
 EXTRA_PROGRAMS += tests/e2e/tools/ignore_case.so
