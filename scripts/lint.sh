@@ -183,10 +183,10 @@ has_current_declarations() {
     words() { grep -oE '\w+' "$1/raftd_client.d.mts" | sort -u; }
     out=$(mktemp -d)
     debian_tool tsc --allowJs --declaration --emitDeclarationOnly --removeComments --strict --target es2021 \
-        --outDir "$out" $node/raftd_client.mjs
-    diff <(words $node/types) <(words "$out") || { say "run \"npm run types\" in $node" && status=1; }
+        --outDir "$out" "$node/raftd_client.mjs"
+    diff <(words "$node/types") <(words "$out") || { say "run \"npm run types\" in $node" && status=1; }
     rm -r "$out"
-    return $status
+    return "$status"
 }
 
 lint_man() {
