@@ -132,13 +132,16 @@ static void start_member(void)
                         .log_max_entries = 1000,
                         .log_max_size = 4u << 20,
                         .threads = 2};
+    static char path[512];
     struct why why = {""};
 
     signal(NODE_SIGNAL, SIG_IGN); /* the next write shows a failure */
     logger_configure(LOG_LEVEL_ERROR, LOG_FORMAT_TEXT, "one");
     o.peer_port = reserve_port(o.peer);
     o.port = reserve_port(o.client);
-    CHECK(datadir_open(scratch_path(""), o.client, &datadir, &why) == 0);
+    snprintf(path, sizeof path, "%s", scratch_path(""));
+    o.datadir = path;
+    CHECK(datadir_open(path, o.client, &datadir, &why) == 0);
     if (datadir_wipe(datadir, &(struct identity){.id = 1, .name = "one"}, &why) != 0 ||
         node_bootstrap(&o, "", datadir, &why) != 0 ||
         node_open(&o, datadir, &(struct node_setup){.secret.count = 0}, &node, &why) != 0)

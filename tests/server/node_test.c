@@ -92,9 +92,11 @@ struct server *new_server(unsigned i)
 
     snprintf(s->name, sizeof s->name, "s%u", i);
     memcpy(identity.name, s->name, sizeof identity.name);
-    ck_assert_int_eq(datadir_open(temp_path(s->name), "test", &s->datadir, &why), 0);
+    snprintf(s->path, sizeof s->path, "%s", temp_path(s->name));
+    ck_assert_int_eq(datadir_open(s->path, "test", &s->datadir, &why), 0);
     ck_assert_int_eq(datadir_save(s->datadir, &identity, &why), 0);
-    s->options = (struct options){.peer_port = new_peer_port(s),
+    s->options = (struct options){.datadir = s->path,
+                                  .peer_port = new_peer_port(s),
                                   .election_ms = ELECTION_MS,
                                   .heartbeat_ms = HEARTBEAT_MS,
                                   /* So the peer port serves members by itself. */

@@ -16,6 +16,7 @@
 
 struct server {
     struct datadir *datadir;
+    char path[512]; /* of datadir */
     struct node *node;
     char name[MEMBER_NAME_MAX];
     struct options options;
