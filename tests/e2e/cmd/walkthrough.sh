@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The first steps in the README, line by line: three members, curl, kill -9.
+# A newcomer's first steps: three members, curl, kill -9.
 . "$(dirname "$0")/../lib.sh"
 begin 0
 

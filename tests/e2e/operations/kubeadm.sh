@@ -181,8 +181,6 @@ for node in "${!addresses[@]}"; do must "$node has kubeadm" prepare_node "$node"
 
 # ---- a new cluster ----
 
-equals "README has the manual's configuration" "$(example kubeadm-image)" \
-    "$(sed -n '/^    etcd:$/,/^$/s/^    //p' "$top/README")"
 example kubeadm-image | sed "$registry" | configure delta
 init_phases delta 'certs all' 'etcd local' 'control-plane apiserver'
 check "the API server does not compact the history" \
