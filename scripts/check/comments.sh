@@ -43,7 +43,7 @@ awk -v most=100 '
         opener = ""
         starts = 1
         inside = 0
-        kind = FILENAME ~ /[.][ch]$/ ? "c" : FILENAME ~ /(README|STYLE|CATALOGUE|[.][0-9])$/ ? "document" : "script"
+        kind = FILENAME ~ /[.][ch]$/ ? "c" : FILENAME ~ /(README|STYLE|CATALOGUE|PROTOCOL|[.][0-9])$/ ? "document" : "script"
     }
     kind == "c" {
         line = $0

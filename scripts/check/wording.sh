@@ -23,7 +23,8 @@ check_code() {
 status=0
 if [ $# -eq 0 ]; then
     cd "${top_srcdir:-$(dirname "$0")/../..}"
-    mapfile -t files < <(find README man src tests -name README -o -name STYLE -o -name CATALOGUE -o -path 'man/*.[178]')
+    mapfile -t files < <(find README man src tests -name README -o -name STYLE -o -name CATALOGUE -o -name PROTOCOL \
+        -o -path 'man/*.[178]')
     set -- "${files[@]}"
     check_code || status=1
 fi

@@ -84,4 +84,4 @@ libwire_a_SOURCES = \
 	src/wire/txn_output.c \
 	src/wire/txn_output.h
 libwire_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
-EXTRA_DIST += src/wire/README
+EXTRA_DIST += src/wire/PROTOCOL src/wire/README

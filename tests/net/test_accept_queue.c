@@ -605,7 +605,7 @@ START_TEST(the_mac_of_a_request_covers_all_of_it)
     text_hex(text, nonce, NONCE_SIZE);
     memcpy(second.keys[0], secret.keys[1], SECRET_KEY_SIZE);
     ck_assert_int_eq(request_mac_make(&second, view_of_text(text), &r, mac), 0);
-    /* as raftd-protocol(7) defines it */
+    /* as src/wire/PROTOCOL defines it */
     ck_assert_str_eq(mac, "ab010000000000000000000000000000 b1e4b84f1f51fc55e96f04fe7ee38921");
     ck_assert(request_mac_matches(&secret, view_of_text(mac), &r, found));
     ck_assert_int_eq(memcmp(nonce, found, NONCE_SIZE), 0);

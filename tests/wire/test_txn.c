@@ -1,4 +1,4 @@
-/* test_txn.c -- the bytes of steps and of the numbers in commands, as raftd-protocol(7) gives them;
+/* test_txn.c -- the bytes of steps and of the numbers in commands, as the releases encode them;
  * and the output of a transaction. Members of different releases must read these bytes alike. */
 #include "wire/txn.h"
 
