@@ -33,7 +33,7 @@ bool feed_admits(const struct feed *f, raft_index index)
     return index + 1 >= feed_reach(f).first || BROKEN(WATCH_BELOW_COMPACT_REVISION);
 }
 
-/* ---- the place of a watch ---- */
+/* ---- watch positions ---- */
 
 struct history_position watch_position(const struct watch *w)
 {
@@ -58,7 +58,7 @@ uint64_t watch_lag(const struct watch *w)
     return w->until > w->index ? w->until - w->index : 0;
 }
 
-/* Returns whether the watch has had all its changes. If so, it moves on as far as the feed is. */
+/* Returns whether the watch has no pending changes, and if so advances it to the feed's index. */
 static bool catch_up(struct feed *f, struct watch *w)
 {
     if (!watch_has_had_all(w))
@@ -73,8 +73,8 @@ static bool catch_up(struct feed *f, struct watch *w)
 
 void feed_add(struct feed *f, struct watch *w)
 {
-    /* Without watches the feed does not follow the lists. None comes after UINT64_MAX, so this only
-     * asks for the last entry. */
+    /* The feed's index is outdated while there are no watches. No change list follows UINT64_MAX,
+     * so this call only updates the index. */
     if (f->count == 0)
         (void)f->source.changes(f->source.context, UINT64_MAX, &f->index);
     f->count++;
@@ -82,8 +82,8 @@ void feed_add(struct feed *f, struct watch *w)
     w->by_prefix = (struct prefix_item){.prefix = w->keys.prefix, .owner = w};
     prefix_table_add(&f->by_prefix, &w->by_prefix);
     w->until = f->index;
-    /* Each watch reads the lists by itself, and in the event loop. A catch-up batch is read for
-     * all. */
+    /* A watch that is far behind uses catch-up batches: one thread reads them for all watches,
+     * whereas each watch scans the change lists separately, in the event loop. */
     w->prefers_store = w->index + f->limits.entries_behind < f->index;
     feed_make_due(f, w);
 }
@@ -128,7 +128,7 @@ struct watch *feed_take_due(struct feed *f)
 
 /* ---- new changes ---- */
 
-/* The change at `offset` of the list has the prefix of this item, and of those that follow it. */
+/* Wakes all watches with the prefix of `first`, which matches the change at `offset`. */
 static void wake_prefix(struct feed *f, const struct prefix_item *first, const struct changes *list, size_t offset)
 {
     for (const struct prefix_item *item = first; item != NULL; item = prefix_table_next(item)) {
@@ -169,7 +169,7 @@ static void wake_for_list(struct feed *f, const struct changes *list)
     }
 }
 
-/* The lists lack the changes up to `last`, so each watch has to see whether it needs them. */
+/* Wakes every watch, because the changes up to `last` are not in memory and may match it. */
 static void wake_for_gap(struct feed *f, raft_index last)
 {
     for (struct watch *w = LIST_FIRST(&f->watches); w != NULL; w = LIST_NEXT(w, link)) {
@@ -224,7 +224,7 @@ static struct key_interval interval_of(const struct watched_keys *keys)
     return (struct key_interval){.lower_bound = min, .has = has_key, .context = keys};
 }
 
-static struct history_position place_of(const struct key_change *change)
+static struct history_position position_of(const struct key_change *change)
 {
     return (struct history_position){change->record.revision, change->number};
 }
@@ -233,7 +233,7 @@ static bool is_for(const struct watch *w, const struct key_change *change)
 {
     if (change->record.is_lease || !watched_keys_have(&w->keys, change->record.key))
         return false;
-    return history_position_compare(place_of(change), watch_position(w)) >= 0 || BROKEN(WATCH_REPEATS);
+    return history_position_compare(position_of(change), watch_position(w)) >= 0 || BROKEN(WATCH_REPEATS);
 }
 
 static struct history_position end_of(const struct changes *list)
@@ -241,7 +241,7 @@ static struct history_position end_of(const struct changes *list)
     return (struct history_position){list->last + 1, 0};
 }
 
-/* Memory does not have all of the watch's next change. */
+/* Requests the watch's next change from the history, because it is not complete in memory. */
 static enum feed_result fall_back_to_store(struct feed *f, struct watch *w)
 {
     feed_release(f, w);
@@ -266,19 +266,19 @@ static enum feed_result end_list(struct feed *f, struct watch *w, struct history
     return FEED_SKIPPED;
 }
 
-/* The cache is dropped whenever no socket takes more. To read a large entry after each such pause
- * would take quadratic time, so the watch gets the rest from the history. */
+/* The entry cache is dropped whenever all sockets are full. Reloading a large entry after each such
+ * pause would take quadratic time, so the watch continues from the history. */
 static bool has_lost_large_entry(const struct feed *f, const struct watch *w, raft_index index)
 {
     return w->large_entry == index && w->hold == NULL && !feed_has_entry(f, index);
 }
 
-/* The change is at w->offset, and the one after it at `next_offset`. */
+/* Delivers the change at w->offset, and advances the watch to `next_offset`. */
 static enum feed_result give_change(struct feed *f, struct watch *w, size_t next_offset, struct key_change *change)
 {
     struct entry *e = NULL;
 
-    watch_move_to(w, place_of(change));
+    watch_move_to(w, position_of(change));
     if (w->wants_previous && change->lacks_previous && !BROKEN(WATCH_WITHOUT_PREVIOUS))
         return fall_back_to_store(f, w);
     if (change->value_at != 0) {

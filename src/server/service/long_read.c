@@ -14,7 +14,7 @@
 #include "store/kv/kv_range.h"
 #include "store/kv/kv_store.h"
 
-/* ---- those that are open ---- */
+/* ---- the list of open reads ---- */
 
 static void hold_txn(struct long_read *l, struct kv_read_txn *t)
 {
@@ -58,9 +58,9 @@ void long_reads_count(const struct shared *s, struct service_status *out)
     out->oldest_scan_ms = now - oldest_ms;
 }
 
-/* ---- which transaction will do ---- */
+/* ---- choosing a sufficiently recent transaction ---- */
 
-/* The published store may not know of the latest compaction. */
+/* Checks the shared state, because the published store may lack the latest compaction. */
 static bool is_kept(struct node *n, raft_index revision)
 {
     struct shared *s = node_lock(n);
@@ -70,7 +70,7 @@ static bool is_kept(struct node *n, raft_index revision)
     return revision >= compact_revision;
 }
 
-/* The past does not change, so a client that pages through a list causes no commits. */
+/* Past revisions never change, so the later pages of a listing need no new commit. */
 static bool shows_all_needed(struct node *n, const struct kv_read_txn *t, const struct read_need *need)
 {
     if (kv_read_txn_applied(t) >= need->index)
@@ -78,8 +78,8 @@ static bool shows_all_needed(struct node *n, const struct kv_read_txn *t, const 
     return need->newest != 0 && need->newest <= kv_read_txn_store_revision(t) && is_kept(n, need->oldest);
 }
 
-/* Whether a transaction that begins after this call has the keys as they are needed, although it
- * lacks later changes of other keys. */
+/* Returns whether the requested keys are up to date in a transaction that begins after this call,
+ * even if changes of other keys are still unpublished. */
 static bool keys_are_published(struct node *n, const struct read_need *need)
 {
     struct kv_as_of as_of;
@@ -192,7 +192,7 @@ bool long_read_has_reached(const struct long_read *l, uint64_t index, struct ser
     return false;
 }
 
-/* `lacks` begins the sentence. */
+/* `lacks` is the beginning of the error message. */
 static void refuse_as_compacted(const char *lacks, struct service_result *r)
 {
     const bool has_time = r->metadata.compact_time_ms != 0;
@@ -212,7 +212,7 @@ bool long_read_has_changes_of(uint64_t revision, struct service_result *r)
     return false;
 }
 
-/* ERR_NOT_FOUND: it is below the compact revision. */
+/* Sets r->at. Returns ERR_NOT_FOUND if that revision has been compacted. */
 static int find_revision(struct long_read *l, struct service_as_of at, struct service_result *r)
 {
     if (at.kind == AS_OF_TIME)

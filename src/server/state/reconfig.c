@@ -19,7 +19,7 @@ enum service_code reconfig_refuse(struct service_result *r, enum service_code co
     return code;
 }
 
-/* ---- questions about a configuration ---- */
+/* ---- configuration checks ---- */
 
 static bool is_gone(const struct members *m, const char *name_or_id)
 {
@@ -50,7 +50,7 @@ bool reconfig_is_active(const struct shared *s, raft_time now, raft_id id)
     return id == s->self.id || (raft_progress(s->raft, now, id, &progress) && progress.active);
 }
 
-/* Whether it has not answered since this member became leader; it may run all the same. */
+/* Returns whether the member has not responded to this leader yet. It may still be running. */
 static bool is_unheard(const struct shared *s, raft_time now, raft_id id)
 {
     struct raft_progress progress;
@@ -76,8 +76,8 @@ static enum service_code check_unused(const struct shared *s, const struct membe
         s->self.about.tls ? "s" : "", s->self.client, other->name);
 }
 
-/* "localhost" is a different machine for each member: either all are on one machine, or none has
- * such an address. etcd's members may advertise it to clients all the same. */
+/* Either all members have loopback addresses or none does, because such an address works only on
+ * one machine. etcd's members may still advertise one to clients. */
 static enum service_code check_reachable(const struct shared *s, const struct member *wants, const struct member *other,
                                          struct service_result *r)
 {
@@ -97,7 +97,7 @@ static enum service_code check_reachable(const struct shared *s, const struct me
     return SERVICE_OK;
 }
 
-/* A member may take the address of the one that it replaces, and of no other. */
+/* Rejects an address that is in use, unless it belongs to the member that is being replaced. */
 static enum service_code check_addresses(const struct shared *s, const struct members *m, const struct member *wants,
                                          struct service_result *r)
 {
@@ -130,8 +130,8 @@ static enum service_code refuse_name(const struct member *m, struct service_resu
                            m->name, (unsigned long long)m->id, m->name, m->client);
 }
 
-/* The entry that a new server would take: that with its name, or else one that is expected at its
- * address, since a generated name is lost with the disk. NULL: it needs a new one. */
+/* Returns the member with the joining server's name, or else an unstarted member with its peer
+ * address, because a generated name is lost with the disk. Returns NULL if there is neither. */
 static struct member *place_for(struct members *next, const struct service_reconfig *c)
 {
     struct member *namesake = members_by_name(next, c->name);
@@ -142,7 +142,7 @@ static struct member *place_for(struct members *next, const struct service_recon
     return place != NULL && member_is_expected(place) ? place : NULL;
 }
 
-/* A member that has ended counts as active for a moment, but not if another has its address. */
+/* Returns whether `old` has stopped: it is inactive, or the new server has its peer address. */
 static bool has_made_way(const struct shared *s, raft_time now, const struct member *old, const char *new_peer)
 {
     if (old->id == s->self.id)
@@ -150,8 +150,8 @@ static bool has_made_way(const struct shared *s, raft_time now, const struct mem
     return is_same_address(old->peer, new_peer) || !reconfig_is_active(s, now, old->id);
 }
 
-/* Names are unique, so the member in `place` cannot stay until the new one has its vote: the same
- * entry removes the one and adds the other. */
+/* Names are unique, so the old member cannot stay until its replacement becomes a voter. One
+ * configuration change therefore removes the old member and adds the new one. */
 static enum service_code take_place(const struct shared *s, raft_time now, struct reconfig *c, struct member *place)
 {
     const bool is_replaced = place == members_by_name_or_id(&c->next, c->request->replaces);
@@ -161,12 +161,12 @@ static enum service_code take_place(const struct shared *s, raft_time now, struc
         members_vacate(&c->next, place, c->random_id, c->wall_ns);
     if (!member_is_expected(place))
         return refuse_name(place, c->r);
-    members_set_id(&c->next, place, c->request->id); /* a learner: no vote is lost with its id */
+    members_set_id(&c->next, place, c->request->id); /* safe, because it is a learner */
     return SERVICE_OK;
 }
 
-/* A server that never received the response to its claim may join later with its provisional id.
- * In the older encoding, the claim would then make the place replace that member. */
+/* A server that never received the response to its claim may join later with its provisional ID.
+ * The older encoding would then read the claim as a request to replace that server. */
 static void forget_claim(struct members *all, raft_id provisional)
 {
     for (struct member *m = all->list; m < all->list + all->count; m++)
@@ -181,14 +181,14 @@ static enum service_code append_learner(struct reconfig *c, raft_id id)
                                "the cluster has %d members, which is the limit: remove one first", RAFT_MEMBERS_MAX);
     c->next.list[c->next.count++] = (struct member){
         .id = id,
-        .role = RAFT_LEARNER, /* it gets its vote when it has caught up [thesis 4.2.1] */
+        .role = RAFT_LEARNER, /* promoted when it has caught up [thesis 4.2.1] */
         .stays_learner = c->request->role == SERVICE_ROLE_LEARNER,
         .created_ns = c->wall_ns,
     };
     return SERVICE_OK;
 }
 
-/* Gives a server that is no member yet an entry with its id, if it may become one. */
+/* Adds the server to the planned configuration under its own ID, if it may join. */
 static enum service_code admit(const struct shared *s, raft_time now, struct reconfig *c)
 {
     const struct service_reconfig *asked = c->request;
@@ -206,7 +206,7 @@ static enum service_code admit(const struct shared *s, raft_time now, struct rec
     return append_learner(c, asked->id);
 }
 
-/* `m`: the entry of the server that is added; NULL: it has none yet. */
+/* Validates the member to replace. `m` is the new member, or NULL if it has not been added yet. */
 static enum service_code check_replaced(struct reconfig *c, const struct member *m, const struct member *old)
 {
     /* An earlier request has added the new member, and the old one is removed already. */
@@ -257,7 +257,7 @@ static enum service_code plan_add(const struct shared *s, raft_time now, struct 
     return check_addresses(s, &c->next, m, c->r);
 }
 
-/* An entry for a server that is not started yet; asked for by name, perhaps repeatedly. */
+/* Adds an unstarted member with the requested name. The request may be repeated. */
 static enum service_code plan_expect(const struct shared *s, raft_time now, struct reconfig *c)
 {
     struct member *m = members_by_name(&c->next, c->request->name);
@@ -278,7 +278,7 @@ static enum service_code plan_vacate(const struct shared *s, raft_time now, stru
     if (old == NULL)
         return reconfig_refuse(c->r, SERVICE_NOT_FOUND, "the member to replace was not found by name or id");
     if (member_is_expected(old))
-        return SERVICE_OK; /* asked twice */
+        return SERVICE_OK; /* a repeated request */
     if (now < c->patience && (reconfig_is_active(s, now, old->id) || is_unheard(s, now, old->id)))
         return SERVICE_BUSY;
     if (reconfig_is_active(s, now, old->id))
@@ -308,8 +308,8 @@ static bool is_claim(struct reconfig *c)
     return place->is_unnamed || is_repeated_claim(place, c->request);
 }
 
-/* The place keeps its id, by which clients already know it. Two servers with one id could vote
- * twice, so the place records the server's provisional id, and rejects every other server. */
+/* A claimed member keeps its ID, which clients already know. Two servers with one ID could vote
+ * twice, so the member records the server's provisional ID, and other claims are rejected. */
 static enum service_code plan_claim(const struct shared *s, struct reconfig *c)
 {
     const struct service_reconfig *asked = c->request;
@@ -363,8 +363,8 @@ static enum service_code plan_join(const struct shared *s, raft_time now, struct
 
 /* ---- update, remove ---- */
 
-/* A member tells its own addresses in each hello: while it runs, another address would not last,
- * unless the member keeps its configured one (peers.h). */
+/* A running member announces its addresses in each hello, which would revert an update, unless the
+ * member keeps its configured peer address (peers.h). */
 static enum service_code check_move(const struct shared *s, raft_time now, struct reconfig *c, const struct member *m)
 {
     const struct member *known = membership_find(&s->membership, m->id);
@@ -408,7 +408,7 @@ static enum service_code plan_update(const struct shared *s, raft_time now, stru
         return reconfig_refuse(r, SERVICE_CONFLICT,
                                "member %s has not started, so it has only a peer address: specify the new peer address",
                                m->name);
-    /* A client address would mark the place as taken, and its server could never join. */
+    /* A client address would mark the member as started, and its server could never join. */
     if (c->client[0] != '\0' && !member_is_expected(m))
         memcpy(m->client, c->client, sizeof m->client);
     if (c->peer[0] != '\0')
@@ -425,7 +425,7 @@ static enum service_code plan_remove(struct reconfig *c)
     struct member *m = members_by_name_or_id(next, name_or_id);
 
     if (m == NULL && is_gone(next, name_or_id))
-        return SERVICE_OK; /* asked twice */
+        return SERVICE_OK; /* a repeated request */
     if (m == NULL)
         return reconfig_refuse(r, SERVICE_NOT_FOUND, "no member has this name or id");
     if (m->role == RAFT_VOTER && member_voters(next) == 1)
@@ -452,14 +452,14 @@ static enum service_code apply(const struct shared *s, raft_time now, struct rec
     return SERVICE_INVALID;
 }
 
-/* ---- judging ---- */
+/* ---- quorum checks ---- */
 
-/* The voters of a configuration that is planned. */
+/* Counts of the voters in a planned configuration. */
 struct votes {
     unsigned all, reachable, unheard;
-    unsigned full;      /* are reachable, but lack room */
-    unsigned behind;    /* are reachable and have room, but need a snapshot */
-    unsigned unchanged; /* have a vote now, at the same address */
+    unsigned full;      /* reachable, but out of disk space */
+    unsigned behind;    /* reachable and not full, but waiting for a snapshot */
+    unsigned unchanged; /* current voters that keep their address */
 };
 
 static bool is_full(const struct shared *s, raft_time now, raft_id id)
@@ -590,10 +590,10 @@ enum service_code reconfig_plan(const struct shared *s, raft_time now, struct re
     if (o->reachable >= o->quorum)
         return c->request->rejoins ? SERVICE_OK : check_writes(s, now, v, r);
     if (v.unchanged == v.all && v.all == member_voters(&s->membership.latest))
-        return SERVICE_OK; /* the voters stay as they are, so nothing gets worse */
+        return SERVICE_OK; /* unchanged voters cannot endanger the quorum */
     if (now < c->patience && v.unheard > 0)
         return SERVICE_BUSY;
-    if (c->request->rejoins) /* a refusal would end the server, and no operator is there */
+    if (c->request->rejoins) /* the server retries; a refusal would make it exit */
         return SERVICE_BUSY;
     r->conflict = SERVICE_CONFLICT_WOULD_STOP;
     return reconfig_refuse(r, SERVICE_CONFLICT,

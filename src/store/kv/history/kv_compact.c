@@ -1,6 +1,5 @@
-/* kv_compact.c -- raises the compact revision, and finds the revisions that belong to a size. The
- * first row of each revision has the totals of all rows before it, so none of this
- * walks over rows. */
+/* kv_compact.c -- compacts the history, and finds the compact revision for a size limit. Neither
+ * needs a scan, because the first row of each revision holds the totals of all earlier rows. */
 #include "store/kv/history/kv_compact.h"
 
 #include "base/err.h"
@@ -16,7 +15,7 @@ int kv_compact_find_revision(const struct kv_rows *rows, raft_index revision, st
     return err;
 }
 
-/* The totals of all rows before that revision, which is not below metadata->first. */
+/* Returns the totals of all rows before `revision`, which must be at least metadata->first. */
 static int totals_before(const struct kv_rows *rows, const struct metadata *metadata, raft_index revision,
                          struct history_totals *out)
 {
@@ -80,7 +79,7 @@ static int raise_compact_revision(const struct kv_rows *rows, struct metadata *m
     return 0;
 }
 
-/* It reads no row, so it also rids a store of corrupt ones. */
+/* Discards the whole history without reading it, so this also works if rows are corrupt. */
 static void drop_all(struct metadata *m)
 {
     m->dropped = history_totals_of_all(m);
@@ -119,7 +118,7 @@ int kv_compact_by_request(struct kv_applying *a, raft_index compact_revision)
 
 /* ---- searches ---- */
 
-/* The last revision with changes that begins before so many bytes of all rows; 0: none. */
+/* Finds the last revision that is preceded by less than `bytes` of rows, or 0 if there is none. */
 static int find_last_before(struct kv_read_txn *t, uint64_t bytes, raft_index *out)
 {
     const struct kv_rows *rows = &kv_read_txn_tables(t, NULL)->rows;
