@@ -84,7 +84,7 @@ gives 0 'can lose 1 more member$' -servers "$(at 8)" status
 echo 0.3.0: no space on the disk or in the store >fault
 gives 3 'nothing can be written: no space' -servers "$(at 8)" status
 echo tunnel to a follower >fault
-gives 3 'from here: there is a leader' -servers "$(at 8)" status
+gives 3 'state is unknown: there is a leader' -servers "$(at 8)" status
 echo slow >fault
 gives 0 '^ran$' "${relayed[@]}" lock slow -ttl 1h -timeout 4 -- echo ran
 echo full >fault
