@@ -437,7 +437,7 @@ void verify_log(const char *path, const struct verify_store *store, struct verif
     struct walk w = {.v = v};
     struct log_state *s = &w.log;
     struct log_table table;
-    struct log_journal journal;
+    struct log_journal journal = {.salt = 0};
     struct why why;
 
     if (!open_env(&w, path, log_env_options))
@@ -460,7 +460,7 @@ void verify_log(const char *path, const struct verify_store *store, struct verif
                      log_term(s, s->last));
     check_store_position(v, s, store);
     *out = (struct verify_log){.is_valid = true, .hard = s->hard, .base = s->base, .last = s->last};
-    out->applied = log_note_index(log_note_load(path), table.journal.salt, s, store->applied.index);
+    out->applied = log_note_index(path, &journal, s, store->applied.index);
     if (out->applied > s->last)
         verify_error(v, "it ends at entry %" PRIu64 ", but entry %" PRIu64 " was applied: it is outdated or corrupt",
                      s->last, out->applied);

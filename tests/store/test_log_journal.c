@@ -726,6 +726,26 @@ START_TEST(verify_does_not_write_to_the_journal)
 }
 END_TEST
 
+/* A power failure can lose the file with the note, which is never flushed. */
+START_TEST(verify_finds_the_applied_entry_in_the_journal)
+{
+    struct verify_log found = {.is_valid = false};
+    struct log_state st;
+
+    write_steps(5);
+    ck_assert_int_eq(log_store_state(s, &st), 0);
+    ck_assert_uint_gt(st.last, 0);
+    log_store_record_applied(s, (struct log_applied){.pos = {st.last, log_term(&st, st.last)}});
+    st.hard.term++;
+    ck_assert_int_eq(log_store_write(s, &(struct log_write){.hard = st.hard, .first = st.last + 1, .last = st.last}),
+                     0);
+    ck_assert_int_eq(unlink(temp_path("log" LOG_APPLIED_SUFFIX)), 0);
+    verify_log(temp_path("log"), &(struct verify_store){.is_valid = false}, &(struct verify){.on_error = fail_with},
+               &found);
+    ck_assert_uint_eq(found.applied, st.last);
+}
+END_TEST
+
 /* Each write may delete a thousand entries. A checkpoint includes many writes, and must not take
  * long either. */
 START_TEST(a_checkpoint_never_has_too_much_to_delete)
@@ -845,6 +865,7 @@ static void add(TCase *t)
     tcase_add_test(t, a_write_that_failed_does_not_come_back_before_a_new_generation);
     tcase_add_test(t, nothing_is_written_after_an_error);
     tcase_add_test(t, the_page_cache_is_used_if_the_alignment_is_insufficient);
+    tcase_add_test(t, verify_finds_the_applied_entry_in_the_journal);
     tcase_add_test(t, verify_does_not_write_to_the_journal);
     tcase_add_test(t, a_checkpoint_never_has_too_much_to_delete);
     tcase_add_test(t, reads_and_checkpoints_work_during_writes);

@@ -1,11 +1,13 @@
 #include "store/log/log_note.h"
 
 #include <fcntl.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/checksum.h"
 #include "base/codec.h"
 #include "store/disk/file.h"
+#include "store/log/log_journal.h"
 
 enum { AT_INDEX = 0, AT_TERM = 8, AT_PUBLISHED = 16, AT_CHECKSUM = 24 };
 
@@ -30,15 +32,7 @@ void log_note_save(const char *path, struct log_note note)
     close(fd);
 }
 
-struct log_note log_note_load(const char *path)
-{
-    struct log_note note = {{0}};
-
-    (void)file_load(path_add(path, LOG_APPLIED_SUFFIX).text, note.bytes, sizeof note.bytes);
-    return note;
-}
-
-raft_index log_note_index(struct log_note note, uint64_t salt, const struct log_state *log, raft_index published)
+static raft_index index_of(struct log_note note, uint64_t salt, const struct log_state *log, raft_index published)
 {
     const struct raft_pos pos = {codec_get_u64(note.bytes + AT_INDEX), codec_get_u64(note.bytes + AT_TERM)};
 
@@ -48,4 +42,13 @@ raft_index log_note_index(struct log_note note, uint64_t salt, const struct log_
         return log_holds(log, pos) ? pos.index : 0;
     /* If the store has changed too, both were restored or recovered on purpose. */
     return codec_get_u64(note.bytes + AT_PUBLISHED) == published ? pos.index : 0;
+}
+
+raft_index log_note_index(const char *path, const struct log_journal *j, const struct log_state *log,
+                          raft_index published)
+{
+    struct log_note saved = {{0}};
+
+    (void)file_load(path_add(path, LOG_APPLIED_SUFFIX).text, saved.bytes, sizeof saved.bytes);
+    return MAX(index_of(saved, j->salt, log, published), index_of(j->note, j->salt, log, published));
 }

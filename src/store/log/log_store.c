@@ -544,10 +544,7 @@ void log_store_record_applied(struct log_store *s, struct log_applied applied)
 
 raft_index log_store_applied(const struct log_store *s, raft_index published)
 {
-    const raft_index by_file = log_note_index(log_note_load(s->table.env->path), s->journal.salt, &s->state, published);
-    const raft_index by_journal = log_note_index(s->journal.note, s->journal.salt, &s->state, published);
-
-    return MAX(by_file, by_journal);
+    return log_note_index(s->table.env->path, &s->journal, &s->state, published);
 }
 
 /* ---- reading ---- */
