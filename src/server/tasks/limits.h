@@ -44,8 +44,9 @@
 /* Maximum share of the next commit's size (commit_pace.h) by which the decider may be ahead. */
 #define DECIDED_PERCENT 67u
 
-/* Age at which a small transaction is committed, if nothing needs it earlier (commit_policy.h). */
-#define COMMIT_DEFERRED_MS 60000
+/* Age at which a small transaction is committed, if nothing needs it earlier (commit_policy.h).
+ * It is under a minute, so that a write shows in the commit metrics within that common window. */
+#define COMMIT_DEFERRED_MS 55000
 /* Estimated size from which a transaction is not small. It limits the commit that a listing waits
  * for, and the entries that a start applies. */
 #define COMMIT_DEFERRED_BYTES (1u << 20)
