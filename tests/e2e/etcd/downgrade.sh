@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Directories of release 0.5.0 keep their rules, and that release refuses newer ones.
+# Directories of release 0.5.0 keep their rules, and that release refuses newer ones. The previous
+# release shares a cluster and its directories with this one.
 . "$(dirname "$0")/servers.sh"
 has_release 0.5.0 || skip "the git history has no release 0.5.0"
 need_programs etcd etcdctl
@@ -82,4 +83,22 @@ admits "a new member, which behaves like etcd," "$current" "200 200"
 wipe 1
 sed -i 's/key-file: peer.key/&, trusted-ca-file: ca.pem, client-cert-auth: true/' etcd.yml
 admits "one with the settings in the section" "$current" "000 200"
+
+# ---- one cluster with the previous release ----
+
+build_release "$last_release"
+old=$(realpath "$build/released/$last_release/raftd")
+leads() { ETCDCTL_ENDPOINTS=$(url 1),$(url 2),$(url 3) etcdctl move-leader "$(id_of "$1" "$1")" &>/dev/null; }
+wipe 1
+raftd=$old as_etcd 1 "$(listing_of 1 2 3)"
+for n in 2 3; do as_etcd $n "$(listing_of 1 2 3)"; done
+await 1 2 3
+for n in 1 2; do
+    eventually "member $n leads" 20 leads $n
+    eventually "the other release forwards a write to member $n" 20 at $((3 - n)) put a $n
+done
+stop 3
+raftd=$old as_etcd 3 "$(listing_of 1 2 3)"
+await 3
+equals "the previous release serves a directory of this one" 2 "$(value_at 3 a)"
 finish
