@@ -2,6 +2,7 @@
 import base64
 import http.client
 import json
+import os
 import random
 import socket
 import struct
@@ -241,7 +242,7 @@ def a_deadline_inside_a_message_resets_the_stream():
                + frame(DATA, END_STREAM, seconds, message("Range", **below(prefix))))
         if not h.await_frame(HEADERS, seconds)[0] & END_STREAM:
             break
-    time.sleep(seconds)
+    time.sleep(seconds / float(os.environ.get("CLOCK_RATE", 1)))  # by the member's clock
     h.send(frame(WINDOW_UPDATE, 0, seconds, struct.pack(">I", 1 << 30)))
     same(h.await_frame(RST_STREAM, seconds)[1], struct.pack(">I", CANCEL))
 
