@@ -460,7 +460,7 @@ void verify_log(const char *path, const struct verify_store *store, struct verif
                      log_term(s, s->last));
     check_store_position(v, s, store);
     *out = (struct verify_log){.is_valid = true, .hard = s->hard, .base = s->base, .last = s->last};
-    out->applied = log_note_index(path, &journal, s, store->applied.index);
+    out->applied = log_note_index(path, journal.salt, journal.note, s, store->applied.index);
     if (out->applied > s->last)
         verify_error(v, "it ends at entry %" PRIu64 ", but entry %" PRIu64 " was applied: it is outdated or corrupt",
                      s->last, out->applied);

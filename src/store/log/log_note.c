@@ -7,7 +7,6 @@
 #include "base/checksum.h"
 #include "base/codec.h"
 #include "store/disk/file.h"
-#include "store/log/log_journal.h"
 
 enum { AT_INDEX = 0, AT_TERM = 8, AT_PUBLISHED = 16, AT_CHECKSUM = 24 };
 
@@ -44,11 +43,11 @@ static raft_index index_of(struct log_note note, uint64_t salt, const struct log
     return codec_get_u64(note.bytes + AT_PUBLISHED) == published ? pos.index : 0;
 }
 
-raft_index log_note_index(const char *path, const struct log_journal *j, const struct log_state *log,
+raft_index log_note_index(const char *path, uint64_t salt, struct log_note journaled, const struct log_state *log,
                           raft_index published)
 {
     struct log_note saved = {{0}};
 
     (void)file_load(path_add(path, LOG_APPLIED_SUFFIX).text, saved.bytes, sizeof saved.bytes);
-    return MAX(index_of(saved, j->salt, log, published), index_of(j->note, j->salt, log, published));
+    return MAX(index_of(saved, salt, log, published), index_of(journaled, salt, log, published));
 }

@@ -14,13 +14,11 @@ struct log_note {
     uint8_t bytes[32];
 };
 
-struct log_journal;
-
 struct log_note log_note_of(uint64_t salt, struct log_applied applied);
 /* `path` is the log's directory. Both functions ignore errors. */
 void log_note_save(const char *path, struct log_note note);
 /* Returns the higher index of the two copies, as log_store_applied describes it. */
-raft_index log_note_index(const char *path, const struct log_journal *j, const struct log_state *log,
+raft_index log_note_index(const char *path, uint64_t salt, struct log_note journaled, const struct log_state *log,
                           raft_index published);
 
 #endif

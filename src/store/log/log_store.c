@@ -544,7 +544,7 @@ void log_store_record_applied(struct log_store *s, struct log_applied applied)
 
 raft_index log_store_applied(const struct log_store *s, raft_index published)
 {
-    return log_note_index(s->table.env->path, &s->journal, &s->state, published);
+    return log_note_index(s->table.env->path, s->journal.salt, s->journal.note, &s->state, published);
 }
 
 /* ---- reading ---- */
