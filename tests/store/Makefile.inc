@@ -19,6 +19,9 @@ check_PROGRAMS += tests/store/test_datadir
 tests_store_test_datadir_LDADD = $(store_test_libs)
 check_PROGRAMS += tests/store/test_dump
 tests_store_test_dump_LDADD = $(store_test_libs)
+check_PROGRAMS += tests/store/test_dump_pace
+tests_store_test_dump_pace_LDADD = $(store_test_libs)
+tests_store_test_dump_pace_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kv_store_steps,--wrap=clock_now_ms,--wrap=nanosleep
 check_PROGRAMS += tests/store/test_env
 tests_store_test_env_LDADD = $(store_test_libs)
 check_PROGRAMS += tests/store/test_faults

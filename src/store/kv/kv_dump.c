@@ -29,26 +29,29 @@ struct dumping {
     struct dump_file *file;
     const atomic_bool *cancel;
     uint64_t piece_began; /* ms */
-    /* For a snapshot: the store, and its kv_store_steps when the snapshot began. */
+    /* For a snapshot: the store, and its kv_store_steps after the previous piece. */
     const struct kv_store *store;
     uint64_t steps;
+    int rests_left;
 };
 
 /* The pauses protect the latency of writes. While none are applied, the cluster may well be waiting
  * for the snapshot to get a majority, and the pauses would triple that wait. */
-static bool is_snapshot_of_idle_store(const struct dumping *d)
+static bool snapshot_takes_rest(struct dumping *d)
 {
-    return d->store != NULL && kv_store_steps(d->store) == d->steps;
+    const uint64_t steps = kv_store_steps(d->store);
+
+    d->rests_left = steps != d->steps ? KV_DUMP_REST_PIECES : MAX(d->rests_left - 1, 0);
+    d->steps = steps;
+    return d->rests_left > 0;
 }
 
 static int write_full_piece(struct dumping *d)
 {
-    int err = 0;
-
     if (d->encoder.out->size < DUMP_FILE_PIECE)
         return 0;
-    err = dump_file_append(d->file, d->encoder.out, d->cancel);
-    if (err == 0 && !is_snapshot_of_idle_store(d))
+    const int err = dump_file_append(d->file, d->encoder.out, d->cancel);
+    if (err == 0 && (d->store == NULL || snapshot_takes_rest(d)))
         kv_dump_rest(d->piece_began, d->cancel);
     d->piece_began = clock_now_ms();
     return err;
@@ -74,11 +77,9 @@ static int write_auth(void *context, const struct record *r)
  * leases. */
 static int next_record(struct kv_read_txn *t, struct record *r)
 {
-    int err = 0;
-
     if (r->is_lease)
         return kv_read_txn_next_lease(t, r->key, r);
-    err = kv_read_txn_next(t, r);
+    const int err = kv_read_txn_next(t, r);
     return err == ERR_NOT_FOUND ? kv_read_txn_next_lease(t, view_of(NULL, 0), r) : err;
 }
 
