@@ -43,6 +43,9 @@ run "$old" 2 -join "localhost:$(port 1)"
 run "$old" 3 -join "localhost:$(port 1)"
 run "$new" 1
 run "$new" 2
+eventually "the member with 0.6.0 leads" 10 lead 3
+eventually "an upgraded member follows it" 10 is_ready "$(port 2)"
+answers PUT 2 /db/forwarded 307 -H 'Raftd-Forward: 1' -d v # the leader cannot take forwarded writes
 eventually "an upgraded member leads" 10 lead 1
 run "$old" 3 "${patient[@]}"
 put_backup 1 "$dir/foreign"

@@ -33,7 +33,7 @@ before=$(etag)
 check "the log outgrows its limit" curl -sf -X PUT -d v "localhost:$(port 1)/db/filler[1-1000]" -o /dev/null
 answers PUT 1 /db/changed 204 -d after
 join_by_snapshot "$new" 2
-answers PUT 2 /db/forwarded 307 -H 'Raftd-Forward: 1' -d v # the leader cannot take forwarded writes
+answers PUT 2 /db/forwarded 201 -H 'Raftd-Forward: 1' -d v
 run "$new" 1
 join_by_snapshot "$old" 3
 
