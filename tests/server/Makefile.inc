@@ -10,6 +10,8 @@ server_test_libs = tests/server/libsupport.a tests/store/libsupport.a \
 
 check_PROGRAMS += tests/server/test_audit_changes
 tests_server_test_audit_changes_LDADD = $(server_test_libs)
+check_PROGRAMS += tests/server/test_availability
+tests_server_test_availability_LDADD = libserver.a libbase.a $(XXHASH_LIBS) $(CHECK_LIBS)
 check_PROGRAMS += tests/server/test_byzantine_peer
 tests_server_test_byzantine_peer_LDADD = $(server_test_libs)
 check_PROGRAMS += tests/server/test_calls
