@@ -59,6 +59,7 @@ static const enum service_use columns[] = {USE_PROPOSAL,   USE_WRITE,      USE_M
                                            USE_LOCAL_READ, USE_WATCH,      USE_BACKUP,     USE_READYZ,
                                            USE_LEADER,     USE_CONNECTION, USE_OVERTIME};
 #define COLUMNS (sizeof columns / sizeof columns[0])
+_Static_assert(COLUMNS == SERVICE_USES, "each use has a column");
 
 struct row {
     unsigned facts, unless;

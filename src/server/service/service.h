@@ -316,7 +316,7 @@ struct feed_source service_feed(struct node *n);
  * later attempt may succeed. */
 bool service_read_catch_up(struct node *n, const atomic_bool *is_cancelled, struct catch_up_batch *e);
 
-/* The columns of the table in state/availability.c. */
+/* The activities that a member's state can forbid (state/availability.c). */
 enum service_use {
     USE_PROPOSAL,   /* continuing a write that has begun, or transferring leadership */
     USE_WRITE,      /* beginning a write, or renewing a TTL */
@@ -328,7 +328,8 @@ enum service_use {
     USE_READYZ,     /* GET /readyz */
     USE_LEADER,     /* GET /leader, by which load balancers route writes */
     USE_CONNECTION, /* keeping gRPC clients, which may know a better server */
-    USE_OVERTIME    /* letting a proposed write exceed its deadline */
+    USE_OVERTIME,   /* letting a proposed write exceed its deadline */
+    SERVICE_USES
 };
 
 /* Returns whether this member is available for `use`. If not, sets *why, which may be NULL. */

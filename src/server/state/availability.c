@@ -2,11 +2,10 @@
 
 #include <inttypes.h>
 
+#include "base/advice.h"
 #include "base/check.h"
 #include "server/state/deliver.h"
 #include "server/state/shared.h"
-
-#define BEHIND "committed entries are still to be applied: applied=%" PRIu64
 
 bool availability_has_applied_join(const struct shared *s)
 {
@@ -18,11 +17,126 @@ bool availability_has_applied_own_term(const struct shared *s)
     return s->leader.applied_term == raft_current_term(s->raft);
 }
 
+/* ---- the reasons, in the order of the table ---- */
+
+static bool has_failed(const struct shared *s)
+{
+    return s->lifecycle.failure != 0;
+}
+
+static bool is_stopping(const struct shared *s)
+{
+    if (s->lifecycle.stopping)
+        return true;
+    return s->lifecycle.phase == PHASE_DRAINING || s->lifecycle.phase == PHASE_INVITED;
+}
+
+static bool awaits_takeover(const struct shared *s)
+{
+    return condition_holds(&s->conditions, CONDITION_TAKEOVER_WAITING);
+}
+
+static bool is_joining(const struct shared *s)
+{
+    return s->lifecycle.phase == PHASE_JOINING;
+}
+
+static bool follows_leader(const struct shared *s)
+{
+    return !raft_is_leader(s->raft) && raft_leader(s->raft) != 0;
+}
+
+static bool is_not_leader(const struct shared *s)
+{
+    return !raft_is_leader(s->raft);
+}
+
+static bool pauses_proposals(const struct shared *s)
+{
+    return revision_bump_is_pending(s) || raft_is_transferring(s->raft);
+}
+
+static bool lacks_space_for_new_term(const struct shared *s)
+{
+    return !availability_has_applied_own_term(s) && s->space.retry_apply_at != 0;
+}
+
+static bool is_in_new_term(const struct shared *s)
+{
+    return !availability_has_applied_own_term(s);
+}
+
+static bool is_fenced(const struct shared *s)
+{
+    return s->split_brain.is_fenced;
+}
+
+static bool has_yielded(const struct shared *s)
+{
+    return split_brain_check_keys(s) != SERVICE_OK;
+}
+
+static bool listens_for_calls(const struct shared *s)
+{
+    return s->split_brain.listening != LISTENING_NO;
+}
+
+static bool hands_over_leadership(const struct shared *s)
+{
+    return s->lifecycle.is_transferring;
+}
+
+static bool is_forming(const struct shared *s)
+{
+    return !bootstrap_is_complete(s);
+}
+
+static bool has_exhausted_space(const struct shared *s)
+{
+    return space_budget(s).is_exhausted;
+}
+
+static bool lacks_leader_for_format_upgrade(const struct shared *s)
+{
+    return raft_leader(s->raft) == 0 && format_upgrade_has_old_store(s);
+}
+
+static bool lacks_leader(const struct shared *s)
+{
+    return raft_leader(s->raft) == 0;
+}
+
 static bool needs_snapshot(const struct shared *s)
 {
     const struct raft_status status = raft_status(s->raft);
 
     return s->snapshot.incoming.state != SNAPSHOT_IDLE && snapshot_replaces_store(s, &status);
+}
+
+static bool is_behind_own_join(const struct shared *s)
+{
+    return !availability_has_applied_join(s);
+}
+
+static bool is_behind_leader(const struct shared *s)
+{
+    return !deliver_caught_up(s);
+}
+
+/* A scan reads the published store, and a failed commit falls back to it. */
+static bool has_old_format(const struct shared *s)
+{
+    return s->store.published_format < FORMAT_WINDOW_MIN;
+}
+
+static bool lacks_space_to_apply(const struct shared *s)
+{
+    return s->space.retry_apply_at != 0;
+}
+
+static bool lacks_space_to_log(const struct shared *s)
+{
+    return s->space.retry_write_at != 0;
 }
 
 /* Whether this member waits for its vote, which it gets shortly after it has caught up. If another
@@ -38,79 +152,325 @@ static bool awaits_vote(const struct shared *s)
     return self == NULL || !self->stays_learner;
 }
 
-/* The cells of the table. A dot permits the use. */
-static const enum service_code codes[] = {
-    ['A'] = SERVICE_RESTORED_APART, ['B'] = SERVICE_BUSY,      ['D'] = SERVICE_NO_SPACE,    ['F'] = SERVICE_FENCED,
-    ['L'] = SERVICE_NO_LEADER,      ['M'] = SERVICE_NO_QUORUM, ['Q'] = SERVICE_QUARANTINED, ['R'] = SERVICE_NOT_LEADER,
-    ['S'] = SERVICE_STOPPING,       ['x'] = SERVICE_NOT_READY,
-};
+/* ---- messages that depend on the state ---- */
 
-/* A row of the table: a cell for each column, the condition, and the message. Every request
- * passes here, so a condition is evaluated only if it matters. */
-#define REASON(cells, holds, ...)                                                                                      \
-    if ((cells)[column] != '.' && (holds))                                                                             \
-    return why_set(why, 0, __VA_ARGS__), codes[(int)(cells)[column]]
+static struct why explain_failure(const struct shared *s)
+{
+    return s->lifecycle.failure_why;
+}
+
+static struct why explain_takeover(const struct shared *s)
+{
+    return s->conditions.messages[CONDITION_TAKEOVER_WAITING];
+}
+
+static struct why explain_quarantine(const struct shared *s)
+{
+    struct why why;
+
+    why_set(&why, 0, "the store is quarantined: %s", integrity_public_reason(s).text);
+    return why;
+}
+
+static struct why explain_stall(const struct shared *s)
+{
+    struct why why;
+
+    why_set(&why, 0, "stalled: %s", s->stall.reason);
+    return why;
+}
+
+static struct why explain_old_cluster(const struct shared *s)
+{
+    struct why why;
+
+    why_set(&why, 0,
+            "no leader is known, and the store has format %u, on which no keys are served: start a majority of "
+            "the members with this version to upgrade the format",
+            s->store.published_format);
+    return why;
+}
+
+static struct why explain_snapshot(const struct shared *s)
+{
+    struct why why;
+
+    why_set(&why, 0, "it has received %" PRIu64 " of %" PRIu64 " bytes of the snapshot that it needs",
+            s->snapshot.incoming.have, s->snapshot.incoming.id.size);
+    return why;
+}
+
+static struct why explain_lag(const struct shared *s)
+{
+    struct why why;
+
+    why_set(&why, 0, "committed entries are still to be applied: applied=%" PRIu64, raft_applied_index(s->raft));
+    return why;
+}
+
+static struct why explain_old_format(const struct shared *s)
+{
+    struct why why;
+
+    why_set(&why, 0, "the store has format %u, and a format upgrade is about to start", s->store.published_format);
+    return why;
+}
+
+/* ---- the table ---- */
+
+/* A reason not to serve. It has either `holds` or `holds_at`, and either `message` or `explain`. */
+struct reason {
+    bool (*holds)(const struct shared *s);
+    bool (*holds_at)(const struct shared *s, raft_time now);
+    const char *message;
+    struct why (*explain)(const struct shared *s);
+    enum service_code forbids[SERVICE_USES]; /* the result of each use that it forbids */
+};
+_Static_assert(SERVICE_OK == 0, "a reason permits the uses that it does not list");
+
+/* The first reason that holds and forbids a use decides its result. */
+/* clang-format off */
+static const struct reason reasons[] = {
+    {.holds = has_failed,
+     .explain = explain_failure,
+     .forbids = {[USE_PROPOSAL] = SERVICE_STOPPING,
+                 [USE_WRITE] = SERVICE_STOPPING,
+                 [USE_MEMBERSHIP] = SERVICE_STOPPING,
+                 [USE_READ] = SERVICE_STOPPING,
+                 [USE_READYZ] = SERVICE_NOT_READY,
+                 [USE_OVERTIME] = SERVICE_NOT_READY}},
+
+    {.holds = is_stopping,
+     .message = "stopping",
+     .forbids = {[USE_PROPOSAL] = SERVICE_STOPPING,
+                 [USE_WRITE] = SERVICE_STOPPING,
+                 [USE_MEMBERSHIP] = SERVICE_STOPPING,
+                 [USE_READ] = SERVICE_STOPPING,
+                 [USE_BACKUP] = SERVICE_NOT_READY,
+                 [USE_READYZ] = SERVICE_NOT_READY,
+                 [USE_OVERTIME] = SERVICE_NOT_READY}},
+
+    {.holds = awaits_takeover,
+     .explain = explain_takeover,
+     .forbids = {[USE_READYZ] = SERVICE_NOT_READY}},
+
+    {.holds = is_joining,
+     .message = "not yet a member of a cluster",
+     .forbids = {[USE_PROPOSAL] = SERVICE_NO_LEADER,
+                 [USE_WRITE] = SERVICE_NO_LEADER,
+                 [USE_MEMBERSHIP] = SERVICE_NO_LEADER,
+                 [USE_READ] = SERVICE_NO_QUORUM,
+                 [USE_LOCAL_READ] = SERVICE_NOT_READY,
+                 [USE_BACKUP] = SERVICE_NOT_READY,
+                 [USE_READYZ] = SERVICE_NOT_READY,
+                 [USE_CONNECTION] = SERVICE_NOT_READY,
+                 [USE_OVERTIME] = SERVICE_NOT_READY}},
+
+    {.holds = integrity_needs_salvage,
+     .message = "the only voter's store is quarantined",
+     .forbids = {[USE_PROPOSAL] = SERVICE_QUARANTINED,
+                 [USE_WRITE] = SERVICE_QUARANTINED,
+                 [USE_MEMBERSHIP] = SERVICE_QUARANTINED}},
+
+    {.holds = follows_leader,
+     .message = "this member is not the leader",
+     .forbids = {[USE_PROPOSAL] = SERVICE_NOT_LEADER,
+                 [USE_WRITE] = SERVICE_NOT_LEADER,
+                 [USE_MEMBERSHIP] = SERVICE_NOT_LEADER,
+                 [USE_LEADER] = SERVICE_NOT_READY}},
+
+    {.holds = is_not_leader,
+     .message = "this member is not the leader",
+     .forbids = {[USE_PROPOSAL] = SERVICE_NO_LEADER,
+                 [USE_WRITE] = SERVICE_NO_LEADER,
+                 [USE_MEMBERSHIP] = SERVICE_NO_LEADER,
+                 [USE_LEADER] = SERVICE_NOT_READY}},
+
+    {.holds = integrity_is_quarantined,
+     .explain = explain_quarantine,
+     .forbids = {[USE_PROPOSAL] = SERVICE_NO_LEADER,
+                 [USE_WRITE] = SERVICE_NO_LEADER,
+                 [USE_MEMBERSHIP] = SERVICE_NO_LEADER,
+                 [USE_READ] = SERVICE_QUARANTINED,
+                 [USE_LOCAL_READ] = SERVICE_QUARANTINED,
+                 [USE_WATCH] = SERVICE_NOT_READY,
+                 [USE_BACKUP] = SERVICE_NOT_READY,
+                 [USE_READYZ] = SERVICE_NOT_READY,
+                 [USE_OVERTIME] = SERVICE_NOT_READY}},
+
+    {.holds = pauses_proposals,
+     .message = "the leader pauses",
+     .forbids = {[USE_PROPOSAL] = SERVICE_NO_LEADER,
+                 [USE_WRITE] = SERVICE_NO_LEADER,
+                 [USE_MEMBERSHIP] = SERVICE_NO_LEADER}},
+
+    {.holds = lacks_space_for_new_term,
+     .message = "no space to apply the log",
+     .forbids = {[USE_PROPOSAL] = SERVICE_NO_SPACE,
+                 [USE_WRITE] = SERVICE_NO_SPACE,
+                 [USE_MEMBERSHIP] = SERVICE_NO_SPACE}},
+
+    /* A new leader's log may have a revocation that its store lacks. */
+    {.holds = is_in_new_term,
+     .message = "the new leader is applying its log",
+     .forbids = {[USE_PROPOSAL] = SERVICE_NO_LEADER,
+                 [USE_WRITE] = SERVICE_NO_LEADER,
+                 [USE_MEMBERSHIP] = SERVICE_NO_LEADER}},
+
+    /* A second member would establish a cluster that must not serve (split_brain.h). */
+    {.holds = is_fenced,
+     .explain = split_brain_explain,
+     .forbids = {[USE_WRITE] = SERVICE_FENCED,
+                 [USE_MEMBERSHIP] = SERVICE_FENCED,
+                 [USE_READ] = SERVICE_FENCED,
+                 [USE_LOCAL_READ] = SERVICE_FENCED,
+                 [USE_WATCH] = SERVICE_NOT_READY,
+                 [USE_BACKUP] = SERVICE_NOT_READY,
+                 [USE_READYZ] = SERVICE_NOT_READY,
+                 [USE_LEADER] = SERVICE_NOT_READY,
+                 [USE_CONNECTION] = SERVICE_NOT_READY}},
+
+    {.holds_at = split_brain_is_contested,
+     .explain = split_brain_explain,
+     .forbids = {[USE_MEMBERSHIP] = SERVICE_RESTORED_APART,
+                 [USE_CONNECTION] = SERVICE_NOT_READY}},
+
+    {.holds = has_yielded,
+     .explain = split_brain_explain,
+     .forbids = {[USE_WRITE] = SERVICE_RESTORED_APART,
+                 [USE_READ] = SERVICE_RESTORED_APART,
+                 [USE_LOCAL_READ] = SERVICE_RESTORED_APART,
+                 [USE_WATCH] = SERVICE_NOT_READY,
+                 [USE_BACKUP] = SERVICE_NOT_READY,
+                 [USE_READYZ] = SERVICE_NOT_READY,
+                 [USE_LEADER] = SERVICE_NOT_READY}},
+
+    {.holds = listens_for_calls,
+     .message = "the cluster is not serving yet",
+     .forbids = {[USE_MEMBERSHIP] = SERVICE_BUSY,
+                 [USE_BACKUP] = SERVICE_NOT_READY}},
+
+    {.holds = hands_over_leadership,
+     .message = "stopping",
+     .forbids = {[USE_WRITE] = SERVICE_NO_LEADER,
+                 [USE_READYZ] = SERVICE_NOT_READY}},
+
+    {.holds = is_forming,
+     .explain = bootstrap_explain,
+     .forbids = {[USE_WRITE] = SERVICE_NO_LEADER,
+                 [USE_READ] = SERVICE_NO_QUORUM,
+                 [USE_BACKUP] = SERVICE_NOT_READY,
+                 [USE_READYZ] = SERVICE_NOT_READY}},
+
+    {.holds = seeds_delay_keys,
+     .message = "it is checking whether the servers in -cluster or -join belong to other clusters",
+     .forbids = {[USE_WRITE] = SERVICE_NO_LEADER,
+                 [USE_MEMBERSHIP] = SERVICE_BUSY,
+                 [USE_READ] = SERVICE_NO_QUORUM,
+                 [USE_READYZ] = SERVICE_NOT_READY}},
+
+    {.holds = stall_is_noticed,
+     .explain = explain_stall,
+     .forbids = {[USE_WATCH] = SERVICE_NOT_READY,
+                 [USE_READYZ] = SERVICE_NOT_READY,
+                 [USE_OVERTIME] = SERVICE_NOT_READY}},
+
+    {.holds = has_exhausted_space,
+     .message = "no space on the disk or in the store",
+     .forbids = {[USE_READYZ] = SERVICE_NOT_READY,
+                 [USE_OVERTIME] = SERVICE_NOT_READY}},
+
+    {.holds_at = retention_waits_for_space,
+     .message = "no space on the disk: it is waiting for space, and does not count towards fault tolerance",
+     .forbids = {[USE_READYZ] = SERVICE_NOT_READY}},
+
+    {.holds = lacks_leader_for_format_upgrade,
+     .explain = explain_old_cluster,
+     .forbids = {[USE_READYZ] = SERVICE_NOT_READY}},
+
+    {.holds = lacks_leader,
+     .message = "no leader is known",
+     .forbids = {[USE_READ] = SERVICE_NO_QUORUM,
+                 [USE_WATCH] = SERVICE_NOT_READY,
+                 [USE_BACKUP] = SERVICE_NOT_READY,
+                 [USE_READYZ] = SERVICE_NOT_READY}},
+
+    {.holds = needs_snapshot,
+     .explain = explain_snapshot,
+     .forbids = {[USE_READYZ] = SERVICE_NOT_READY}},
+
+    {.holds = is_behind_own_join,
+     .explain = explain_lag,
+     .forbids = {[USE_WRITE] = SERVICE_NO_LEADER,
+                 [USE_READ] = SERVICE_NOT_READY,
+                 [USE_LOCAL_READ] = SERVICE_NOT_READY,
+                 [USE_READYZ] = SERVICE_NOT_READY}},
+
+    {.holds = is_behind_leader,
+     .explain = explain_lag,
+     .forbids = {[USE_BACKUP] = SERVICE_NOT_READY,
+                 [USE_READYZ] = SERVICE_NOT_READY}},
+
+    {.holds = has_old_format,
+     .explain = explain_old_format,
+     .forbids = {[USE_WRITE] = SERVICE_NO_LEADER,
+                 [USE_READ] = SERVICE_NOT_READY,
+                 [USE_LOCAL_READ] = SERVICE_NOT_READY,
+                 [USE_BACKUP] = SERVICE_NOT_READY,
+                 [USE_READYZ] = SERVICE_NOT_READY}},
+
+    {.holds = lacks_space_to_apply,
+     .message = "this member has no space to follow its leader",
+     .forbids = {[USE_WATCH] = SERVICE_NOT_READY,
+                 [USE_BACKUP] = SERVICE_NOT_READY}},
+
+    {.holds = lacks_space_to_log,
+     .message = "this member has no space to follow its leader",
+     .forbids = {[USE_BACKUP] = SERVICE_NOT_READY}},
+
+    {.holds = awaits_vote,
+     .message = "it has caught up and is waiting for promotion to voter",
+     .forbids = {[USE_READYZ] = SERVICE_NOT_READY}},
+};
+/* clang-format on */
+
+static bool holds(const struct reason *reason, const struct shared *s, raft_time now)
+{
+    if (reason->holds_at != NULL)
+        return reason->holds_at(s, now);
+    return reason->holds(s);
+}
+
+static void explain(const struct reason *reason, const struct shared *s, struct why *why)
+{
+    if (reason->explain != NULL)
+        *why = reason->explain(s);
+    else
+        why_set(why, 0, "%s", advice(reason->message));
+}
 
 enum service_code availability_explain(const struct shared *s, enum service_use use, raft_time now, struct why *why)
 {
-    const size_t column = 2 * (size_t)use;
-    const enum phase phase = s->lifecycle.phase;
-    const bool is_leader = raft_is_leader(s->raft), has_leader = raft_leader(s->raft) != 0;
-    const bool is_new_term = !availability_has_applied_own_term(s);
-    /* A scan reads the published store, and a failed commit falls back to it. */
-    const unsigned format = s->store.published_format;
+    CHECK(use < SERVICE_USES);
+    for (size_t i = 0; i < sizeof reasons / sizeof reasons[0]; i++) {
+        const struct reason *reason = &reasons[i];
 
-    /* The columns: proposal, write, membership, read, local read;
-     * watch, backup, /readyz, /leader, connection, overtime.
-     *      P W M R L w b r l c o */
-    REASON("S S S S . . . x . . x", s->lifecycle.failure != 0, "%s", s->lifecycle.failure_why.text);
-    REASON("S S S S . . x x . . x", phase == PHASE_DRAINING || phase == PHASE_INVITED || s->lifecycle.stopping,
-           "stopping");
-    REASON(". . . . . . . x . . .", condition_holds(&s->conditions, CONDITION_TAKEOVER_WAITING), "%s",
-           s->conditions.messages[CONDITION_TAKEOVER_WAITING].text);
-    REASON("L L L M x . x x . x x", phase == PHASE_JOINING, "not yet a member of a cluster");
-    REASON("Q Q Q . . . . . . . .", integrity_needs_salvage(s), "the only voter's store is quarantined");
-    REASON("R R R . . . . . x . .", !is_leader && has_leader, "this member is not the leader");
-    REASON("L L L . . . . . x . .", !is_leader, "this member is not the leader");
-    REASON("L L L Q Q x x x . . x", s->integrity.quarantined, "the store is quarantined: %s",
-           integrity_public_reason(s).text);
-    REASON("L L L . . . . . . . .", revision_bump_is_pending(s) || raft_is_transferring(s->raft), "the leader pauses");
-    /* A new leader's log may have a revocation that its store lacks. */
-    REASON("D D D . . . . . . . .", is_new_term && s->space.retry_apply_at != 0, "no space to apply the log");
-    REASON("L L L . . . . . . . .", is_new_term, "the new leader is applying its log");
-    /* A second member would establish a cluster that must not serve (split_brain.h). */
-    REASON(". F F F F x x x x x .", s->split_brain.is_fenced, "%s", split_brain_explain(s).text);
-    REASON(". . A . . . . . . x .", split_brain_is_contested(s, now), "%s", split_brain_explain(s).text);
-    REASON(". A . A A x x x x . .", split_brain_check_keys(s) != SERVICE_OK, "%s", split_brain_explain(s).text);
-    REASON(". . B . . . x . . . .", s->split_brain.listening != LISTENING_NO, "the cluster is not serving yet");
-    REASON(". L . . . . . x . . .", s->lifecycle.is_transferring, "stopping");
-    REASON(". L . M . . x x . . .", !bootstrap_is_complete(s), "%s", bootstrap_explain(s).text);
-    REASON(". L B M . . . x . . .", seeds_delay_keys(s),
-           "it is checking whether the servers in -cluster or -join belong to other clusters");
-    REASON(". . . . . x . x . . x", stall_is_noticed(s), "stalled: %s", s->stall.reason);
-    REASON(". . . . . . . x . . x", space_budget(s).is_exhausted, "no space on the disk or in the store");
-    REASON(". . . . . . . x . . .", retention_waits_for_space(s, now),
-           "no space on the disk: it is waiting for space, and does not count towards fault tolerance");
-    REASON(". . . . . . . x . . .", !has_leader && format_upgrade_has_old_store(s),
-           "no leader is known, and the store has format %u, on which no keys are served: start a majority of "
-           "the members with this version to upgrade the format",
-           format);
-    REASON(". . . M . x x x . . .", !has_leader, "no leader is known");
-    REASON(". . . . . . . x . . .", needs_snapshot(s),
-           "it has received %" PRIu64 " of %" PRIu64 " bytes of the snapshot that it needs", s->snapshot.incoming.have,
-           s->snapshot.incoming.id.size);
-    REASON(". L . x x . . x . . .", !availability_has_applied_join(s), BEHIND, raft_applied_index(s->raft));
-    REASON(". . . . . . x x . . .", !deliver_caught_up(s), BEHIND, raft_applied_index(s->raft));
-    REASON(". L . x x . x x . . .", format < FORMAT_WINDOW_MIN,
-           "the store has format %u, and a format upgrade is about to start", format);
-    REASON(". . . . . x x . . . .", s->space.retry_apply_at != 0, "this member has no space to follow its leader");
-    REASON(". . . . . . x . . . .", s->space.retry_write_at != 0, "this member has no space to follow its leader");
-    REASON(". . . . . . . x . . .", awaits_vote(s), "it has caught up and is waiting for promotion to voter");
+        /* Every request passes here, so a reason is evaluated only if it matters. */
+        if (reason->forbids[use] == SERVICE_OK)
+            continue;
+        if (!holds(reason, s, now))
+            continue;
+        if (why != NULL)
+            explain(reason, s, why);
+        return reason->forbids[use];
+    }
     return SERVICE_OK;
 }
 
 enum service_code availability_for(const struct shared *s, enum service_use use)
 {
-    CHECK(use != USE_MEMBERSHIP && use != USE_READYZ && use != USE_CONNECTION);
+    CHECK(use != USE_MEMBERSHIP);
+    CHECK(use != USE_READYZ);
+    CHECK(use != USE_CONNECTION);
     return availability_explain(s, use, 0, NULL);
 }
