@@ -185,6 +185,13 @@ check_circles() {
     done
 }
 
+# A read that bypassed the gate (server/state/availability.h) could find an empty or corrupt store.
+check_gate() {
+    local calls
+    calls=$(grep -rn 'kv_read_txn_open(' src/server/service)
+    [ "$(wc -l <<<"$calls")" = 1 ] || refuse "only service_open_store may open the store:"$'\n'"$calls"
+}
+
 seen=0
 for file in src/*.[ch] src/*/*.[ch] src/*/*/*.[ch] src/*/*/*/*.[ch]; do
     [ -e "$file" ] || continue
@@ -209,6 +216,7 @@ for file in src/*.[ch] src/*/*.[ch] src/*/*/*.[ch] src/*/*/*/*.[ch]; do
     done < <(grep -nE '^[[:space:]]*#[[:space:]]*include' "$file" || true)
 done
 
+check_gate
 [ -z "${top_builddir:-}" ] || check_symbols
 [ -z "${top_builddir:-}" ] || check_circles
 [ "$seen" -gt 0 ] || refuse "no source files under $(pwd)/src"

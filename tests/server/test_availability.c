@@ -305,7 +305,8 @@ static struct shared *member_with(unsigned new_facts)
     facts = new_facts;
     memset(&s, 0, sizeof s);
     s.self.id = SELF;
-    s.self.joined = has(LACKS_JOIN) ? APPLIED + 1 : APPLIED;
+    s.self.joined = APPLIED;
+    s.store.published = has(LACKS_JOIN) ? APPLIED - 1 : APPLIED;
     s.lifecycle.failure = has(HAS_FAILED) ? ERR_IO : 0;
     s.lifecycle.failure_why = (struct why){"the failure"};
     s.lifecycle.phase = has(IS_JOINING) ? PHASE_JOINING : PHASE_SERVING;

@@ -10,6 +10,7 @@
 #include "base/notifier.h"
 #include "node_test.h"
 #include "server/service/service_auth.h"
+#include "server/service/service_range.h"
 #include "store/log/log_store.h"
 
 #define CALLS 64u
@@ -418,6 +419,28 @@ static struct node *start_with_old_store(void)
     return servers[0].node;
 }
 
+/* The reads that an API can make without a barrier. */
+static void check_that_scans_return(struct node *n, enum service_code code)
+{
+    const struct service_range_query query = {.keys = KEY_SPAN_ALL};
+    struct budget budget = budget_unlimited();
+    struct service_keys_hash keys = {.revision = 0};
+    struct bytes output = {.limit = 100};
+
+    ck_assert_ptr_null(service_range_open_after(n, 0, &query, &budget, &result));
+    ck_assert_int_eq(result.code, code);
+    service_read_txn(n, 0, view_of(NULL, 0), &budget, &output, &result);
+    ck_assert_int_eq(result.code, code);
+    service_read_leased(n, 0, 1, &budget, &output, &result);
+    ck_assert_int_eq(result.code, code);
+    service_walk_leased(n, 0, &(struct service_lease_walk){.lease = 1}, &budget, &result);
+    ck_assert_int_eq(result.code, code);
+    service_read_hash(n, 0, &budget, &keys.hash, &result);
+    ck_assert_int_eq(result.code, code);
+    service_read_keys_hash(n, 0, &budget, &keys, &result);
+    ck_assert_int_eq(result.code, code);
+}
+
 START_TEST(no_key_is_served_on_an_old_store)
 {
     static const enum service_consistency all[] = {SERVICE_LINEARIZABLE, SERVICE_SERIALIZABLE, SERVICE_STALE};
@@ -439,6 +462,7 @@ START_TEST(no_key_is_served_on_an_old_store)
         ck_assert_int_eq(result.code, SERVICE_NOT_READY);
         ck_assert_ptr_nonnull(strstr(result.text, "the store has format 4"));
     }
+    check_that_scans_return(n, SERVICE_NOT_READY);
     ck_assert(!service_allows(n, USE_READYZ, &why));
     close_server(&servers[0]);
     end_test();
@@ -465,6 +489,7 @@ START_TEST(no_key_is_served_from_before_a_member_has_joined)
 
     service_get(n, view_of_text("k"), SERVICE_STALE, 30, &value, &result);
     ck_assert_int_eq(result.code, SERVICE_NOT_READY);
+    check_that_scans_return(n, SERVICE_NOT_READY);
     ck_assert(!service_auth_is_known(n));
     close_server(&servers[0]);
     end_test();
@@ -479,6 +504,7 @@ START_TEST(an_empty_store_is_not_read)
     open_node(new_server(0));
     ck_assert_int_eq(get(&servers[0], "k", SERVICE_STALE, value, sizeof value), SERVICE_NOT_READY);
     ck_assert_str_eq(result.text, "this member is not ready: not yet a member of a cluster");
+    check_that_scans_return(servers[0].node, SERVICE_NOT_READY);
     close_server(&servers[0]);
     end_test();
 }

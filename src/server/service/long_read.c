@@ -102,21 +102,20 @@ static bool await_commit(struct node *n, raft_index index, const struct budget *
     return true;
 }
 
-static int open_txn(struct node *n, const struct read_need *need, const struct budget *budget, struct kv_read_txn **out)
+static struct kv_read_txn *open_txn(struct long_read *l, const struct read_need *need, struct service_result *r)
 {
-    struct kv_read_txn *t = NULL;
-    const int err = kv_read_txn_open(n->kv, &t);
+    struct node *n = l->node;
+    struct kv_read_txn *t = service_open_store(n, r);
 
-    if (err != 0)
-        return err;
-    if (shows_all_needed(n, t, need)) {
-        *out = t;
-        return 0;
-    }
+    if (t == NULL)
+        return NULL;
+    if (shows_all_needed(n, t, need))
+        return t;
     kv_read_txn_close(t);
-    if (keys_are_published(n, need) || await_commit(n, need->index, budget))
-        return kv_read_txn_open(n->kv, out);
-    return ERR_TIMEOUT;
+    if (keys_are_published(n, need) || await_commit(n, need->index, l->budget))
+        return service_open_store(n, r);
+    (void)long_read_check(l, ERR_TIMEOUT, view_of(NULL, 0), r);
+    return NULL;
 }
 
 /* ---- opening ---- */
@@ -144,7 +143,8 @@ bool long_read_open(struct long_read *l, struct node *n, struct read_need need, 
         l->own_budget.until_ms = l->own_budget.arrived_ms + SERVICE_READ_MS;
         l->budget = &l->own_budget;
     }
-    if (!long_read_check(l, open_txn(n, &need, l->budget, &t), view_of(NULL, 0), r))
+    t = open_txn(l, &need, r);
+    if (t == NULL)
         return false;
     hold_txn(l, t);
     l->reached = MAX(need.index, kv_read_txn_applied(t));

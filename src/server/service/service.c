@@ -2,6 +2,7 @@
 #include "server/service/service.h"
 
 #include <stdatomic.h>
+#include <stdio.h>
 #include <string.h>
 #include <time.h>
 
@@ -84,6 +85,29 @@ bool service_allows(struct node *n, enum service_use use, struct why *why)
     return code == SERVICE_OK;
 }
 
+static void explain_closed_gate(struct node *n, struct service_result *r)
+{
+    struct why why = {"its store has only just caught up: try again"};
+
+    (void)service_allows(n, USE_READYZ, &why);
+    snprintf(r->text, sizeof r->text, "this member is not ready: %s", why.text);
+}
+
+void service_explain(struct node *n, struct service_result *r)
+{
+    struct shared *s = node_lock(n);
+
+    service_fill_stamp(s, &r->stamp);
+    if (r->code == SERVICE_QUARANTINED)
+        snprintf(
+            r->text, sizeof r->text,
+            "the store of this member is quarantined (%s) until a leader has sent it a snapshot: try another member",
+            integrity_public_reason(s).text);
+    node_unlock(n, &s);
+    if (r->code == SERVICE_NOT_READY)
+        explain_closed_gate(n, r);
+}
+
 bool service_needs_salvage(struct node *n, struct why *why)
 {
     struct shared *s = node_lock(n);
@@ -125,8 +149,14 @@ enum service_code service_await_entry(struct node *n, struct request *q, raft_ti
 struct entry *service_make_entry(struct node *n, const struct command *c)
 {
     struct entry *e = envelopes_entry(&n->shared.envelopes, c);
+    const uint64_t negligible = n->shared.space.negligible;
 
-    kv_cost_complete(n->kv, e, n->shared.space.negligible);
+    kv_cost_complete(n->kv, e, UINT64_MAX);
+    if (e->cost.copied <= negligible)
+        return e;
+    /* An estimate below the worst case looks up keys, and the write has not passed the gate yet. */
+    if (service_allows(n, USE_LOCAL_READ, NULL))
+        kv_cost_complete(n->kv, e, negligible);
     return e;
 }
 

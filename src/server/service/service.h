@@ -4,7 +4,10 @@
  * Any thread that does not hold the mutex may call these functions. The functions for the event
  * loop return immediately; the others block until they have a result or the deadline has passed.
  * The interface exposes nothing of Raft, LMDB, threads or locks. Comments omit the SERVICE_ prefix
- * of result codes. */
+ * of result codes.
+ *
+ * Every function may be called in every state of the member. If the store must not be read, a read
+ * returns NOT_READY, QUARANTINED, FENCED or RESTORED_APART, with or without an earlier barrier. */
 #ifndef SERVER_SERVICE_SERVICE_H
 #define SERVER_SERVICE_SERVICE_H
 

@@ -30,7 +30,7 @@ void service_auth_follow(struct node *n, auth_follower *follow, void *context)
 bool service_auth_is_known(struct node *n)
 {
     struct shared *s = node_lock(n);
-    const bool has_joined = availability_has_applied_join(s);
+    const bool has_joined = availability_has_published_join(s);
 
     node_unlock_unchanged(n, &s);
     return has_joined && service_auth_status(n).is_known;

@@ -337,7 +337,7 @@ static enum service_code begin_local_read(struct shared *s, struct service_call 
         /* It waits only for a format upgrade that is at hand. A new cluster's first member leads,
          * and opens its port, before it has applied anything. */
         c->may_pause = raft_is_leader(s->raft) || s->format_upgrade.format > s->store.published_format;
-        if (raft_leader(s->raft) != 0 && !availability_has_applied_join(s)) /* so does a joiner */
+        if (raft_leader(s->raft) != 0 && !availability_has_published_join(s)) /* so does a joiner */
             c->may_pause = true;
     }
     if (code != SERVICE_OK)
@@ -533,30 +533,6 @@ struct notifier *service_notifier(struct node *n)
 struct service_call *service_calls_take(struct node *n)
 {
     return (struct service_call *)requests_take(&n->shared.requests);
-}
-
-static void explain_closed_gate(struct node *n, struct service_result *r)
-{
-    struct why why = {"its store has only just caught up: try again"};
-
-    (void)service_allows(n, USE_READYZ, &why);
-    snprintf(r->text, sizeof r->text, "this member is not ready: %s", why.text);
-}
-
-/* Fills stamp and text. */
-static void explain(struct node *n, struct service_result *r)
-{
-    struct shared *s = node_lock(n);
-
-    service_fill_stamp(s, &r->stamp);
-    if (r->code == SERVICE_QUARANTINED)
-        snprintf(
-            r->text, sizeof r->text,
-            "the store of this member is quarantined (%s) until a leader has sent it a snapshot: try another member",
-            integrity_public_reason(s).text);
-    node_unlock(n, &s);
-    if (r->code == SERVICE_NOT_READY)
-        explain_closed_gate(n, r);
 }
 
 /* A write that is refused, or sent on to the leader, is no failure of the consensus. */
@@ -818,7 +794,7 @@ bool service_call_ended(struct node *n, struct service_call *c, struct bytes *va
     r->created = false;
     r->text[0] = '\0';
     if (c->code != SERVICE_OK || c->retried)
-        explain(n, r);
+        service_explain(n, r);
     if (c->auth_refusal != AUTH_DONE)
         refuse_auth(c->auth_refusal, r);
     if (c->code == SERVICE_OK && !complete(n, c, value, r))

@@ -63,8 +63,6 @@ static bool has_all_countdowns(const struct shared *s)
 {
     if (!raft_is_leader(s->raft))
         return false;
-    if (availability_for(s, USE_LOCAL_READ) != SERVICE_OK)
-        return false;
     return s->countdowns.term == raft_current_term(s->raft) && s->countdowns.search_at == 0;
 }
 
@@ -110,11 +108,13 @@ static void add_user_and_key(struct kv_read_txn *t, struct service_lease *lease)
 
 bool service_list_leases(struct node *n, struct service_leases *out)
 {
+    struct service_result result = {.code = SERVICE_OK};
     struct kv_read_txn *t = NULL;
 
     if (!walk_wheel(n, out))
         return false;
-    if (kv_read_txn_open(n->kv, &t) != 0)
+    t = service_open_store(n, &result);
+    if (t == NULL)
         return false;
     for (unsigned i = 0; i < out->count; i++)
         if (out->list[i].id != 0)

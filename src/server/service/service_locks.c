@@ -184,9 +184,11 @@ static bool fill_list(struct node *n, struct search *s, struct service_locks *ou
 bool service_list_locks(struct node *n, struct service_locks *out)
 {
     struct search *s = xcalloc(1, sizeof *s);
+    struct service_result result = {.code = SERVICE_OK};
     bool is_listed = false;
 
-    if (kv_read_txn_open(n->kv, &s->txn) == 0)
+    s->txn = service_open_store(n, &result);
+    if (s->txn != NULL)
         is_listed = fill_list(n, s, out);
     kv_read_txn_close(s->txn);
     for (unsigned i = 0; i < s->count; i++)

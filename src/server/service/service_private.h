@@ -44,6 +44,12 @@ void service_poll_for_space(struct node *n, struct cost cost, unsigned *tries);
 /* Waits until the store has space for `size` bytes, by polling with service_poll_for_space. Returns
  * false if the space does not become available. */
 bool service_await_space(struct node *n, uint64_t size);
+/* Sets the stamp in *r, and the text for a code from the gate (state/availability.h). */
+void service_explain(struct node *n, struct service_result *r);
+/* Opens a read transaction, if the gate permits local reads. Otherwise, or on an error, it returns
+ * NULL, and sets the code and the text in *r. The service has no other way to open one, which
+ * scripts/check/layers.sh enforces. */
+struct kv_read_txn *service_open_store(struct node *n, struct service_result *r);
 /* Returns the service code for `err`, the error of a read from the store. If the error is a corrupt
  * record, the member stops using its store (quarantines it). `key` is the key that was read, if it
  * is known. */

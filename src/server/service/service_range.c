@@ -11,6 +11,7 @@
 #include "server/service/limits.h"
 #include "server/service/long_read.h"
 #include "server/service/service_history.h"
+#include "server/service/service_private.h"
 #include "store/kv/kv_range.h"
 #include "store/kv/kv_store.h"
 
@@ -155,11 +156,13 @@ void service_range_tick(struct service_range *range)
 {
     struct long_read *l = &range->read;
     const uint64_t age_ms = clock_now_ms() - l->opened_ms;
+    struct service_result result = {.code = SERVICE_OK};
     struct kv_read_txn *fresh = NULL;
 
     if (l->txn == NULL || age_ms < SERVICE_EXCHANGE_MS)
         return;
-    if (kv_read_txn_open(l->node->kv, &fresh) == 0 && kv_range_can_move(range->keys, fresh)) {
+    fresh = service_open_store(l->node, &result);
+    if (fresh != NULL && kv_range_can_move(range->keys, fresh)) {
         long_read_exchange(l, fresh);
         return;
     }

@@ -35,6 +35,21 @@ enum service_code service_of_store(struct node *n, int err, struct view key, str
     return SERVICE_FAILED;
 }
 
+struct kv_read_txn *service_open_store(struct node *n, struct service_result *r)
+{
+    struct kv_read_txn *t = NULL;
+    struct shared *s = node_lock(n);
+
+    r->code = availability_for(s, USE_LOCAL_READ);
+    node_unlock_unchanged(n, &s);
+    if (r->code != SERVICE_OK) {
+        service_explain(n, r);
+        return NULL;
+    }
+    r->code = service_of_store(n, kv_read_txn_open(n->kv, &t), view_of(NULL, 0), r);
+    return t;
+}
+
 /* ---- transactions that only read ---- */
 
 static void end_read(struct long_read *l, int err, struct service_result *r)
@@ -205,23 +220,12 @@ struct feed_source service_feed(struct node *n)
     return (struct feed_source){n, read_changes, read_entry, read_reach};
 }
 
-static bool is_quarantined(struct node *n)
-{
-    struct shared *s = node_lock(n);
-    const bool quarantined = integrity_is_quarantined(s);
-
-    node_unlock_unchanged(n, &s);
-    return quarantined;
-}
-
 bool service_read_catch_up(struct node *n, const atomic_bool *is_cancelled, struct catch_up_batch *e)
 {
     struct budget budget = budget_unlimited();
     struct service_result result = {.code = SERVICE_OK};
     struct long_read l;
 
-    if (is_quarantined(n))
-        return false;
     budget.is_cancelled = is_cancelled;
     if (long_read_open(&l, n, (struct read_need){.index = e->needed}, &budget, &result))
         end_read(&l, kv_catch_up_read(l.txn, &budget, e), &result);

@@ -7,9 +7,9 @@
 #include "server/state/deliver.h"
 #include "server/state/shared.h"
 
-bool availability_has_applied_join(const struct shared *s)
+bool availability_has_published_join(const struct shared *s)
 {
-    return s->lifecycle.phase != PHASE_JOINING && raft_applied_index(s->raft) >= s->self.joined;
+    return s->lifecycle.phase != PHASE_JOINING && s->store.published >= s->self.joined;
 }
 
 bool availability_has_applied_own_term(const struct shared *s)
@@ -115,7 +115,7 @@ static bool needs_snapshot(const struct shared *s)
 
 static bool is_behind_own_join(const struct shared *s)
 {
-    return !availability_has_applied_join(s);
+    return !availability_has_published_join(s);
 }
 
 static bool is_behind_leader(const struct shared *s)

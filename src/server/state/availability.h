@@ -16,7 +16,9 @@ enum service_code availability_explain(const struct shared *s, enum service_use 
 /* The same, except for the membership, /readyz and connections, which depend on the time. */
 enum service_code availability_for(const struct shared *s, enum service_use use);
 
-bool availability_has_applied_join(const struct shared *s); /* the entry that added this member */
+/* Returns whether the entry that added this member is published. Until then, a scan could find the
+ * store as it was at any earlier time, and even empty. */
+bool availability_has_published_join(const struct shared *s);
 /* If true, this member has applied everything that any earlier leader has acknowledged. */
 bool availability_has_applied_own_term(const struct shared *s);
 
