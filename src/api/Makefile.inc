@@ -15,6 +15,8 @@ libapi_a_SOURCES = \
 	src/api/exchange/exchange.c \
 	src/api/exchange/exchange.h \
 	src/api/exchange/exchange_memory.c \
+	src/api/exchange/forwarded.c \
+	src/api/exchange/forwarded.h \
 	src/api/exchange/json_body.c \
 	src/api/exchange/json_body.h \
 	src/api/exchange/key_calls.c \

@@ -5,6 +5,7 @@
 #include "api/api.h"
 #include "api/exchange/access.h"
 #include "api/exchange/exchange.h"
+#include "api/exchange/forwarded.h"
 #include "api/exchange/query.h"
 #include "api/exchange/rate_limits.h"
 #include "api/exchange/refusal.h"
@@ -167,6 +168,17 @@ static bool has_forwardable_route(const struct exchange *x)
     return !http_request_reads(x->request) && x->type != FAMILY_MEMBERS;
 }
 
+static bool prefers_forwarding(const struct exchange *x)
+{
+    if (x->asks_to_forward)
+        return true;
+    if (x->request->injection != NULL)
+        return true;
+    if (http_body_exceeds(x->request, FORWARD_HTTP_BODY_MAX_BYTES))
+        return false;
+    return x->api->options.forwards;
+}
+
 static bool choose_forwarding(struct exchange *x)
 {
     const struct view header = x->head->fields.headers[HEADER_FORWARD];
@@ -176,7 +188,8 @@ static bool choose_forwarding(struct exchange *x)
         response_send_invalid(x->request, "the header Raftd-Forward takes 1 or true");
         return false;
     }
-    if (is_requested || x->api->options.forwards || x->request->injection != NULL)
+    x->asks_to_forward = is_requested;
+    if (prefers_forwarding(x))
         x->is_forwardable = has_forwardable_route(x);
     return true;
 }
@@ -189,7 +202,7 @@ static bool forward(struct exchange *x)
     service_stamp(x->api->node, &x->scratch->result.stamp);
     if (stamp_is_leader(&x->scratch->result.stamp))
         return false;
-    x->api->forwarding.begin(x->api->forwarding.context, x->request, &x->user);
+    forwarded_begin(x);
     return true;
 }
 

@@ -87,6 +87,8 @@ _Static_assert(TXN_BYTES_MAX + 3 * (size_t)RECORD_KEY_MAX < COMMAND_PART_MAX, "a
  * has reached this size, the values of the remaining keys are omitted. */
 #define UNDO_DIFF_MAX_BYTES (16u << 20)
 
+_Static_assert(2 * UNDO_DIFF_MAX_BYTES <= FORWARD_HTTP_RESPONSE_MAX_BYTES,
+               "a forwarded dry run has space for the key that exceeds the limit");
 _Static_assert(UNDO_IN_TEXT_MAX <= UNDO_NAMED_MAX, "the sentence names the first keys of a list");
 
 /* ---- /users ---- */

@@ -9,6 +9,7 @@
 
 #include "api_common/calls.h"
 #include "api_common/counts.h"
+#include "api_common/forwarding.h"
 #include "api_common/samples.h"
 #include "api_common/watches.h"
 #include "auth/throttle.h"
@@ -46,10 +47,10 @@ struct api_context {
     struct users *users;
     struct http *http;
     int64_t started_s; /* the start time, by the wall clock */
-    /* The etcd API carries HTTP writes to the leader (etcd/rpc/forward_http.h). */
+    /* The etcd API carries HTTP writes to the leader (forwarding.h). */
     struct {
-        /* Defers an admitted request, and later responds to it. */
-        void (*begin)(void *context, struct http_request *request, const struct user *user);
+        /* Defers an admitted request, and later calls forwarding->respond. */
+        void (*begin)(void *context, struct http_request *request, struct forwarding *forwarding);
         void *context;
         struct listener listener; /* serves the requests at the leader */
     } forwarding;

@@ -23,6 +23,18 @@
 /* The delay that the Retry-After header of an error response asks for, in seconds. */
 #define RESPONSE_RETRY_AFTER_S 1
 
+/* ---- forwarded HTTP requests (forwarding.h) ---- */
+
+/* Maximum size of a body, which both members keep in memory. A longer one gets 307 or 413. */
+#define FORWARD_HTTP_BODY_MAX_BYTES (64u << 20)
+/* The leader truncates a longer response. Only one that shows many values is that long. */
+#define FORWARD_HTTP_RESPONSE_MAX_BYTES (32u << 20)
+/* A response of up to this size has not been truncated, even if it has no length to prove that, as
+ * in HTTP/1.0. A leader with 0.7.0 truncates a response shortly before 16 MiB. */
+#define FORWARD_HTTP_RESPONSE_SAFE_BYTES (15u << 20)
+
+_Static_assert(FORWARD_HTTP_RESPONSE_SAFE_BYTES < FORWARD_HTTP_RESPONSE_MAX_BYTES, "a truncation is detected");
+
 /* ---- watches in one iteration of the event loop ---- */
 
 /* Base time limit for serving watches in one iteration of the event loop. The full limit also

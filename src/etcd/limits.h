@@ -168,10 +168,9 @@ _Static_assert(POOL_BACKUP_THREADS <= POOL_THREADS_MAX, "a pool has space for th
 /* Maximum time for which the Alarm call waits for the leader, before this member responds by
  * itself. Tools that install clusters allow only 2 s for the whole call. */
 #define FORWARD_CONSULT_MS 750
-/* Maximum size of a forwarded HTTP body, which both members keep in memory; more gets 413. */
-#define FORWARD_HTTP_BODY_MAX_BYTES (64u << 20)
-/* A longer HTTP response breaks off. Only one that shows the values of many keys is that long. */
-#define FORWARD_HTTP_RESPONSE_MAX_BYTES (16u << 20)
+/* Maximum time for which a member waits for a large change, such as an undo, while its leader and
+ * the links to that leader remain the same. raftctl waits equally long. */
+#define FORWARD_LARGE_CHANGE_MS 600000
 /* Number of buckets in the hash table of RPCs that wait for the leader. */
 #define FORWARD_BUCKETS 256
 

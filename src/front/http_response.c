@@ -188,28 +188,56 @@ void http_response_send(struct http_request *r, int status, struct view body)
     }
 }
 
-bool http_response_pass_on(struct http_request *r, struct view response)
+static bool is_whole(const struct http_request *r, const struct injected_response *response)
+{
+    const struct view body = response->body;
+    const size_t end = strlen(HTTP_LAST_CHUNK);
+
+    if (r->head.method == METHOD_HEAD)
+        return true;
+    if (!response->head.is_chunked)
+        return response->head.content_length == body.size;
+    if (body.size < end)
+        return false;
+    return memcmp(body.data + body.size - end, HTTP_LAST_CHUNK, end) == 0;
+}
+
+bool http_response_parse_injected(const struct http_request *r, struct view encoded, struct injected_response *out)
 {
     size_t searched = 0;
-    struct view lines = view_of(response.data, http_head_size(response, &searched));
-    struct http_head head;
+    const size_t head_size = http_head_size(encoded, &searched);
+    struct injected_response response = {.header_lines = view_of(encoded.data, head_size)};
     uint64_t status = 0;
 
-    if (lines.size == 0 || http_head_parse(lines, HTTP_TOLERANT, &head).text != NULL)
+    if (head_size == 0)
         return false;
-    const struct view body = view_of(response.data + lines.size, response.size - lines.size);
-    if (!http_parse_number(http_request_line_split(text_cut(&lines, '\n')).target, 599, &status) || status < 200)
+    if (http_head_parse(response.header_lines, HTTP_TOLERANT, &response.head).text != NULL)
         return false;
+    const struct view status_line = text_cut(&response.header_lines, '\n');
+    if (!http_parse_number(http_request_line_split(status_line).target, 599, &status))
+        return false;
+    if (status < 200)
+        return false;
+    response.status = (int)status;
+    if (response.head.headers[HEADER_INDEX].size > 0)
+        (void)http_parse_number(response.head.headers[HEADER_INDEX], INT64_MAX, &response.index);
+    response.body = view_of(encoded.data + head_size, encoded.size - head_size);
+    response.is_whole = is_whole(r, &response);
+    *out = response;
+    return true;
+}
+
+void http_response_pass_on(struct http_request *r, const struct injected_response *response)
+{
+    struct view lines = response->header_lines;
+
     for (struct view line = text_word(&lines, "\r\n"); line.size > 0; line = text_word(&lines, "\r\n"))
         if (!text_skip(&line, "Date:") && !text_skip(&line, "Connection:"))
             bytes_printf(&r->response.headers, "%.*s\r\n", (int)line.size, (const char *)line.data);
-    const size_t end = strlen(HTTP_LAST_CHUNK);
-    const bool has_last_chunk = body.size >= end && memcmp(body.data + body.size - end, HTTP_LAST_CHUNK, end) == 0;
-    const bool is_whole = head.is_chunked ? has_last_chunk : head.content_length == body.size;
-    make_head(r, (int)status, is_whole ? FRAMING_LENGTH : FRAMING_UNTIL_CLOSE);
-    bytes_append(&r->thread->out, body.data, body.size);
+    make_head(r, response->status, response->is_whole ? FRAMING_LENGTH : FRAMING_UNTIL_CLOSE);
+    bytes_append(&r->thread->out, response->body.data, response->body.size);
     r->response.is_passed_on = true;
-    return write_all(r, bytes_view(&r->thread->out));
+    (void)write_all(r, bytes_view(&r->thread->out));
 }
 
 void http_response_begin(struct http_request *r, int status)

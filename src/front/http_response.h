@@ -24,8 +24,20 @@ void http_response_line(struct http_request *r, const char *line); /* "NAME: VAL
 /* ---- a whole response ---- */
 
 void http_response_send(struct http_request *r, int status, struct view body);
-/* Sends the response to an injected request (request.h), or returns false if it is malformed. */
-bool http_response_pass_on(struct http_request *r, struct view response);
+
+/* The response that another server has given to an injected request (request.h). */
+struct injected_response {
+    int status;
+    uint64_t index; /* the header Raftd-Index, or 0 */
+    struct http_head head;
+    struct view header_lines;
+    struct view body; /* includes any chunk framing */
+    bool is_whole;    /* true if its length or its last chunk proves that nothing is missing */
+};
+/* Parses such a response to `r`. Returns false if it is malformed. *out points into `encoded`. */
+bool http_response_parse_injected(const struct http_request *r, struct view encoded, struct injected_response *out);
+/* Sends it. The connection then closes, unless the response is known to be whole. */
+void http_response_pass_on(struct http_request *r, const struct injected_response *response);
 
 /* ---- a response in pieces ---- */
 

@@ -34,6 +34,7 @@ const char *const http_header_names[HEADERS] = {
     [HEADER_METADATA_HASLEADER] = "Grpc-Metadata-Hasleader",
     [HEADER_PEER_URLS] = "X-PeerURLs",
     [HEADER_LOCATION] = "Location",
+    [HEADER_INDEX] = "Raftd-Index",
     [HEADER_WWW_AUTHENTICATE] = "WWW-Authenticate",
 };
 

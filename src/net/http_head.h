@@ -37,6 +37,7 @@ enum http_header {
     HEADER_METADATA_HASLEADER,
     HEADER_PEER_URLS, /* the sender's URLs, in requests between etcd members */
     HEADER_LOCATION,
+    HEADER_INDEX,           /* in the response to a forwarded request */
     HEADER_WWW_AUTHENTICATE /* only a header with the scheme "Raftd" is kept (secret.h) */
 };
 #define HEADERS (HEADER_WWW_AUTHENTICATE + 1)

@@ -83,6 +83,14 @@ static void refuse_other_cluster(struct receiver *r, const struct refusal *refus
     node_unlock(r->node, &s);
 }
 
+static void count_link(struct shared *s, raft_id from)
+{
+    struct peer *p = peer_slot(s, from);
+
+    if (p != NULL)
+        p->counters.links_accepted++;
+}
+
 /* Answers a hello. 0: *idle_ms is how long the link may be idle. ERR_REFUSED: the refusal was
  * sent. */
 static int greet(struct receiver *r, int timeout_ms, int *idle_ms)
@@ -109,6 +117,7 @@ static int greet(struct receiver *r, int timeout_ms, int *idle_ms)
         old->peer = 0;
     }
     if (err == 0) {
+        count_link(s, hello->from);
         r->peer = hello->from;
         r->duplicate_logged = false;
         atomic_store(&r->heard_at, 0);

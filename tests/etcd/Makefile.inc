@@ -15,7 +15,7 @@ check_PROGRAMS += tests/etcd/test_feed
 tests_etcd_test_feed_LDADD = $(etcd_test_libs)
 check_PROGRAMS += tests/etcd/test_forward
 tests_etcd_test_forward_LDADD = $(etcd_test_libs)
-tests_etcd_test_forward_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=rpc_barrier,--wrap=service_call_limit
+tests_etcd_test_forward_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=rpc_barrier,--wrap=service_call_limit,--wrap=forward_request
 check_PROGRAMS += tests/etcd/test_kv
 tests_etcd_test_kv_LDADD = $(etcd_test_libs)
 check_PROGRAMS += tests/etcd/test_lease

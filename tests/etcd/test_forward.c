@@ -1,7 +1,11 @@
 /* A member that does not lead hands requests to its leader (forward.c). The member and its link are
  * real. The test stands for the leader's event loop, and so chooses when a response comes. */
+#include <inttypes.h>
 #include <stdatomic.h>
+#include <stdio.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include "../suite.h"
 #include "auth/users.h"
@@ -253,10 +257,25 @@ static bool a_local_read_waits(void)
     return waits;
 }
 
+/* The key "a" must have been written once. */
+static void expect_read_to_wait_for_next_write(void)
+{
+    const uint64_t until = clock_now_ms() + TIMEOUT_MS;
+
+    open_stream(TXN);
+    send_message("{'success':[{'request_range':{'key':<a>, 'serializable':true}}]}");
+    while (!a_local_read_waits()) {
+        ck_assert_uint_lt(clock_now_ms(), until);
+        sleep_ms(1);
+    }
+    set_until_accepted(leader, "a", "new");
+    receive_message();
+    ck_assert_int_eq(number_at("responses.0.response_range.kvs.0.version"), 2);
+}
+
 /* As on a disk that hangs, the member's barrier fails, and it gets the write only later. */
 START_TEST(a_serializable_read_waits_for_a_write_that_the_member_lacks)
 {
-    const uint64_t until = clock_now_ms() + TIMEOUT_MS;
     struct bytes response = {.limit = BYTES_NO_LIMIT};
     int64_t id = 0;
 
@@ -271,16 +290,7 @@ START_TEST(a_serializable_read_waits_for_a_write_that_the_member_lacks)
     bytes_clear(&response);
     expect_message("{}");
     set_phase(PHASE_SERVING);
-
-    open_stream(TXN);
-    send_message("{'success':[{'request_range':{'key':<a>, 'serializable':true}}]}");
-    while (!a_local_read_waits()) {
-        ck_assert_uint_lt(clock_now_ms(), until);
-        sleep_ms(1);
-    }
-    set_until_accepted(leader, "a", "new");
-    receive_message();
-    ck_assert_int_eq(number_at("responses.0.response_range.kvs.0.version"), 2);
+    expect_read_to_wait_for_next_write();
     stop();
 }
 END_TEST
@@ -381,6 +391,142 @@ START_TEST(a_large_write_has_as_much_more_time_as_at_the_leader)
 }
 END_TEST
 
+/* ---- requests of the HTTP API ---- */
+
+static int send_http(const char *method_and_path)
+{
+    const int fd = connect_to_member();
+
+    ck_assert_int_gt(dprintf(fd, "%s HTTP/1.0\r\nRaftd-Forward: 1\r\n\r\n", method_and_path), 0);
+    return fd;
+}
+
+static void respond_to_http(const struct etcd_envelope *request, uint64_t index)
+{
+    char text[100];
+
+    snprintf(text, sizeof text, "HTTP/1.1 200 OK\r\nRaftd-Index: %" PRIu64 "\r\nContent-Length: 0\r\n\r\n", index);
+    respond(&(struct etcd_envelope){.id = request->id, .message = view_of_text(text)});
+}
+
+/* Closes the socket. */
+static void expect_http(int fd, const char *part)
+{
+    char text[2000] = "";
+
+    ck_assert_int_gt(recv(fd, text, sizeof text - 1, MSG_WAITALL), 0);
+    ck_assert_msg(strstr(text, part) != NULL, "\"%s\" is missing in %s", part, text);
+    close(fd);
+}
+
+START_TEST(the_status_and_not_the_text_decides_whether_an_http_write_may_have_been_applied)
+{
+    static const struct {
+        int status;
+        const char *error, *expected;
+    } cases[] = {
+        {UNAVAILABLE, "etcdserver: server stopped", "HTTP/1.1 503"},
+        {INTERNAL, "etcdserver: no leader", "HTTP/1.1 504"},
+        {RESOURCE_EXHAUSTED, "etcdserver: too many requests", "Raftd-Cause: memory"},
+    };
+
+    start_follower();
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        const int fd = send_http("PUT /db/a");
+
+        response_send_error(take_request().id, cases[i].status, cases[i].error);
+        expect_http(fd, cases[i].expected);
+    }
+    stop();
+}
+END_TEST
+
+START_TEST(a_serializable_read_waits_for_a_forwarded_http_write)
+{
+    start_follower();
+    set_until_accepted(leader, "a", "old");
+    const int fd = send_http("POST /db/a");
+    const struct etcd_envelope request = take_request();
+    respond_to_http(&request, result.stamp.index + 1);
+    expect_http(fd, "HTTP/1.1 200");
+    expect_read_to_wait_for_next_write();
+    stop();
+}
+END_TEST
+
+static _Atomic uint64_t age_ms; /* is added to the age of a request at each try */
+static atomic_uint tries;
+
+/* The linker sends the calls of forward_request here (Makefile.inc). */
+typedef void forward(struct rpc *r, uint64_t to);
+forward real_forward __asm__("__real_forward_request");
+forward aged_forward __asm__("__wrap_forward_request");
+
+void aged_forward(struct rpc *r, uint64_t to)
+{
+    r->execution.began_us -= 1000 * age_ms;
+    tries++;
+    real_forward(r, to);
+}
+
+/* The timeout of the later, small write shows that the member has checked the deadlines. */
+START_TEST(a_large_change_outlasts_the_deadline_of_a_small_write)
+{
+    static const char *const changes[] = {"POST /undo?revision=1", "DELETE /db/?all", "PUT /backup", "POST /db/",
+                                          "POST /txn?prefix=a&seen=1"};
+
+    start_follower();
+    age_ms = FORWARD_DEADLINE_MS;
+    for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {
+        const int fd = send_http(changes[i]);
+        const struct etcd_envelope request = take_request();
+
+        expect_http(send_http("POST /txn"), "HTTP/1.1 504");
+        (void)take_request();
+        respond_to_http(&request, 1);
+        expect_http(fd, "HTTP/1.1 200");
+    }
+    age_ms = 0;
+    stop();
+}
+END_TEST
+
+START_TEST(a_large_change_times_out_if_its_response_may_have_been_lost_with_a_link)
+{
+    start_follower();
+    age_ms = FORWARD_DEADLINE_MS;
+    const int fd = send_http("POST /undo?revision=1");
+    const struct etcd_envelope request = take_request();
+    struct shared *s = node_lock(leader->node);
+    peer_slot(s, (raft_id)request.from)->stale_link = true;
+    node_unlock(leader->node, &s);
+    expect_http(fd, "HTTP/1.1 504");
+    age_ms = 0;
+    stop();
+}
+END_TEST
+
+START_TEST(an_http_write_waits_no_longer_for_a_leader_than_without_forwarding)
+{
+    const uint64_t until = clock_now_ms() + TIMEOUT_MS;
+    struct service_stamp stamp;
+
+    start_follower();
+    close_server(leader);
+    do {
+        ck_assert_uint_lt(clock_now_ms(), until);
+        sleep_ms(1);
+        service_stamp(member->node, &stamp);
+    } while (stamp.leader_id != 0);
+    age_ms = SERVICE_DEADLINE_MS + 100;
+    tries = 0;
+    expect_http(send_http("PUT /db/a"), "HTTP/1.1 503");
+    ck_assert_uint_eq(tries, 1);
+    age_ms = 0;
+    stop();
+}
+END_TEST
+
 /* ---- the renewals of a stream ---- */
 
 #define LEASES 600
@@ -457,5 +603,9 @@ TEST_MAIN("etcd forward", alarms_are_listed_although_the_leader_fails_the_reques
           a_forwarded_write_has_one_deadline_for_all_its_waits,
           the_watches_of_an_unauthenticated_client_cost_the_leader_no_round,
           a_large_write_has_as_much_more_time_as_at_the_leader,
+          the_status_and_not_the_text_decides_whether_an_http_write_may_have_been_applied,
+          a_serializable_read_waits_for_a_forwarded_http_write, a_large_change_outlasts_the_deadline_of_a_small_write,
+          a_large_change_times_out_if_its_response_may_have_been_lost_with_a_link,
+          an_http_write_waits_no_longer_for_a_leader_than_without_forwarding,
           renewals_do_not_wait_for_each_other_and_are_answered_in_order,
           a_renewal_that_fails_ends_its_stream_after_the_earlier_responses)

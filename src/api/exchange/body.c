@@ -20,14 +20,20 @@ static void refuse_length(struct http_request *request, struct body_limit limit)
                             hint);
 }
 
+void body_refuse_incomplete(struct http_request *request)
+{
+    if (atomic_load(&request->shared.body_end) == BODY_TIMED_OUT)
+        response_send_error(request, 408, "timeout", "timed out waiting for the rest of the body");
+    else
+        response_send_invalid(request, "the body is malformed or incomplete");
+}
+
 static void refuse(struct http_request *request, struct body_limit limit, int err)
 {
     if (err == ERR_TOO_LONG)
         refuse_length(request, limit);
-    else if (atomic_load(&request->shared.body_end) == BODY_TIMED_OUT)
-        response_send_error(request, 408, "timeout", "timed out waiting for the rest of the body");
     else
-        response_send_invalid(request, "the body is malformed or incomplete");
+        body_refuse_incomplete(request);
 }
 
 bool body_is_announced(const struct exchange *x)

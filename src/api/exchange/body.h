@@ -24,6 +24,8 @@ bool body_receive(struct exchange *x, struct body_limit limit);
 /* Receives a body that is the value of a key, like body_receive, with -max-value-size as the
  * limit. */
 bool body_receive_value(struct exchange *x);
+/* Sends the error response for a body that is late or malformed. */
+void body_refuse_incomplete(struct http_request *request);
 
 /* A body that is too large to buffer. A worker reads it in pieces. */
 struct body_stream {

@@ -17,6 +17,7 @@
 #include "api/api.h"
 #include "api_common/calls.h"
 #include "api_common/context.h"
+#include "api_common/forwarding.h"
 #include "api_common/request_notes.h"
 #include "api_common/response.h"
 #include "auth/users.h"
@@ -63,7 +64,9 @@ struct exchange {
     struct view rest;
     struct user user;
     struct request_notes notes;
-    bool is_forwardable; /* true if a follower forwards this request, and never redirects it */
+    bool is_forwardable;  /* true if a follower forwards this request instead of redirecting it */
+    bool asks_to_forward; /* true if the request has the header Raftd-Forward */
+    struct forwarding forwarding;
     /* The callback that restarts the request from its admission check, for example after the users
      * have changed. */
     exchange_callback *begin_again;

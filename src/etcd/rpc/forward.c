@@ -187,6 +187,18 @@ static bool send_request(struct rpc *r)
     return is_sent;
 }
 
+/* The count grows whenever a message to or from that member may have been lost with its link. */
+static uint64_t count_link_changes(const struct rpc *r, uint64_t member)
+{
+    struct service_peer peers[RAFT_MEMBERS_MAX];
+    const unsigned count = service_peers(r->api->node, peers);
+
+    for (unsigned i = 0; i < count; i++)
+        if (peers[i].id == member)
+            return peers[i].counters.sends_failed + peers[i].counters.links_accepted;
+    return 0;
+}
+
 void forward_request(struct rpc *r, uint64_t leader)
 {
     struct rpc_forwarding *f = &r->forwarding;
@@ -201,7 +213,10 @@ void forward_request(struct rpc *r, uint64_t leader)
     f->leader_seen_ms = r->api->loop->now_ms;
     f->sent_ms = r->api->loop->now_ms;
     f->repeat_ms = FORWARD_FIRST_REPEAT_MS;
+    if (f->is_large_change)
+        f->link_changes = count_link_changes(r, leader);
     if (send_request(r)) {
+        f->is_unanswered = true;
         rpc_begin_wait(r, &for_response);
         stopwatch_switch_from_last(&r->stats.stopwatch, TIME_FORWARDING);
         LIST_INSERT_HEAD(bucket_of(r->etcd, f->id), r, forwarding.same_bucket);
@@ -287,6 +302,19 @@ static void check_on_repeatable(struct rpc *r)
     }
 }
 
+static bool has_write_timed_out(const struct rpc *r)
+{
+    const struct rpc_forwarding *f = &r->forwarding;
+
+    if (!is_past_deadline(r))
+        return false;
+    if (!f->is_large_change)
+        return true;
+    if (count_link_changes(r, f->leader) != f->link_changes)
+        return true;
+    return r->api->loop->now_ms >= f->sent_ms + FORWARD_LARGE_CHANGE_MS;
+}
+
 /* A write waits while its leader still leads, and a moment longer, in which a leader that has
  * handed over can still answer. Both errors mean that the write may have been applied. */
 static void check_on_write(struct rpc *r)
@@ -298,7 +326,7 @@ static void check_on_write(struct rpc *r)
     service_stamp(r->api->node, &present);
     if (present.leader_id == f->leader)
         f->leader_seen_ms = now_ms;
-    if (is_past_deadline(r))
+    if (has_write_timed_out(r))
         rpc_fail(r, GRPC_UNAVAILABLE, "request timed out");
     else if (now_ms >= f->leader_seen_ms + FORWARD_DEPOSED_MS)
         rpc_fail(r, GRPC_UNAVAILABLE, "request timed out, possibly due to previous leader failure");
@@ -413,6 +441,7 @@ static void take_response(struct etcd *e, const struct etcd_envelope *response)
     if (r == NULL)
         return;
     end_wait_for_response(r);
+    r->forwarding.is_unanswered = false;
     take_times(r, response);
     if (r->forwarding.after_consulting != NULL)
         take_consultation(r, response);

@@ -1,10 +1,8 @@
 #include "etcd/rpc/forward_http.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
 
-#include "api_common/response.h"
 #include "base/check.h"
 #include "etcd/limits.h"
 #include "etcd/message/grpc_frame.h"
@@ -14,7 +12,6 @@
 #include "etcd/rpc/rpc_waits.h"
 #include "etcd/rpc/transport.h"
 #include "front/body.h"
-#include "front/http_response.h"
 
 /* ---- at the leader ---- */
 
@@ -59,6 +56,24 @@ static void serve(struct rpc *r)
     http_inject(r->api->http, &r->api->forwarding.listener, r->caller.ip, &r->request_bytes, &s->injection);
 }
 
+/* ---- at both ---- */
+
+/* The wait for an election is no longer than without forwarding. Otherwise raftctl would give up
+ * first, and report an unknown outcome. */
+static void send_to_leader(struct rpc *r, uint64_t leader)
+{
+    const struct http_request *request = r->caller.connection;
+    const struct forwarding *forwarding = request->forwarding;
+    const bool is_overdue = r->api->loop->now_ms >= r->execution.began_us / 1000 + SERVICE_DEADLINE_MS;
+
+    if (leader == 0 && is_overdue) {
+        rpc_fail(r, GRPC_UNAVAILABLE, "no leader");
+        return;
+    }
+    r->forwarding.is_large_change = forwarding->is_large_change;
+    forward_request(r, leader);
+}
+
 static void handle(struct rpc *r)
 {
     struct service_stamp stamp;
@@ -70,7 +85,7 @@ static void handle(struct rpc *r)
     if (stamp.leader_id == stamp.id)
         serve(r);
     else if (r->caller.member == 0)
-        forward_request(r, stamp.leader_id);
+        send_to_leader(r, stamp.leader_id);
     else
         rpc_fail(r, GRPC_NOT_LEADER, "not leader");
 }
@@ -83,27 +98,23 @@ const struct rpc_method forward_http_method = {.grpc_path = "/raftd.Peer/Http",
 
 /* ---- at the follower ---- */
 
-static void refuse(struct http_request *request, const struct rpc *r)
+/* Once the leader has injected a request, it reports errors in the HTTP response. The RPC then
+ * fails only if that response is dropped, with GRPC_INTERNAL. */
+static enum forwarding_outcome outcome_of(const struct rpc *r)
 {
-    struct service_stamp stamp;
-
-    service_stamp(r->api->node, &stamp);
-    const bool redirects = r->status == GRPC_UNIMPLEMENTED && stamp.leader_client[0] != '\0';
-    if (redirects)
-        response_add_location(request, stamp.leader_tls, stamp.leader_client);
-    if (http_body_exceeds(request, FORWARD_HTTP_BODY_MAX_BYTES))
-        response_send_error(request, 413, "too_large", "a follower forwards at most %u MiB: send this to the leader",
-                            FORWARD_HTTP_BODY_MAX_BYTES >> 20);
-    else if (r->status == GRPC_INVALID)
-        response_send_invalid(request, "the body is malformed or incomplete");
-    else if (r->status == GRPC_EXHAUSTED)
-        response_send_error(request, 429, "busy", "too many concurrent requests, nothing was changed: try again");
-    else if (r->status == GRPC_UNIMPLEMENTED)
-        response_send_error(request, redirects ? 307 : 503, "not_leader", "forwarding needs a leader with 0.7.0");
-    else if (!r->execution.writes || strcmp(r->error, "etcdserver: no leader") == 0)
-        response_send_error(request, 503, "no_leader", "no leader can be reached: nothing was changed");
-    else
-        response_send_error(request, 504, "unknown", "no response from the leader: the request may have been applied");
+    if (r->forwarding.is_unanswered)
+        return FORWARDING_UNKNOWN;
+    if (r->status == GRPC_OK)
+        return FORWARDING_RESPONDED;
+    if (r->status == GRPC_INVALID)
+        return FORWARDING_BAD_BODY;
+    if (r->status == GRPC_EXHAUSTED)
+        return FORWARDING_NO_MEMORY;
+    if (r->status == GRPC_UNAVAILABLE)
+        return FORWARDING_NO_LEADER;
+    if (r->status == GRPC_UNIMPLEMENTED)
+        return FORWARDING_UNSUPPORTED;
+    return FORWARDING_UNKNOWN;
 }
 
 /* A pending body first needs memory, which a chunked one claims in steps. */
@@ -141,12 +152,15 @@ static void wake(struct rpc *r)
 
 static void close_rpc(struct http_request *request)
 {
-    rpc_close(request->forwarding);
+    const struct forwarding *forwarding = request->forwarding;
+
+    rpc_close(forwarding->rpc);
 }
 
 static bool advance(struct http_request *request)
 {
-    struct rpc *r = request->forwarding;
+    const struct forwarding *forwarding = request->forwarding;
+    struct rpc *r = forwarding->rpc;
 
     if (rpc_awaits_input(r) && http_body_gather(request, r->input.announced)) {
         take_body(request, r);
@@ -155,23 +169,23 @@ static bool advance(struct http_request *request)
     rpc_record_received(r, http_request_received_bytes(request));
     if (!rpc_has_ended(r))
         return false;
-    if (r->status != GRPC_OK || !http_response_pass_on(request, bytes_view(&r->response)))
-        refuse(request, r);
+    forwarding->respond(request, outcome_of(r), bytes_view(&r->response));
     rpc_close(r);
     request->forwarding = NULL;
     return true;
 }
 
-void forward_http_begin(void *etcd, struct http_request *request, const struct user *user)
+void forward_http_begin(void *etcd, struct http_request *request, struct forwarding *forwarding)
 {
     static const struct rpc_transport transport = {.wake = wake, .request_input = request_input};
     static const struct http_deferral for_rpc = {.advance = advance, .abandon = close_rpc};
     struct rpc *r = rpc_new(etcd, &transport, request);
 
-    request->forwarding = r;
+    forwarding->rpc = r;
+    request->forwarding = forwarding;
     rpc_set_client(r, http_request_address(request), http_request_ip(request));
     rpc_set_method(r, &forward_http_method, request->head.path);
-    r->caller.user = *user;
+    r->caller.user = *forwarding->user;
     r->execution.is_admitted = rpc_may_keep_input(r);
     take_body(request, r);
     stopwatch_switch_from_last(&request->stopwatch, TIME_FORWARDING);

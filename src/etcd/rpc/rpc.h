@@ -288,10 +288,13 @@ struct rpc_forwarding {
     uint64_t sent_ms;            /* when the message was last sent */
     uint64_t repeat_ms;          /* delay from sent_ms until a read-only request is resent */
     uint64_t leader_seen_ms;     /* when `leader` was last known to be the leader */
+    uint64_t link_changes;       /* of the links with `leader`, when a large change was sent */
     /* The callback that processes the leader's response (forward_consult_leader). NULL if the
      * response goes straight to the client. */
     rpc_callback *after_consulting;
     bool has_met_non_leader; /* true once a member has returned GRPC_NOT_LEADER for this request */
+    bool is_unanswered;      /* true if the last message was sent, and no response has arrived */
+    bool is_large_change;    /* true to wait beyond allowed_ms while the leader can still respond */
     bool skips_barrier;      /* true to respond before this member has applied the write */
 };
 

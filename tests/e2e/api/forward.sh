@@ -36,6 +36,8 @@ forwarded PUT /db/k 412 -H 'If-None-Match: *' -H 'Accept: application/json'
 matches "an error has the requested format" '"error":"condition_failed"' "$body"
 forwarded PATCH /db/k 204
 forwarded GET /ttl/k 200
+forwarded HEAD /ttl/k 200
+equals "the connection stays open after a forwarded HEAD" "" "$(header Connection)"
 forwarded PUT '/db/k?unknown' 400
 for version in --http1.0 --http1.1; do
     forwarded POST /txn 412 -d '{"key":"k","etag":0}' $version
@@ -66,6 +68,47 @@ forwarded PUT /db/large 413 -T bulk
 truncate -s 65M huge
 forwarded POST /txn 413 -T huge
 matches "a body above the limit gets advice" 'send this to the leader' "$body"
+
+# ---- -forward redirects what is too large to forward ----
+
+# White space makes the body large, although the change is small.
+for n in {1..65}; do
+    printf '{"key":"padded/%d",%1048576s"value":"v"}\n' "$n" ''
+done >padded
+for path in /txn /db/; do
+    http POST 3 $path -L "${lines[@]}" --data-binary @padded
+    equals "curl -L posts 65 MiB to $path despite -forward" 200 "$status"
+done
+http POST 3 /txn -L -H 'Transfer-Encoding: chunked' -T padded
+equals "curl -L posts 65 MiB in chunks despite -forward" 200 "$status"
+http PUT 3 /backup -H "If-Match: \"$(cluster_id 1)\"" -T huge
+equals "a restore of 65 MiB is redirected despite -forward" 307 "$status"
+http POST 3 /txn -H 'Raftd-Forward: 1' -T huge
+equals "a client that asks to forward 65 MiB is not redirected" 413 "$status"
+rm padded
+
+check "18 large values are written" curl -sf -X PUT --data-binary @value "localhost:$(port 1)/db/long/[1-18]"
+seq -f '{"key":"long/%g","etag":0}' 18 >conditions
+for version in --http1.0 --http1.1; do
+    equals "a 412 of 36 MB arrives whole with $version despite -forward" 18 \
+        "$(curl -sL $version --data-binary @conditions "localhost:$(port 3)/txn" | wc -l)"
+done
+forwarded DELETE '/db/?prefix=long/' 200
+equals "an undo's diff that reaches its limit is forwarded whole" '}]}' \
+    "$(curl -s -X POST "localhost:$(port 3)/undo?revision=$(number revision)&dry-run&diff" | tail -c 4)"
+
+# JSON needs six bytes for each control character. The first key almost fills the diff.
+put_escaped() { # CHARACTER
+    for size in 1390000 1500000; do
+        head -c $size /dev/zero | tr '\0' "$1" >escaped
+        answers POST 1 /db/escaped/$size 200 --data-binary @escaped
+    done
+}
+put_escaped '\1'
+before=$(etag)
+put_escaped '\2'
+http POST 3 "/undo?prefix=escaped/&to=$before&dry-run&diff"
+equals "an undo's diff of 35 MB is redirected despite -forward" 307 "$status"
 
 # ---- transfers of leadership only delay writes ----
 
@@ -109,10 +152,13 @@ token=$web forwarded PUT /db/app/k 429 -T value
 kill -STOP "${pids[1]}"
 eventually "the leader is paused" 10 is_paused 1
 forwarded PUT /db/unknown 504
+matches "a forwarded 504 has Raftd-Reason" 'of 3 voters can be reached' "$(header Raftd-Reason)"
 kill9 1
 kill9 3
 eventually "member 2 has no leader" 10 eval '! ready 2'
-forwarded PUT /db/refused 503
+forwarded PUT /db/refused 503 -H 'Accept: application/json'
+matches "a forwarded 503 has Raftd-Reason" 'of 3 voters can be reached' "$(header Raftd-Reason)"
+matches "a forwarded 503 lists the unreachable voters" '"error":"no_leader".*"unreachable":\[\{' "$body"
 start 1
 forwarded GET /db/refused 404 --retry "$patience"
 finish

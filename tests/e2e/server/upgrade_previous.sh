@@ -21,6 +21,11 @@ join_by_snapshot() {
     check "member $2 has installed a snapshot" grep -q 'installed snapshot' "$dir/node.$2.log"
 }
 
+forwards() {
+    http POST "$1" /db/forwarded -H 'Raftd-Forward: 1' -d v
+    [ "$status" = 200 ]
+}
+
 stores_agree() {
     lead 1 && shows 1 "$all_agree"
 }
@@ -43,6 +48,9 @@ for program in "$new" "$old"; do
         run "$program" $n
         eventually "member $n leads" 10 lead $n
         check "and accepts a write" write_until leader $n $n
+        for follower in $((n % 3 + 1)) $(((n + 1) % 3 + 1)); do
+            eventually "member $follower forwards a write to member $n" 10 forwards $follower
+        done
         answers GET $n "/db/changed?at=$before" 200
         equals "the history is intact" before "$body"
     done
