@@ -138,14 +138,14 @@ static void inspect_record(struct walk *w, struct view key, const MDB_val *data)
 static int walk_keys(struct walk *w)
 {
     struct queue_cursor c = {.queue = &w->queue, .rows = &w->cursors.records};
-    int err = queue_cursor_seek(&c, view_of(NULL, 0));
+    int err = queue_cursor_seek(&c, view_of(NULL, 0), QUEUE_EXISTING);
 
     /* The count ends the walk, because a corrupt tree may have cycles. */
     while (err == 0 && w->count <= w->listed) {
         MDB_val value = c.at.row;
 
         w->count++;
-        if (c.at.has_entry && queue_value(&w->queue, &c.at, &value) != 0)
+        if (c.at.has_item && queue_value(&w->queue, &c.at, &value) != 0)
             verify_error(w->v, "record %" PRIu64 ": its update in the queue is corrupt", w->count);
         else
             inspect_record(w, c.at.key, &value);

@@ -241,14 +241,12 @@ static void check_totals(struct kv_read_txn *t)
     struct queue_cursor *c = &t->keys;
     struct queued r;
 
-    c->shows_all = true;
-    for (int err = queue_cursor_seek(c, view_of("", 0)); err == 0; err = queue_cursor_step(c)) {
+    for (int err = queue_cursor_seek(c, view_of("", 0), QUEUE_WITH_DELETED); err == 0; err = queue_cursor_step(c)) {
         if (c->at.presence == PRESENCE_CREATED && queue_find_current(&t->queue, &c->at, &r) == 0)
             left.created.bytes -= r.size;
         if (c->at.presence == PRESENCE_DELETED)
             left.deleted.bytes -= QUEUE_RECORD_HEAD + c->at.key.size + c->at.row.mv_size;
     }
-    c->shows_all = false;
     ck_assert(left.created.bytes == 0 && left.deleted.bytes == 0);
 }
 
@@ -785,7 +783,7 @@ START_TEST(a_later_record_with_the_hash_of_the_base_is_not_superseded)
     struct key_state k = queue_look_up(&t->queue, key_of(1), &stored);
     ck_assert_int_eq(queue_find_current(&t->queue, &k, &update), 0);
 
-    kv_record_encode_head(&later, update.base, &head);
+    kv_record_encode_head(&later, update.effect.base.hash, &head);
     k.row = (MDB_val){head.size, head.bytes};
 
     ck_assert_int_eq(queue_find_current(&t->queue, &k, &update), ERR_NOT_FOUND);

@@ -144,7 +144,7 @@ static void add_leaf(struct kv_copies *c, int err)
 /* 0 or ERR_NOT_FOUND as of key_cursor_seek. After any other error the worst case is counted. */
 static int seek(struct kv_copies *c, struct view key)
 {
-    const int err = may_work(c, KV_FIND_WORK) ? queue_cursor_seek(&c->keys, key) : ERR_TIMEOUT;
+    const int err = may_work(c, KV_FIND_WORK) ? queue_cursor_seek(&c->keys, key, QUEUE_EXISTING) : ERR_TIMEOUT;
 
     c->is_at_deleted = false;
     c->is_at_replaced = false;

@@ -140,7 +140,7 @@ static int move_cursor(struct kv_read_txn *t, struct view from, bool after)
     if (err == ERR_NOT_FOUND)
         err = confirm_absent(t, from);
     if (err == 0 || err == ERR_NOT_FOUND)
-        err = queue_cursor_seek(&t->keys, from);
+        err = queue_cursor_seek(&t->keys, from, QUEUE_EXISTING);
     return err == 0 && after && view_equal(t->keys.at.key, from) ? queue_cursor_step(&t->keys) : err;
 }
 
@@ -171,7 +171,7 @@ static int read_at_cursor(struct kv_read_txn *t, unsigned flags, struct record *
     err = queue_cursor_value(&t->keys, &value);
     if (err != 0)
         return err;
-    if ((flags & KV_FIND_HEAD) != 0 || (t->keys.is_row_verified && !c->has_entry))
+    if ((flags & KV_FIND_HEAD) != 0 || (t->keys.is_row_verified && !c->has_item))
         return kv_record_head(c->key, &value, out, &hash);
     return kv_record_split(c->key, &value, out);
 }
@@ -209,7 +209,7 @@ static int seek_before(struct kv_read_txn *t, struct view end)
     if (end.size > 0)
         err = move_cursor(t, end, false); /* it notices corruption on the way to that place */
     if (err == 0 || err == ERR_NOT_FOUND)
-        err = queue_cursor_seek_before(&t->keys, end);
+        err = queue_cursor_seek_before(&t->keys, end, QUEUE_EXISTING);
     env_work_end(t->store->env);
     t->at_end = err == ERR_NOT_FOUND;
     t->waiting = err == 0;

@@ -382,13 +382,13 @@ static int take_tail(void *pass, const struct env_row *row)
 
 static int take_creations(struct pass *p)
 {
-    struct queue_gap gap = queue_index_before(p->unseen, view_of_text(""));
+    struct queue_iterator it = queue_index_before(p->unseen, view_of_text(""));
     struct bytes key = {.limit = BYTES_NO_LIMIT};
-    struct queue_entry entry;
+    struct queue_item item;
     int err = 0;
 
     p->has_seen_rows = true;
-    while (err == 0 && queue_index_next(&gap, &key, &entry))
+    while (err == 0 && queue_index_next(&it, &key, &item))
         err = take_key(p, &(struct env_row){.key = bytes_view(&key)});
     bytes_clear(&key);
     return err == 0 ? flush(p) : err;

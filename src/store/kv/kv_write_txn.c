@@ -11,13 +11,12 @@ static bool is_step_of_count(unsigned flags)
 
 static int move_to_key(struct queue_cursor *c, struct view key, unsigned flags)
 {
-    c->shows_all = false;
     if (is_step_of_count(flags))
         return queue_cursor_step(c);
-    return (flags & KV_FIND_FROM) != 0 ? queue_cursor_seek(c, key) : queue_cursor_find(c, key);
+    return (flags & KV_FIND_FROM) != 0 ? queue_cursor_seek(c, key, QUEUE_EXISTING) : queue_cursor_find(c, key);
 }
 
-/* Reads the current record of the key at the cursor into s->open.found, and notes its base. */
+/* Reads the current record of the key at the cursor into s->open.found, and records its base. */
 static int read_found(struct kv_store *s)
 {
     struct key_state *k = &s->open.keys.at;

@@ -131,7 +131,7 @@ _Static_assert(KV_DUMP_REST_MS < 1000, "it is given as tv_nsec");
 #define KV_QUEUE_LEAF_BYTES 768u
 /* Size of the index, in bytes, at which the queue weighs KV_QUEUE_MAX whatever its length. */
 #define KV_QUEUE_INDEX_MAX (32u << 20)
-/* Size of old versions of the index above which the queue rests, until long reads have ended. */
+/* Size of old versions of the index above which the queue pauses, until long reads have ended. */
 #define KV_QUEUE_VERSIONS_MAX (2 * (uint64_t)KV_QUEUE_INDEX_MAX)
 
 _Static_assert(KV_QUEUE_VALUE_MAX + 2 * RECORD_KEY_MAX < (KV_PIECE_PAGES_MAX - 1) * KV_PIECE_PAGE,

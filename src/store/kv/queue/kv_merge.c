@@ -53,19 +53,39 @@ static void continue_at(struct merging *m, struct view key)
  * between them. Their pages then move together, and the freed pages form a run for a later slice.
  * With values of 4 KB, that saves a fifth of the disk requests. */
 struct slice {
-    struct bytes records; /* record_append, with the stored values; a deletion has none */
+    struct bytes records; /* each struct slice_record is followed by its key and value */
     size_t size;          /* of `records` up to the last update */
     /* The last update's base in the mapped file; 0 if the following records are not included. */
     uintptr_t address;
-    uint64_t gap_keys, gap_bytes; /* of the unchanged records since the last update */
+    uint64_t unchanged_keys, unchanged_bytes; /* of the records since the last update */
 };
 
-/* The revision tells write_slice to remove the key from the index. */
+struct slice_record {
+    struct view key;
+    struct view value; /* as it is stored in the table; empty for a deletion */
+    bool removes_item; /* true if writing it removes the key from the index */
+};
+
 static void add_to_slice(struct slice *slice, const struct key_state *k, const MDB_val *value)
 {
-    record_append(&slice->records, &(struct record){.key = k->key,
-                                                    .value = view_of(value->mv_data, value->mv_size),
-                                                    .revision = k->has_entry && !key_has_creation(k)});
+    const struct slice_record r = {
+        .key.size = k->key.size, .value.size = value->mv_size, .removes_item = key_has_item_with_base(k)};
+
+    bytes_append(&slice->records, &r, sizeof r);
+    bytes_append(&slice->records, k->key.data, r.key.size);
+    bytes_append(&slice->records, value->mv_data, r.value.size);
+}
+
+static struct slice_record take_from_slice(struct view *rest)
+{
+    struct slice_record r;
+
+    memcpy(&r, rest->data, sizeof r);
+    const size_t size = sizeof r + r.key.size + r.value.size;
+    r.key.data = rest->data + sizeof r;
+    r.value.data = r.key.data + r.key.size;
+    *rest = view_of(rest->data + size, rest->size - size);
+    return r;
 }
 
 static bool is_close(const struct slice *slice, const MDB_val *value)
@@ -78,11 +98,12 @@ static void add_unchanged(struct slice *slice, const struct key_state *k)
 {
     struct record r;
 
-    slice->gap_keys++;
+    slice->unchanged_keys++;
     if (!k->has_row)
         return;
-    slice->gap_bytes += k->key.size + k->row.mv_size;
-    if (slice->address != 0 && slice->gap_bytes <= KV_MERGE_GAP_BYTES && kv_record_split(k->key, &k->row, &r) == 0)
+    slice->unchanged_bytes += k->key.size + k->row.mv_size;
+    if (slice->address != 0 && slice->unchanged_bytes <= KV_MERGE_GAP_BYTES &&
+        kv_record_split(k->key, &k->row, &r) == 0)
         add_to_slice(slice, k, &k->row);
     else
         slice->address = 0;
@@ -95,7 +116,7 @@ static void add_update(struct merging *m, struct slice *slice, const struct key_
     const uintptr_t address = (uintptr_t)base->mv_data;
 
     if (is_close(slice, base)) {
-        pay(&m->budget, update->size + MAX(address - slice->address, slice->gap_bytes));
+        pay(&m->budget, update->size + MAX(address - slice->address, slice->unchanged_bytes));
     } else {
         slice->records.size = slice->size;
         pay(&m->budget, update->size + 2 * m->store->env->page_size); /* a leaf and a branch page */
@@ -115,7 +136,7 @@ static void add_update(struct merging *m, struct slice *slice, const struct key_
 static int collect_slice(struct merging *m, struct slice *slice)
 {
     struct queue_cursor *c = &m->store->open.keys;
-    int err = queue_cursor_seek(c, view_of(m->progress->key, m->progress->key_size));
+    int err = queue_cursor_seek(c, view_of(m->progress->key, m->progress->key_size), QUEUE_WITH_DELETED);
 
     for (; err == 0; err = queue_cursor_step(c)) {
         struct queued update;
@@ -127,7 +148,7 @@ static int collect_slice(struct merging *m, struct slice *slice)
             add_unchanged(slice, &c->at);
         else
             return err;
-        if (slice->gap_keys >= m->search)
+        if (slice->unchanged_keys >= m->search)
             return ERR_NOT_FOUND;
         if (is_done(m) || slice->size >= KV_MERGE_SLICE)
             return 0;
@@ -139,7 +160,7 @@ static int collect_slice(struct merging *m, struct slice *slice)
 }
 
 /* Values are copied with their stored hashes, so that corruption stays corruption. */
-static int write_row(struct key_cursor *c, const struct record *r)
+static int write_row(struct key_cursor *c, const struct slice_record *r)
 {
     uint8_t *space = NULL;
     const int err = r->value.size > 0 ? key_cursor_put(c, r->key, r->value.size, &space) : key_cursor_find(c, r->key);
@@ -155,11 +176,12 @@ static int write_row(struct key_cursor *c, const struct record *r)
 static int write_slice(struct kv_store *s, const struct slice *slice)
 {
     struct view rest = view_of(slice->records.data, slice->size);
-    struct record r;
     int err = 0;
 
-    while (err == 0 && record_take(&rest, &r)) {
-        if (r.revision != 0)
+    while (err == 0 && rest.size > 0) {
+        const struct slice_record r = take_from_slice(&rest);
+
+        if (r.removes_item)
             queue_index_set(s->open.queue.index, r.key, NULL);
         err = write_row(&s->open.cursors.records, &r);
         kv_count_step(s);
@@ -187,7 +209,7 @@ static int merge_slice(struct merging *m, struct bytes *buffer)
 /* Returns ERR_NOT_FOUND if the record is obsolete, and then removes it from the index. */
 static int check_current(struct queue_cursor *c, const struct queued *r)
 {
-    struct queue_entry newest;
+    struct queue_item newest;
     struct queued current;
 
     if (!queue_index_find(c->queue->index, r->key, &newest) || newest.position != (uint32_t)r->position)
@@ -205,8 +227,8 @@ static int requeue(struct merging *m, const struct queued *creation, struct byte
     bytes_append(buffer, creation->key.data, creation->key.size); /* the append may move them */
     bytes_append(buffer, creation->value.mv_data, creation->value.mv_size);
     const struct view key = view_of(buffer->data, creation->key.size);
-    const int err = queue_append(&m->store->open.queue, key, 0, view_of(key.data + key.size, buffer->size - key.size),
-                                 view_of_text(""));
+    const struct view value = view_of(key.data + key.size, buffer->size - key.size);
+    const int err = queue_append(&m->store->open.queue, key, creation->effect, value, view_of_text(""));
     pay(&m->budget, creation->size);
     bytes_reset(buffer);
     return err;
@@ -249,7 +271,10 @@ static int pay_debt(struct merging *m)
             break;
         if (m->progress->key_size == 0)
             continue_at(m, oldest.key);
-        err = m->is_disk_full && oldest.base == 0 ? requeue(m, &oldest, &buffer) : merge_slice(m, &buffer);
+        if (m->is_disk_full && oldest.effect.kind == QUEUE_CREATION)
+            err = requeue(m, &oldest, &buffer);
+        else
+            err = merge_slice(m, &buffer);
     }
     bytes_clear(&buffer);
     m->progress->debt = 0;
@@ -291,7 +316,6 @@ int kv_merge(struct kv_store *s)
         return 0;
     if (s->open.state.queue.count == 0 || s->open.is_index_pinned)
         return queue_finish(&s->open.queue);
-    s->open.keys.shows_all = true;
     m.progress->debt += debt_of_writes(s, written);
     if (!has_entries || kv_queue_is_too_long(s))
         m.progress->debt = MAX(m.progress->debt, KV_MERGE_SLICE);

@@ -70,10 +70,10 @@ static bool is_queued(const struct kv_store *s, const struct key_change *change)
 
     if (!is_update && (s->state.metadata.format < FORMAT_QUEUED || change->number >= KV_QUEUE_ENTRY_KEYS))
         return false;
-    if (has_row && (base->hash == 0 || base->revision == 0)) /* 0 stands for no base */
+    if (has_row && (base->hash == 0 || base->revision == 0)) /* 0 would be read as "no base" */
         return false;
-    /* A record with its base's revision, from a renewal or from a second write in one entry, could
-     * be followed by one that equals the base again. */
+    /* A renewal, or a second write in one entry, keeps the row's revision. If it were queued, a
+     * later write could make the row equal the base again, and so revive an obsolete record. */
     if (change->record.revision <= base->revision)
         return false;
     if (MAX(base->value_size, change->record.value.size) > KV_QUEUE_VALUE_MAX)
@@ -90,39 +90,53 @@ static void count(struct queue_totals *totals, struct view key, size_t value_siz
 static int queue_put(struct kv_store *s, const struct record *r)
 {
     const uint64_t hash = content_record_hash(r);
+    struct queue_effect effect = {.kind = QUEUE_CREATION};
     struct kv_head head;
 
     kv_record_encode_head(r, hash, &head);
     s->open.state.records += hash;
-    if (!s->open.keys.at.has_row)
+    if (s->open.keys.at.has_row)
+        effect = (struct queue_effect){.kind = QUEUE_UPDATE, .base.hash = s->open.base.hash};
+    else
         count(&s->open.state.queue.created, r->key, head.size + r->value.size);
-    return queue_append(&s->open.queue, r->key, s->open.base.hash, view_of(head.bytes, head.size), r->value);
+    return queue_append(&s->open.queue, r->key, effect, view_of(head.bytes, head.size), r->value);
 }
 
-/* Counts the deleted keys on both sides of `key`, up to the limit. */
-static unsigned count_deleted_around(struct queue_cursor *c, struct view key)
+/* The keys from a given key on, or those before it. */
+enum side { SIDE_FROM, SIDE_BEFORE };
+
+static int seek_nearest(struct queue_cursor *c, struct view key, enum side side)
+{
+    if (side == SIDE_BEFORE)
+        return queue_cursor_seek_before(c, key, QUEUE_WITH_DELETED);
+    return queue_cursor_seek(c, key, QUEUE_WITH_DELETED);
+}
+
+/* Counts the adjacent deleted keys on one side of `key`, up to KV_QUEUE_DELETED_RUN. */
+static unsigned count_deleted(struct queue_cursor *c, struct view key, enum side side)
 {
     unsigned found = 0;
+    int err = seek_nearest(c, key, side);
 
-    for (int side = 0; side < 2; side++) {
-        int err = side == 0 ? queue_cursor_seek(c, key) : queue_cursor_seek_before(c, key);
-
-        while (err == 0 && !key_exists(&c->at) && ++found < KV_QUEUE_DELETED_RUN)
-            err = queue_cursor_step(c);
+    while (err == 0 && !key_exists(&c->at)) {
+        found++;
+        if (found == KV_QUEUE_DELETED_RUN)
+            break;
+        err = queue_cursor_step(c);
     }
     return found;
 }
 
-/* Merges the queued deletions around `key`. Their rows share pages, and scans would skip them. */
-static int merge_deleted_around(struct queue_cursor *c, struct view key)
+/* A corrupt neighbour ends the run without an error, because the entry does not depend on it. */
+static int merge_deleted(struct queue_cursor *c, struct view key, enum side side)
 {
     int err = 0;
 
-    for (int side = 0; side < 2 && err == 0;) {
-        if ((side == 0 ? queue_cursor_seek(c, key) : queue_cursor_seek_before(c, key)) != 0 || key_exists(&c->at)) {
-            side++;
-            continue;
-        }
+    while (err == 0) {
+        if (seek_nearest(c, key, side) != 0)
+            break;
+        if (key_exists(&c->at))
+            break;
         queue_uncount(c->queue, &c->at, c->at.row.mv_size);
         queue_index_set(c->queue->index, c->at.key, NULL);
         err = c->at.has_row ? key_cursor_delete(c->rows) : 0;
@@ -130,25 +144,44 @@ static int merge_deleted_around(struct queue_cursor *c, struct view key)
     return err;
 }
 
+/* Merges the queued deletions around `key`. Their rows share pages, and scans would skip them. */
+static int merge_deleted_around(struct queue_cursor *c, struct view key)
+{
+    const int err = merge_deleted(c, key, SIDE_FROM);
+
+    return err == 0 ? merge_deleted(c, key, SIDE_BEFORE) : err;
+}
+
+static int append_without_value(struct queue *q, struct view key, struct queue_effect effect)
+{
+    return queue_append(q, key, effect, view_of_text(""), view_of_text(""));
+}
+
 static int queue_deletion(struct kv_store *s, struct view key)
 {
     struct queue_cursor *c = &s->open.keys;
-    const int err = queue_append(c->queue, key, s->open.base.revision, view_of_text(""), view_of_text(""));
+    struct queue_effect effect = {.kind = QUEUE_CANCELLATION};
 
-    if (c->at.has_row)
+    if (c->at.has_row) {
+        effect = (struct queue_effect){.kind = QUEUE_DELETION, .base.revision = s->open.base.revision};
         count(&s->open.state.queue.deleted, key, c->at.row.mv_size);
-    if (err != 0 || count_deleted_around(c, key) < KV_QUEUE_DELETED_RUN)
+    }
+    const int err = append_without_value(c->queue, key, effect);
+    if (err != 0)
         return err;
-    return merge_deleted_around(c, key);
+    unsigned run = count_deleted(c, key, SIDE_FROM);
+    run += count_deleted(c, key, SIDE_BEFORE);
+    return run < KV_QUEUE_DELETED_RUN ? 0 : merge_deleted_around(c, key);
 }
 
-/* A run of deletions must empty its pages, as kv_cost.c assumes, and leave nothing to skip. */
+/* Also merges the queued deletions next to the key. Otherwise their rows would remain in pages that
+ * kv_cost.c expects a range deletion to free, and two runs of them could join into a longer one. */
 static int delete_directly(struct queue_cursor *c, struct view key)
 {
     int err = c->at.has_row ? key_cursor_delete(c->rows) : 0;
 
     if (err == 0 && key_has_creation(&c->at))
-        err = queue_append(c->queue, key, 0, view_of_text(""), view_of_text(""));
+        err = append_without_value(c->queue, key, (struct queue_effect){.kind = QUEUE_CANCELLATION});
     if (err == 0 && (c->queue->extent->deleted.keys > 0 || c->has_skipped))
         err = merge_deleted_around(c, key);
     return err;
@@ -159,11 +192,10 @@ int kv_queue_write(struct kv_store *s, const struct key_change *change)
     const struct record *r = &change->record;
     struct queue_cursor *c = &s->open.keys;
 
-    c->shows_all = true;
     queue_uncount(c->queue, &c->at, s->open.found_size);
     if (is_queued(s, change))
         return change->kind == KEY_SET ? queue_put(s, r) : queue_deletion(s, r->key);
-    if (c->at.has_entry && !key_has_creation(&c->at))
+    if (key_has_item_with_base(&c->at))
         queue_index_set(c->queue->index, r->key, NULL);
     if (change->kind == KEY_SET)
         return kv_record_set(&s->open.cursors, r, &s->open.state.records);

@@ -3,9 +3,9 @@
  * No record spans two pieces, so reads need no copy, and no piece is ever rewritten. A record is:
  *
  *      0  u64  checksum of the fields up to the end of the key, seeded with the record's position
- *      8  u64  the base (struct queued)
+ *      8  u64  the hash of an update's base, the revision of a deletion's base, or else 0
  *     16  u32  size of the key
- *     20  u32  size of the value
+ *     20  u32  size of the value; 0 for a deletion or a cancellation
  *     24  the key, and then the value as in kv_record.c, which has its own hash */
 #include "store/kv/queue/queue.h"
 
@@ -24,6 +24,32 @@ enum { BASE_AT = 8, KEY_SIZE_AT = 16, VALUE_SIZE_AT = 20, KEY_AT = QUEUE_RECORD_
 static uint64_t checksum_of(const uint8_t *record, size_t key_size, uint64_t position)
 {
     return checksum(record + BASE_AT, KEY_AT - BASE_AT + key_size, position);
+}
+
+static uint64_t encode_base(struct queue_effect effect)
+{
+    switch (effect.kind) {
+    case QUEUE_UPDATE:
+        return effect.base.hash;
+    case QUEUE_DELETION:
+        return effect.base.revision;
+    case QUEUE_CREATION:
+    case QUEUE_CANCELLATION:
+        break;
+    }
+    return 0;
+}
+
+static struct queue_effect decode_effect(const uint8_t *record)
+{
+    const uint64_t base = codec_get_u64(record + BASE_AT);
+    const bool has_value = codec_get_u32(record + VALUE_SIZE_AT) > 0;
+
+    if (base == 0)
+        return (struct queue_effect){.kind = has_value ? QUEUE_CREATION : QUEUE_CANCELLATION};
+    if (has_value)
+        return (struct queue_effect){.kind = QUEUE_UPDATE, .base.hash = base};
+    return (struct queue_effect){.kind = QUEUE_DELETION, .base.revision = base};
 }
 
 /* Returns 0 if the key is invalid. */
@@ -94,7 +120,7 @@ int queue_read(struct queue *q, uint64_t position, struct queued *out)
         return ERR_CORRUPT;
     *out = (struct queued){.position = position,
                            .size = KEY_AT + key_size + value_size,
-                           .base = codec_get_u64(rest.data + BASE_AT),
+                           .effect = decode_effect(rest.data),
                            .key = view_of(rest.data + KEY_AT, key_size),
                            .value = env_val(view_of(rest.data + KEY_AT + key_size, value_size))};
     return 0;
@@ -107,24 +133,27 @@ enum presence queue_presence(const struct queue *q, const struct key_state *k)
 
     if (!k->has_row)
         return key_has_creation(k) ? PRESENCE_CREATED : PRESENCE_NONE;
-    if (!k->has_entry || !k->entry.is_deletion || !queue_is_in_file(q, &k->row))
+    if (!k->has_item || k->item.effect.kind != QUEUE_DELETION)
         return PRESENCE_STORED;
-    const bool is_base = kv_record_head(k->key, &k->row, &row, &hash) == 0 && row.revision == k->entry.base;
-    return is_base ? PRESENCE_DELETED : PRESENCE_STORED;
+    if (!queue_is_in_file(q, &k->row))
+        return PRESENCE_STORED;
+    if (kv_record_head(k->key, &k->row, &row, &hash) != 0)
+        return PRESENCE_STORED;
+    return row.revision == k->item.effect.base.revision ? PRESENCE_DELETED : PRESENCE_STORED;
 }
 
 struct key_state queue_look_up(const struct queue *q, struct view key, const MDB_val *row)
 {
     struct key_state k = {.key = key, .has_row = row != NULL, .row = row != NULL ? *row : (MDB_val){0, NULL}};
 
-    k.has_entry = queue_index_find(q->index, key, &k.entry);
+    k.has_item = queue_index_find(q->index, key, &k.item);
     k.presence = queue_presence(q, &k);
     return k;
 }
 
-static int read_entry(struct queue *q, const struct key_state *k, struct queued *out)
+static int read_indexed(struct queue *q, const struct key_state *k, struct queued *out)
 {
-    return queue_read(q, q->extent->begin + (uint32_t)(k->entry.position - q->extent->begin), out);
+    return queue_read(q, q->extent->begin + (uint32_t)(k->item.position - q->extent->begin), out);
 }
 
 /* A flipped bit must not make an obsolete update current, so the hash identifies the base. The
@@ -137,7 +166,7 @@ static int find_update(struct queue *q, const struct key_state *k, struct queued
     int err = kv_record_head(k->key, &k->row, &base, &hash);
 
     if (err == 0)
-        err = hash == k->entry.base ? read_entry(q, k, out) : ERR_NOT_FOUND;
+        err = hash == k->item.effect.base.hash ? read_indexed(q, k, out) : ERR_NOT_FOUND;
     if (err == 0)
         err = kv_record_head(k->key, &out->value, &newest, &hash);
     if (err != 0 || newest.revision > base.revision)
@@ -148,8 +177,10 @@ static int find_update(struct queue *q, const struct key_state *k, struct queued
 int queue_find_current(struct queue *q, const struct key_state *k, struct queued *out)
 {
     if (k->presence == PRESENCE_CREATED || k->presence == PRESENCE_DELETED)
-        return read_entry(q, k, out);
-    if (!k->has_row || !k->has_entry || k->entry.is_deletion || key_has_creation(k))
+        return read_indexed(q, k, out);
+    if (!k->has_row)
+        return ERR_NOT_FOUND;
+    if (!k->has_item || k->item.effect.kind != QUEUE_UPDATE)
         return ERR_NOT_FOUND;
     return find_update(q, k, out);
 }
@@ -179,9 +210,9 @@ int queue_count_keys(const struct queue *q, const struct key_table *table, uint6
 }
 
 /* A key that is created and deleted leaves nothing for scans to skip. */
-static void index_record(struct queue *q, struct view key, struct queue_entry entry)
+static void index_record(struct queue *q, struct view key, struct queue_item item)
 {
-    queue_index_set(q->index, key, entry.is_deletion && entry.base == 0 ? NULL : &entry);
+    queue_index_set(q->index, key, item.effect.kind == QUEUE_CANCELLATION ? NULL : &item);
 }
 
 static int index_records(struct queue *q)
@@ -198,7 +229,7 @@ static int index_records(struct queue *q)
             position++; /* the checksum shows where the next intact record begins */
             continue;
         }
-        index_record(q, r.key, (struct queue_entry){r.base, (uint32_t)position, r.value.mv_size == 0});
+        index_record(q, r.key, (struct queue_item){r.effect, (uint32_t)position});
         position += r.size;
         count++;
     }
@@ -247,7 +278,7 @@ static int write_held(struct queue *q)
     return rc == MDB_KEYEXIST ? ERR_CORRUPT : env_error(q->env, rc);
 }
 
-int queue_append(struct queue *q, struct view key, uint64_t base, struct view head, struct view rest)
+int queue_append(struct queue *q, struct view key, struct queue_effect effect, struct view head, struct view rest)
 {
     const size_t size = KEY_AT + key.size + head.size + rest.size;
     uint8_t *bytes = NULL;
@@ -260,7 +291,7 @@ int queue_append(struct queue *q, struct view key, uint64_t base, struct view he
     }
     q->held.limit = BYTES_NO_LIMIT;
     bytes = bytes_reserve(&q->held, size);
-    codec_put_u64(bytes + BASE_AT, base);
+    codec_put_u64(bytes + BASE_AT, encode_base(effect));
     codec_put_u32(bytes + KEY_SIZE_AT, (uint32_t)key.size);
     codec_put_u32(bytes + VALUE_SIZE_AT, (uint32_t)(head.size + rest.size));
     memcpy(bytes + KEY_AT, key.data, key.size);
@@ -268,7 +299,7 @@ int queue_append(struct queue *q, struct view key, uint64_t base, struct view he
     q->held.size += KEY_AT + key.size;
     bytes_append(&q->held, head.data, head.size);
     bytes_append(&q->held, rest.data, rest.size);
-    index_record(q, key, (struct queue_entry){base, (uint32_t)q->extent->end, head.size == 0});
+    index_record(q, key, (struct queue_item){effect, (uint32_t)q->extent->end});
     q->extent->end += size;
     q->extent->count++;
     return 0;

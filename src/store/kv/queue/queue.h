@@ -47,9 +47,9 @@ void queue_close(struct queue *q);
 
 struct queued {
     uint64_t position, size; /* in the queue */
-    uint64_t base;           /* the row's hash or, for a deletion, its revision; 0: there is none */
+    struct queue_effect effect;
     struct view key;
-    MDB_val value; /* as it is stored in the table (kv_record.c); empty for a deletion */
+    MDB_val value; /* as it is stored in the table (kv_record.c); empty unless it sets the key */
 };
 
 enum presence {
@@ -63,9 +63,9 @@ enum presence {
 struct key_state {
     struct view key;
     enum presence presence;
-    bool has_row, has_entry;
+    bool has_row, has_item;
     MDB_val row;
-    struct queue_entry entry;
+    struct queue_item item;
 };
 
 static inline bool key_exists(const struct key_state *k)
@@ -75,7 +75,13 @@ static inline bool key_exists(const struct key_state *k)
 
 static inline bool key_has_creation(const struct key_state *k) /* current or obsolete */
 {
-    return k->has_entry && k->entry.base == 0;
+    return k->has_item && k->item.effect.kind == QUEUE_CREATION;
+}
+
+/* Whether the key's index item is an update or a deletion, current or obsolete. */
+static inline bool key_has_item_with_base(const struct key_state *k)
+{
+    return k->has_item && k->item.effect.kind != QUEUE_CREATION;
 }
 
 static inline bool queue_is_in_file(const struct queue *q, const MDB_val *data)
@@ -106,7 +112,7 @@ void queue_hold_piece(struct queue *q, struct view key, struct view piece);
 /* ---- writing ---- */
 
 /* Appends a record whose value is `head` and `rest`. Its revision must exceed that of its base. */
-int queue_append(struct queue *q, struct view key, uint64_t base, struct view head, struct view rest);
+int queue_append(struct queue *q, struct view key, struct queue_effect effect, struct view head, struct view rest);
 /* Takes a key out of the extent's totals, when its current record becomes obsolete. `value_size` is
  * that of its creation or hidden row. */
 void queue_uncount(struct queue *q, const struct key_state *k, size_t value_size);

@@ -2,9 +2,12 @@
 
 #include "store/kv/kv_private.h"
 
-static void read_entry(struct queue_cursor *c)
+static void read_item(struct queue_cursor *c)
 {
-    c->has_entry = (c->is_backward ? queue_index_previous : queue_index_next)(&c->gap, &c->entry_key, &c->at.entry);
+    if (c->is_backward)
+        c->has_item = queue_index_previous(&c->items, &c->item_key, &c->at.item);
+    else
+        c->has_item = queue_index_next(&c->items, &c->item_key, &c->at.item);
 }
 
 static void advance(struct queue_cursor *c)
@@ -13,11 +16,11 @@ static void advance(struct queue_cursor *c)
         c->row_err = c->is_backward ? key_cursor_previous(c->rows) : key_cursor_next(c->rows);
         c->is_row_verified = false;
     }
-    if (c->at.has_entry)
-        read_entry(c);
+    if (c->at.has_item)
+        read_item(c);
 }
 
-/* A row with a corrupt key lets entries overtake the rows behind it, which a reader would miss. */
+/* A row with a corrupt key lets index items overtake later rows, which a reader would miss. */
 static int verify_next_row(struct queue_cursor *c)
 {
     const MDB_val *row = &c->rows->value;
@@ -29,31 +32,31 @@ static int verify_next_row(struct queue_cursor *c)
     return c->is_row_verified ? 0 : ERR_CORRUPT;
 }
 
-/* The result is negative if the row comes first, and positive if the entry does. */
+/* The result is negative if the row comes first, and positive if the index item does. */
 static int compare_sides(const struct queue_cursor *c)
 {
     if (c->row_err == ERR_NOT_FOUND)
         return 1;
-    if (c->row_err != 0 || !c->has_entry)
+    if (c->row_err != 0 || !c->has_item)
         return -1;
-    const int order = view_compare(c->rows->key, bytes_view(&c->entry_key));
+    const int order = view_compare(c->rows->key, bytes_view(&c->item_key));
     return c->is_backward ? -order : order;
 }
 
 static int settle(struct queue_cursor *c)
 {
-    for (; c->row_err != ERR_NOT_FOUND || c->has_entry; advance(c)) {
+    for (; c->row_err != ERR_NOT_FOUND || c->has_item; advance(c)) {
         const int order = compare_sides(c);
 
         c->at.has_row = order <= 0;
-        c->at.has_entry = order >= 0;
-        c->at.key = c->at.has_row ? c->rows->key : bytes_view(&c->entry_key);
+        c->at.has_item = order >= 0;
+        c->at.key = c->at.has_row ? c->rows->key : bytes_view(&c->item_key);
         c->at.row = c->rows->value;
         c->at.presence = PRESENCE_STORED;
-        if (!c->at.has_entry)
+        if (!c->at.has_item)
             return c->row_err;
         c->at.presence = queue_presence(c->queue, &c->at);
-        if (key_exists(&c->at) || c->shows_all)
+        if (key_exists(&c->at) || c->stops == QUEUE_WITH_DELETED)
             return 0;
         c->has_skipped = true;
         if (c->at.presence == PRESENCE_NONE && verify_next_row(c) != 0)
@@ -68,7 +71,7 @@ static int start(struct queue_cursor *c, int row_err)
     c->row_err = row_err;
     c->has_skipped = false;
     c->is_row_verified = false;
-    read_entry(c);
+    read_item(c);
     return settle(c);
 }
 
@@ -81,17 +84,19 @@ int queue_cursor_find(struct queue_cursor *c, struct view key)
     return key_exists(&c->at) ? 0 : ERR_NOT_FOUND;
 }
 
-int queue_cursor_seek(struct queue_cursor *c, struct view from)
+int queue_cursor_seek(struct queue_cursor *c, struct view from, enum queue_stops stops)
 {
+    c->stops = stops;
     c->is_backward = false;
-    c->gap = queue_index_before(c->queue->index, from);
+    c->items = queue_index_before(c->queue->index, from);
     return start(c, key_cursor_seek(c->rows, from));
 }
 
-int queue_cursor_seek_before(struct queue_cursor *c, struct view end)
+int queue_cursor_seek_before(struct queue_cursor *c, struct view end, enum queue_stops stops)
 {
+    c->stops = stops;
     c->is_backward = true;
-    c->gap = end.size > 0 ? queue_index_before(c->queue->index, end) : queue_index_after_all(c->queue->index);
+    c->items = end.size > 0 ? queue_index_before(c->queue->index, end) : queue_index_after_all(c->queue->index);
     return start(c, key_cursor_seek_before(c->rows, end));
 }
 
@@ -110,5 +115,5 @@ int queue_cursor_value(struct queue_cursor *c, MDB_val *value)
 
 void queue_cursor_close(struct queue_cursor *c)
 {
-    bytes_clear(&c->entry_key);
+    bytes_clear(&c->item_key);
 }

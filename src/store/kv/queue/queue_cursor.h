@@ -5,25 +5,33 @@
 
 #include "store/kv/queue/queue.h"
 
+/* The keys at which a seek and the following steps stop. */
+enum queue_stops {
+    QUEUE_EXISTING,
+    QUEUE_WITH_DELETED /* also the rows that current deletions hide */
+};
+
 /* To initialize it, set `queue` and `rows`, and zero the rest. */
 struct queue_cursor {
     struct queue *queue;
     struct key_cursor *rows; /* at the key's row, or else at the next one; not owned */
-    bool shows_all;          /* true to stop at keys that no longer exist, too */
-    bool has_skipped;        /* true if it has passed such a key since the last seek */
+    bool has_skipped;        /* true if it has passed a deleted key since the last seek */
     bool is_row_verified;    /* true if it has verified the record at `rows` */
     struct key_state at;     /* its key is valid until the next call */
 
     /* For queue_cursor.c: */
-    bool is_backward, has_entry;
-    int row_err;
-    struct queue_gap gap; /* beyond at.entry, which may belong to a later key */
-    struct bytes entry_key;
+    enum queue_stops stops;
+    bool is_backward;
+    int row_err; /* the result of the last move of `rows` */
+    /* The cursor reads one index item ahead, into at.item. That item may belong to a later key. */
+    bool has_item; /* false at the end of the index */
+    struct bytes item_key;
+    struct queue_iterator items; /* just past that item */
 };
 
 int queue_cursor_find(struct queue_cursor *c, struct view key); /* it always sets c->at */
-int queue_cursor_seek(struct queue_cursor *c, struct view from);
-int queue_cursor_seek_before(struct queue_cursor *c, struct view end);
+int queue_cursor_seek(struct queue_cursor *c, struct view from, enum queue_stops stops);
+int queue_cursor_seek_before(struct queue_cursor *c, struct view end, enum queue_stops stops);
 int queue_cursor_step(struct queue_cursor *c);
 /* Reads the current value, as queue_value does. */
 int queue_cursor_value(struct queue_cursor *c, MDB_val *value);

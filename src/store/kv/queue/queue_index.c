@@ -1,5 +1,5 @@
-/* A version is a sorted array of leaves, and a change replaces one leaf. A leaf begins with its
- * "fence", a lower bound of its keys. Its items omit the prefix that they share with the fence. */
+/* A version is a sorted array of leaves, and a change replaces one leaf. A leaf begins with a lower
+ * bound of its keys. Its items omit the prefix that they share with the lower bound. */
 #include "store/kv/queue/queue_index.h"
 
 #include <pthread.h>
@@ -14,24 +14,25 @@
 
 #define CACHE_LINE 64u
 
-struct __attribute__((packed)) item {
-    uint64_t base;
+struct __attribute__((packed)) packed_item {
+    union queue_base base;
     uint32_t position;
     uint16_t shared, suffix_size;
-    bool is_deletion;
+    uint8_t kind; /* enum queue_kind */
     uint8_t suffix[];
 };
 
 struct leaf {
-    uint64_t version; /* the first one that has it */
-    uint32_t fence_size, size;
+    uint64_t version;    /* the first one that has it */
+    uint32_t bound_size; /* of the lower bound */
+    uint32_t size;       /* of the lower bound and the items */
     uint8_t bytes[];
 };
 
 struct queue_index {
     struct queue_versions *all;
     uint64_t number, bytes;
-    struct bytes leaves;  /* struct leaf *; the first fence is empty */
+    struct bytes leaves;  /* struct leaf *; the first lower bound is empty */
     struct bytes retired; /* struct leaf *: those that this version has, but no later one */
     unsigned references;
     LIST_ENTRY(queue_index) older;
@@ -57,19 +58,19 @@ static struct leaf **array_of(const struct bytes *leaves)
     return (struct leaf **)(void *)leaves->data;
 }
 
-static struct leaf *leaf_of(struct queue_gap gap)
+static struct leaf *leaf_of(struct queue_iterator it)
 {
-    return array_of(&gap.index->leaves)[gap.leaf];
+    return array_of(&it.index->leaves)[it.leaf];
 }
 
-static const struct item *item_at(const struct leaf *leaf, size_t offset)
+static const struct packed_item *item_at(const struct leaf *leaf, size_t offset)
 {
-    return (const struct item *)(leaf->bytes + offset);
+    return (const struct packed_item *)(leaf->bytes + offset);
 }
 
 static size_t end_of_item(const struct leaf *leaf, size_t offset)
 {
-    return offset + sizeof(struct item) + item_at(leaf, offset)->suffix_size;
+    return offset + sizeof(struct packed_item) + item_at(leaf, offset)->suffix_size;
 }
 
 static size_t shared_size(struct view a, struct view b)
@@ -85,32 +86,32 @@ static size_t shared_size(struct view a, struct view b)
 
 /* ---- reading ---- */
 
-/* Returns whether the item after *gap has the key. */
-static bool search(const struct queue_index *index, struct view key, struct queue_gap *gap)
+/* Returns whether the item after *it has the key. */
+static bool search(const struct queue_index *index, struct view key, struct queue_iterator *it)
 {
-    *gap = (struct queue_gap){.index = index};
+    *it = (struct queue_iterator){.index = index};
     if (index == NULL)
         return false;
-    for (size_t end = count_of(&index->leaves); gap->leaf + 1 < end;) {
-        const size_t middle = (gap->leaf + end) / 2;
+    for (size_t end = count_of(&index->leaves); it->leaf + 1 < end;) {
+        const size_t middle = (it->leaf + end) / 2;
         const struct leaf *leaf = array_of(&index->leaves)[middle];
 
-        __builtin_prefetch(array_of(&index->leaves)[(gap->leaf + middle) / 2]->bytes);
+        __builtin_prefetch(array_of(&index->leaves)[(it->leaf + middle) / 2]->bytes);
         __builtin_prefetch(array_of(&index->leaves)[(middle + end) / 2]->bytes);
-        if (view_compare(view_of(leaf->bytes, leaf->fence_size), key) <= 0)
-            gap->leaf = middle;
+        if (view_compare(view_of(leaf->bytes, leaf->bound_size), key) <= 0)
+            it->leaf = middle;
         else
             end = middle;
     }
-    const struct leaf *leaf = leaf_of(*gap);
+    const struct leaf *leaf = leaf_of(*it);
     for (size_t at = 0; at < leaf->size; at += CACHE_LINE)
         __builtin_prefetch(leaf->bytes + at);
-    const size_t shared = shared_size(key, view_of(leaf->bytes, leaf->fence_size));
+    const size_t shared = shared_size(key, view_of(leaf->bytes, leaf->bound_size));
     const struct view suffix = shared > 0 ? view_of(key.data + shared, key.size - shared) : key;
 
-    for (gap->offset = leaf->fence_size; gap->offset < leaf->size; gap->offset = end_of_item(leaf, gap->offset)) {
-        const struct item *item = item_at(leaf, gap->offset);
-        /* A key that shares less with the fence is greater. */
+    for (it->offset = leaf->bound_size; it->offset < leaf->size; it->offset = end_of_item(leaf, it->offset)) {
+        const struct packed_item *item = item_at(leaf, it->offset);
+        /* A key that shares less with the lower bound is greater. */
         const int order = item->shared != shared ? (int)shared - item->shared
                                                  : view_compare(view_of(item->suffix, item->suffix_size), suffix);
 
@@ -120,28 +121,28 @@ static bool search(const struct queue_index *index, struct view key, struct queu
     return false;
 }
 
-struct queue_gap queue_index_before(const struct queue_index *index, struct view key)
+struct queue_iterator queue_index_before(const struct queue_index *index, struct view key)
 {
-    struct queue_gap gap;
+    struct queue_iterator it;
 
-    (void)search(index, key, &gap);
-    return gap;
+    (void)search(index, key, &it);
+    return it;
 }
 
-struct queue_gap queue_index_after_all(const struct queue_index *index)
+struct queue_iterator queue_index_after_all(const struct queue_index *index)
 {
-    struct queue_gap gap = {.index = index};
+    struct queue_iterator it = {.index = index};
 
     if (index != NULL) {
-        gap.leaf = count_of(&index->leaves) - 1;
-        gap.offset = leaf_of(gap)->size;
+        it.leaf = count_of(&index->leaves) - 1;
+        it.offset = leaf_of(it)->size;
     }
-    return gap;
+    return it;
 }
 
-static struct queue_entry read_item(const struct leaf *leaf, size_t offset, struct bytes *key)
+static struct queue_item read_item(const struct leaf *leaf, size_t offset, struct bytes *key)
 {
-    const struct item *item = item_at(leaf, offset);
+    const struct packed_item *item = item_at(leaf, offset);
 
     if (key != NULL) {
         key->size = 0;
@@ -149,50 +150,50 @@ static struct queue_entry read_item(const struct leaf *leaf, size_t offset, stru
         bytes_append(key, leaf->bytes, item->shared);
         bytes_append(key, item->suffix, item->suffix_size);
     }
-    return (struct queue_entry){item->base, item->position, item->is_deletion};
+    return (struct queue_item){.effect = {(enum queue_kind)item->kind, item->base}, .position = item->position};
 }
 
-bool queue_index_next(struct queue_gap *gap, struct bytes *key, struct queue_entry *out)
+bool queue_index_next(struct queue_iterator *it, struct bytes *key, struct queue_item *out)
 {
-    while (gap->index == NULL || gap->offset == leaf_of(*gap)->size) {
-        if (gap->index == NULL || gap->leaf + 1 == count_of(&gap->index->leaves))
+    while (it->index == NULL || it->offset == leaf_of(*it)->size) {
+        if (it->index == NULL || it->leaf + 1 == count_of(&it->index->leaves))
             return false;
-        gap->leaf++;
-        gap->offset = leaf_of(*gap)->fence_size;
+        it->leaf++;
+        it->offset = leaf_of(*it)->bound_size;
     }
-    *out = read_item(leaf_of(*gap), gap->offset, key);
-    gap->offset = end_of_item(leaf_of(*gap), gap->offset);
+    *out = read_item(leaf_of(*it), it->offset, key);
+    it->offset = end_of_item(leaf_of(*it), it->offset);
     return true;
 }
 
 /* Returns the offset of the item that has the byte before `end`. */
 static size_t item_before(const struct leaf *leaf, size_t end)
 {
-    size_t offset = leaf->fence_size;
+    size_t offset = leaf->bound_size;
 
     while (end_of_item(leaf, offset) < end)
         offset = end_of_item(leaf, offset);
     return offset;
 }
 
-bool queue_index_previous(struct queue_gap *gap, struct bytes *key, struct queue_entry *out)
+bool queue_index_previous(struct queue_iterator *it, struct bytes *key, struct queue_item *out)
 {
-    while (gap->index == NULL || gap->offset == leaf_of(*gap)->fence_size) {
-        if (gap->leaf == 0)
+    while (it->index == NULL || it->offset == leaf_of(*it)->bound_size) {
+        if (it->leaf == 0)
             return false;
-        gap->leaf--;
-        gap->offset = leaf_of(*gap)->size;
+        it->leaf--;
+        it->offset = leaf_of(*it)->size;
     }
-    gap->offset = item_before(leaf_of(*gap), gap->offset);
-    *out = read_item(leaf_of(*gap), gap->offset, key);
+    it->offset = item_before(leaf_of(*it), it->offset);
+    *out = read_item(leaf_of(*it), it->offset, key);
     return true;
 }
 
-bool queue_index_find(const struct queue_index *index, struct view key, struct queue_entry *out)
+bool queue_index_find(const struct queue_index *index, struct view key, struct queue_item *out)
 {
-    struct queue_gap gap;
+    struct queue_iterator it;
 
-    return search(index, key, &gap) && queue_index_next(&gap, NULL, out);
+    return search(index, key, &it) && queue_index_next(&it, NULL, out);
 }
 
 /* ---- writing ---- */
@@ -202,11 +203,11 @@ static size_t memory_of(const struct leaf *leaf)
     return 3 * sizeof *leaf + leaf->size; /* with the allocator's header, and pointers to it */
 }
 
-static struct leaf *new_leaf(struct queue_index *index, size_t fence_size, struct view bytes)
+static struct leaf *new_leaf(struct queue_index *index, size_t bound_size, struct view bytes)
 {
     struct leaf *leaf = xmalloc(sizeof *leaf + bytes.size);
 
-    *leaf = (struct leaf){index->number, (uint32_t)fence_size, (uint32_t)bytes.size};
+    *leaf = (struct leaf){index->number, (uint32_t)bound_size, (uint32_t)bytes.size};
     memcpy(leaf->bytes, bytes.data, bytes.size);
     index->bytes += memory_of(leaf);
     index->all->bytes += memory_of(leaf);
@@ -240,56 +241,60 @@ static void replace(struct queue_index *index, size_t n, struct leaf *const *oth
     index->leaves.size = (n + count + following) * sizeof(struct leaf *);
 }
 
-static void append_item(struct bytes *draft, size_t fence_size, struct view key, struct queue_entry e)
+static void append_item(struct bytes *draft, size_t bound_size, struct view key, struct queue_item item)
 {
-    const size_t shared = shared_size(key, view_of(draft->data, fence_size));
-    const struct item item = {e.base, e.position, (uint16_t)shared, (uint16_t)(key.size - shared), e.is_deletion};
+    const size_t shared = shared_size(key, view_of(draft->data, bound_size));
+    const struct packed_item packed = {.base = item.effect.base,
+                                       .position = item.position,
+                                       .shared = (uint16_t)shared,
+                                       .suffix_size = (uint16_t)(key.size - shared),
+                                       .kind = (uint8_t)item.effect.kind};
 
-    bytes_append(draft, &item, sizeof item);
-    bytes_append(draft, key.data + shared, item.suffix_size);
+    bytes_append(draft, &packed, sizeof packed);
+    bytes_append(draft, key.data + shared, packed.suffix_size);
 }
 
 static void split(struct queue_index *index, size_t n)
 {
     const struct leaf *leaf = array_of(&index->leaves)[n];
     const size_t middle =
-        MAX(item_before(leaf, (leaf->fence_size + leaf->size) / 2), end_of_item(leaf, leaf->fence_size));
+        MAX(item_before(leaf, (leaf->bound_size + leaf->size) / 2), end_of_item(leaf, leaf->bound_size));
     struct bytes *draft = &index->all->draft, *key = &index->all->key;
 
     if (middle == leaf->size) /* it has one long key */
         return;
     (void)read_item(leaf, middle, draft);
-    const size_t fence_size = draft->size;
+    const size_t bound_size = draft->size;
     for (size_t offset = middle; offset < leaf->size; offset = end_of_item(leaf, offset)) {
-        const struct queue_entry entry = read_item(leaf, offset, key);
+        const struct queue_item item = read_item(leaf, offset, key);
 
-        append_item(draft, fence_size, bytes_view(key), entry);
+        append_item(draft, bound_size, bytes_view(key), item);
     }
-    struct leaf *left = new_leaf(index, leaf->fence_size, view_of(leaf->bytes, middle));
-    replace(index, n, (struct leaf *[]){left, new_leaf(index, fence_size, bytes_view(draft))}, 2);
+    struct leaf *left = new_leaf(index, leaf->bound_size, view_of(leaf->bytes, middle));
+    replace(index, n, (struct leaf *[]){left, new_leaf(index, bound_size, bytes_view(draft))}, 2);
 }
 
-void queue_index_set(struct queue_index *index, struct view key, const struct queue_entry *entry)
+void queue_index_set(struct queue_index *index, struct view key, const struct queue_item *item)
 {
     struct bytes *draft = &index->all->draft;
-    struct queue_gap gap;
-    const bool is_found = search(index, key, &gap);
-    struct leaf *leaf = leaf_of(gap);
-    const size_t rest = is_found ? end_of_item(leaf, gap.offset) : gap.offset;
+    struct queue_iterator it;
+    const bool is_found = search(index, key, &it);
+    struct leaf *leaf = leaf_of(it);
+    const size_t rest = is_found ? end_of_item(leaf, it.offset) : it.offset;
 
     bytes_reset(draft);
-    bytes_append(draft, leaf->bytes, gap.offset);
-    if (entry != NULL)
-        append_item(draft, leaf->fence_size, key, *entry);
+    bytes_append(draft, leaf->bytes, it.offset);
+    if (item != NULL)
+        append_item(draft, leaf->bound_size, key, *item);
     bytes_append(draft, leaf->bytes + rest, leaf->size - rest);
-    if (draft->size == leaf->fence_size && gap.leaf > 0) {
-        replace(index, gap.leaf, NULL, 0);
+    if (draft->size == leaf->bound_size && it.leaf > 0) {
+        replace(index, it.leaf, NULL, 0);
         return;
     }
-    leaf = new_leaf(index, leaf->fence_size, bytes_view(draft));
-    replace(index, gap.leaf, &leaf, 1);
-    if (leaf->size - leaf->fence_size > KV_QUEUE_LEAF_BYTES)
-        split(index, gap.leaf);
+    leaf = new_leaf(index, leaf->bound_size, bytes_view(draft));
+    replace(index, it.leaf, &leaf, 1);
+    if (leaf->size - leaf->bound_size > KV_QUEUE_LEAF_BYTES)
+        split(index, it.leaf);
 }
 
 void queue_index_clear(struct queue_index *index)

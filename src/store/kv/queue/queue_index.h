@@ -12,26 +12,44 @@
 
 struct queue_index; /* one version */
 
-struct queue_entry {
-    uint64_t base;     /* as in struct queued */
-    uint32_t position; /* the low bits of the record's position */
-    bool is_deletion;
+enum queue_kind {
+    QUEUE_CREATION,    /* sets a key that has no row in the table */
+    QUEUE_UPDATE,      /* replaces a row */
+    QUEUE_DELETION,    /* hides a row */
+    QUEUE_CANCELLATION /* withdraws a creation */
 };
 
-/* A position between two entries. It is valid until the index changes. */
-struct queue_gap {
+/* Identifies the row that a record replaces or hides. The other kinds of record have no base. */
+union queue_base {
+    uint64_t hash;     /* for QUEUE_UPDATE */
+    uint64_t revision; /* for QUEUE_DELETION */
+};
+
+/* The effect of a queued record on its key. */
+struct queue_effect {
+    enum queue_kind kind;
+    union queue_base base;
+};
+
+struct queue_item {
+    struct queue_effect effect;
+    uint32_t position; /* the low bits of the record's position */
+};
+
+/* A position between two items. It is valid until the index changes. */
+struct queue_iterator {
     const struct queue_index *index; /* NULL is an empty index */
     size_t leaf, offset;
 };
-struct queue_gap queue_index_before(const struct queue_index *index, struct view key);
-struct queue_gap queue_index_after_all(const struct queue_index *index);
-/* These move over one entry, or return false at the end. They replace *key, which may be NULL. */
-bool queue_index_next(struct queue_gap *gap, struct bytes *key, struct queue_entry *out);
-bool queue_index_previous(struct queue_gap *gap, struct bytes *key, struct queue_entry *out);
-bool queue_index_find(const struct queue_index *index, struct view key, struct queue_entry *out);
+struct queue_iterator queue_index_before(const struct queue_index *index, struct view key);
+struct queue_iterator queue_index_after_all(const struct queue_index *index);
+/* These move over one item, or return false at the end. They replace *key, which may be NULL. */
+bool queue_index_next(struct queue_iterator *it, struct bytes *key, struct queue_item *out);
+bool queue_index_previous(struct queue_iterator *it, struct bytes *key, struct queue_item *out);
+bool queue_index_find(const struct queue_index *index, struct view key, struct queue_item *out);
 
-/* Adds or replaces the key's entry, or removes it if `entry` is NULL. */
-void queue_index_set(struct queue_index *index, struct view key, const struct queue_entry *entry);
+/* Adds or replaces the key's item, or removes it if `item` is NULL. */
+void queue_index_set(struct queue_index *index, struct view key, const struct queue_item *item);
 void queue_index_clear(struct queue_index *index);
 uint64_t queue_index_bytes(const struct queue_index *index);
 
