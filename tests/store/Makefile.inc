@@ -37,6 +37,7 @@ check_PROGRAMS += tests/store/test_pages
 tests_store_test_pages_LDADD = $(store_test_libs)
 check_PROGRAMS += tests/store/test_queue
 tests_store_test_queue_LDADD = $(store_test_libs)
+tests_store_test_queue_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=queue_presence
 check_PROGRAMS += tests/store/test_salvage
 tests_store_test_salvage_LDADD = $(store_test_libs)
 check_PROGRAMS += tests/store/test_undo

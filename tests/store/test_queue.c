@@ -580,6 +580,113 @@ START_TEST(a_few_hot_keys_keep_the_queue_short)
 }
 END_TEST
 
+/* ---- obsolete index items after a restart ---- */
+
+static _Thread_local unsigned items_visited;
+
+/* A cursor calls this for each index item that it visits. The linker redirects the calls. */
+__typeof__(queue_presence) real_queue_presence __asm__("__real_queue_presence");
+__typeof__(queue_presence) wrap_queue_presence __asm__("__wrap_queue_presence");
+
+enum presence wrap_queue_presence(const struct queue *q, const struct key_state *k)
+{
+    items_visited++;
+    return real_queue_presence(q, k);
+}
+
+/* The deleted keys lie in the middle of the table, at its beginning, or at its end. */
+static const struct deleted_run {
+    unsigned begin, end;
+    bool is_one_entry; /* leaves obsolete updates; single deletions leave obsolete deletions */
+} deleted_runs[] = {{500, 1500, true}, {500, 1500, false}, {0, 1000, true}, {1000, KEYS, false}};
+
+#define DELETED_RUNS (int)(sizeof deleted_runs / sizeof deleted_runs[0])
+
+static void delete_and_restart(struct deleted_run run)
+{
+    const unsigned outside = run.begin > 0 ? 0 : KEYS - 400;
+
+    open_both(FORMAT_QUEUED, 64 * SMALL_QUOTA);
+    for (unsigned i = 1; i < 400; i++) /* a large store merges slowly */
+        set(outside + i, 2 * KV_QUEUE_VALUE_MAX);
+    commit();
+    set(outside, 10); /* the oldest record keeps the others in the queue */
+    for (unsigned i = run.begin; i < run.end; i++) {
+        if (run.is_one_entry)
+            set(i, 10);
+        else
+            erase(i);
+    }
+    apply_steps(&(struct txn_step){.kind = TXN_DELETE, .key = key_of(run.begin), .end = key_of(run.end)}, 1);
+    restart();
+    ck_assert_uint_gt(queued(), run.end - run.begin);
+}
+
+static unsigned items_visited_by_find(unsigned i, unsigned direction)
+{
+    struct kv_read_txn *t = NULL;
+    struct record found;
+
+    ck_assert_int_eq(kv_read_txn_open(store, &t), 0);
+    const struct kv_tables *tables = kv_read_txn_tables(t, NULL);
+    items_visited = 0;
+    const int err = tables->find(tables->context, key_of(i), direction, &found);
+    kv_read_txn_close(t);
+    ck_assert(err == 0 || err == ERR_NOT_FOUND);
+    return items_visited;
+}
+
+START_TEST(a_reader_visits_few_deleted_keys_after_a_restart)
+{
+    const struct deleted_run run = deleted_runs[_i];
+
+    delete_and_restart(run);
+
+    ck_assert_uint_gt(items_visited_by_find(run.begin, KV_FIND_FROM), 0);
+    ck_assert_uint_lt(items_visited_by_find(run.begin, KV_FIND_FROM), KV_QUEUE_DELETED_RUN);
+    ck_assert_uint_lt(items_visited_by_find(run.end, KV_FIND_BEFORE), KV_QUEUE_DELETED_RUN);
+    compare_and_close(open_readers());
+}
+END_TEST
+
+START_TEST(an_entry_visits_few_deleted_keys_after_a_restart)
+{
+    const struct deleted_run run = deleted_runs[_i];
+
+    delete_and_restart(run);
+    items_visited = 0;
+
+    apply_steps(&(struct txn_step){.kind = TXN_READ, .key = key_of(run.begin), .end = key_of(run.end), .limit = 1}, 1);
+    set(run.begin + 500, 10);
+    erase(run.begin + 500);
+
+    ck_assert_uint_lt(items_visited, 2 * KV_QUEUE_DELETED_RUN);
+    commit();
+}
+END_TEST
+
+START_TEST(scans_find_new_keys_among_obsolete_items)
+{
+    const struct deleted_run run = deleted_runs[_i];
+
+    random_seed((uint32_t)_i + 1);
+    delete_and_restart(run);
+
+    for (unsigned round = 0; round < 6; round++) {
+        const unsigned updated = run.begin + random_below(run.end - run.begin);
+
+        set(updated, KV_QUEUE_VALUE_MAX + 1); /* this write and the next one go to the table */
+        set(updated, 10);
+        set(updated, 20);
+        for (unsigned n = 0; n <= round; n++)
+            set(run.begin + random_below(run.end - run.begin), 10);
+        commit();
+        compare_and_close(open_readers());
+    }
+    ck_assert_uint_gt(queued(), run.end - run.begin);
+}
+END_TEST
+
 /* ---- the disk's work ---- */
 
 /* Returns a counter of /proc/self/io, or 0 if the kernel has none. */
@@ -942,6 +1049,9 @@ static void add(TCase *t)
     tcase_add_test(t, a_tight_disk_drains_the_queue);
     tcase_add_test(t, a_full_queue_is_bypassed);
     tcase_add_test(t, a_few_hot_keys_keep_the_queue_short);
+    tcase_add_loop_test(t, a_reader_visits_few_deleted_keys_after_a_restart, 0, DELETED_RUNS);
+    tcase_add_loop_test(t, an_entry_visits_few_deleted_keys_after_a_restart, 0, DELETED_RUNS);
+    tcase_add_loop_test(t, scans_find_new_keys_among_obsolete_items, 0, DELETED_RUNS);
     tcase_add_test(t, scattered_updates_take_few_writes);
     tcase_add_test(t, a_merge_writes_no_more_than_admission_keeps_free);
     tcase_add_test(t, no_flipped_bit_in_a_queued_record_brings_back_the_old_value);

@@ -125,6 +125,9 @@ _Static_assert(KV_DUMP_REST_MS < 1000, "it is given as tv_nsec");
 #define KV_QUEUE_ENTRY_KEYS 16u
 /* Number of adjacent queued deletions that are merged at once, so that no scan skips more. */
 #define KV_QUEUE_DELETED_RUN 32u
+/* Number of obsolete index items that a cursor steps over before it searches for the end of their
+ * run. A search costs as much as several steps. */
+#define KV_QUEUE_OBSOLETE_STEPS 4u
 /* A full disk rewrites the queued creations if that frees 1/KV_QUEUE_WASTE_PART of their size. */
 #define KV_QUEUE_WASTE_PART 16u
 /* Bytes of items at which a leaf of the index splits. Each change copies one leaf. */

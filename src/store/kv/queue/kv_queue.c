@@ -139,7 +139,7 @@ static int merge_deleted(struct queue_cursor *c, struct view key, enum side side
             break;
         queue_uncount(c->queue, &c->at, c->at.row.mv_size);
         queue_index_set(c->queue->index, c->at.key, NULL);
-        err = c->at.has_row ? key_cursor_delete(c->rows) : 0;
+        err = key_cursor_delete(c->rows);
     }
     return err;
 }
@@ -182,7 +182,7 @@ static int delete_directly(struct queue_cursor *c, struct view key)
 
     if (err == 0 && key_has_creation(&c->at))
         err = append_without_value(c->queue, key, (struct queue_effect){.kind = QUEUE_CANCELLATION});
-    if (err == 0 && (c->queue->extent->deleted.keys > 0 || c->has_skipped))
+    if (err == 0 && c->queue->extent->deleted.keys > 0)
         err = merge_deleted_around(c, key);
     return err;
 }

@@ -1,6 +1,7 @@
 #include "store/kv/queue/queue_cursor.h"
 
 #include "store/kv/kv_private.h"
+#include "store/kv/limits.h"
 
 static void read_item(struct queue_cursor *c)
 {
@@ -43,8 +44,28 @@ static int compare_sides(const struct queue_cursor *c)
     return c->is_backward ? -order : order;
 }
 
+/* Between two rows, only creations can be current. After a restart the index may have any number of
+ * other items there, for keys that were deleted from the table. */
+static void skip_obsolete_items(struct queue_cursor *c)
+{
+    const struct queue_index *index = c->queue->index;
+    const bool has_next_row = c->row_err == 0;
+
+    if (c->is_backward) {
+        const struct view limit = has_next_row ? c->rows->key : view_of_text("");
+
+        queue_index_skip_backward(&c->items, queue_index_after(index, limit));
+    } else if (has_next_row) {
+        queue_index_skip_forward(&c->items, queue_index_before(index, c->rows->key));
+    } else {
+        queue_index_skip_forward(&c->items, queue_index_after_all(index));
+    }
+}
+
 static int settle(struct queue_cursor *c)
 {
+    unsigned obsolete = 0;
+
     for (; c->row_err != ERR_NOT_FOUND || c->has_item; advance(c)) {
         const int order = compare_sides(c);
 
@@ -56,11 +77,18 @@ static int settle(struct queue_cursor *c)
         if (!c->at.has_item)
             return c->row_err;
         c->at.presence = queue_presence(c->queue, &c->at);
-        if (key_exists(&c->at) || c->stops == QUEUE_WITH_DELETED)
+        if (key_exists(&c->at))
             return 0;
-        c->has_skipped = true;
-        if (c->at.presence == PRESENCE_NONE && verify_next_row(c) != 0)
+        if (c->at.presence == PRESENCE_DELETED) {
+            if (c->stops == QUEUE_WITH_DELETED)
+                return 0;
+            continue;
+        }
+        obsolete++;
+        if (verify_next_row(c) != 0)
             c->row_err = ERR_CORRUPT;
+        else if (obsolete >= KV_QUEUE_OBSOLETE_STEPS)
+            skip_obsolete_items(c);
     }
     c->at = (struct key_state){.presence = PRESENCE_NONE};
     return ERR_NOT_FOUND;
@@ -69,7 +97,6 @@ static int settle(struct queue_cursor *c)
 static int start(struct queue_cursor *c, int row_err)
 {
     c->row_err = row_err;
-    c->has_skipped = false;
     c->is_row_verified = false;
     read_item(c);
     return settle(c);

@@ -15,7 +15,6 @@ enum queue_stops {
 struct queue_cursor {
     struct queue *queue;
     struct key_cursor *rows; /* at the key's row, or else at the next one; not owned */
-    bool has_skipped;        /* true if it has passed a deleted key since the last seek */
     bool is_row_verified;    /* true if it has verified the record at `rows` */
     struct key_state at;     /* its key is valid until the next call */
 

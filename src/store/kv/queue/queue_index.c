@@ -32,8 +32,9 @@ struct leaf {
 struct queue_index {
     struct queue_versions *all;
     uint64_t number, bytes;
-    struct bytes leaves;  /* struct leaf *; the first lower bound is empty */
-    struct bytes retired; /* struct leaf *: those that this version has, but no later one */
+    struct bytes leaves;         /* struct leaf *; the first lower bound is empty */
+    struct bytes retired;        /* struct leaf *: those of this version that no later one has */
+    struct bytes creation_flags; /* one byte for each leaf: 1 if it has a creation, or else 0 */
     unsigned references;
     LIST_ENTRY(queue_index) older;
 };
@@ -129,6 +130,15 @@ struct queue_iterator queue_index_before(const struct queue_index *index, struct
     return it;
 }
 
+struct queue_iterator queue_index_after(const struct queue_index *index, struct view key)
+{
+    struct queue_iterator it;
+
+    if (search(index, key, &it))
+        it.offset = end_of_item(leaf_of(it), it.offset);
+    return it;
+}
+
 struct queue_iterator queue_index_after_all(const struct queue_index *index)
 {
     struct queue_iterator it = {.index = index};
@@ -189,6 +199,72 @@ bool queue_index_previous(struct queue_iterator *it, struct bytes *key, struct q
     return true;
 }
 
+static bool is_before(struct queue_iterator a, struct queue_iterator b)
+{
+    if (a.leaf != b.leaf)
+        return a.leaf < b.leaf;
+    return a.offset < b.offset;
+}
+
+/* Returns the beginning of the next leaf that has a creation, or `limit` if that comes first. */
+static struct queue_iterator next_leaf_with_creation(struct queue_iterator it, struct queue_iterator limit)
+{
+    const uint8_t *flags = it.index->creation_flags.data;
+    const uint8_t *found = memchr(flags + it.leaf + 1, 1, limit.leaf - it.leaf);
+
+    if (found == NULL)
+        return limit;
+    it.leaf = (size_t)(found - flags);
+    it.offset = leaf_of(it)->bound_size;
+    return it;
+}
+
+/* Returns the end of the previous leaf that has a creation, or `limit` if that comes first. */
+static struct queue_iterator previous_leaf_with_creation(struct queue_iterator it, struct queue_iterator limit)
+{
+    const uint8_t *flags = it.index->creation_flags.data;
+    const uint8_t *found = memrchr(flags + limit.leaf, 1, it.leaf - limit.leaf);
+
+    if (found == NULL)
+        return limit;
+    it.leaf = (size_t)(found - flags);
+    it.offset = leaf_of(it)->size;
+    return it;
+}
+
+void queue_index_skip_forward(struct queue_iterator *it, struct queue_iterator limit)
+{
+    CHECK(it->index == limit.index);
+    while (is_before(*it, limit)) {
+        const struct leaf *leaf = leaf_of(*it);
+
+        if (it->offset == leaf->size) {
+            *it = next_leaf_with_creation(*it, limit);
+            continue;
+        }
+        if (item_at(leaf, it->offset)->kind == QUEUE_CREATION)
+            return;
+        it->offset = end_of_item(leaf, it->offset);
+    }
+}
+
+void queue_index_skip_backward(struct queue_iterator *it, struct queue_iterator limit)
+{
+    CHECK(it->index == limit.index);
+    while (is_before(limit, *it)) {
+        const struct leaf *leaf = leaf_of(*it);
+
+        if (it->offset == leaf->bound_size) {
+            *it = previous_leaf_with_creation(*it, limit);
+            continue;
+        }
+        const size_t previous = item_before(leaf, it->offset);
+        if (item_at(leaf, previous)->kind == QUEUE_CREATION)
+            return;
+        it->offset = previous;
+    }
+}
+
 bool queue_index_find(const struct queue_index *index, struct view key, struct queue_item *out)
 {
     struct queue_iterator it;
@@ -225,19 +301,34 @@ static void retire(struct queue_versions *all, struct queue_index *older, struct
     free(leaf);
 }
 
+static bool has_creation(const struct leaf *leaf)
+{
+    for (size_t offset = leaf->bound_size; offset < leaf->size; offset = end_of_item(leaf, offset))
+        if (item_at(leaf, offset)->kind == QUEUE_CREATION)
+            return true;
+    return false;
+}
+
 /* Replaces leaf number `n` with up to two others. */
 static void replace(struct queue_index *index, size_t n, struct leaf *const *others, size_t count)
 {
     (void)bytes_reserve(&index->leaves, sizeof(struct leaf *));
+    (void)bytes_reserve(&index->creation_flags, 1);
+    uint8_t *flags = index->creation_flags.data + n;
     struct leaf **at = array_of(&index->leaves) + n;
     const size_t following = count_of(&index->leaves) - n - 1;
 
     index->bytes -= memory_of(*at);
     retire(index->all, LIST_FIRST(&index->all->committed), *at);
-    if (count != 1)
+    if (count != 1) {
         memmove((void *)(at + count), (const void *)(at + 1), following * sizeof(struct leaf *));
-    for (size_t i = 0; i < count; i++)
+        memmove(flags + count, flags + 1, following);
+    }
+    for (size_t i = 0; i < count; i++) {
         at[i] = others[i];
+        flags[i] = has_creation(others[i]);
+    }
+    index->creation_flags.size = n + count + following;
     index->leaves.size = (n + count + following) * sizeof(struct leaf *);
 }
 
@@ -304,6 +395,7 @@ void queue_index_clear(struct queue_index *index)
     while (index->leaves.size > 0)
         replace(index, count_of(&index->leaves) - 1, NULL, 0);
     bytes_append(&index->leaves, (const void *)&empty, sizeof(struct leaf *));
+    bytes_append_char(&index->creation_flags, 0);
 }
 
 uint64_t queue_index_bytes(const struct queue_index *index)
@@ -320,6 +412,7 @@ static void free_version(struct queue_index *index, const struct bytes *own, str
         retire(index->all, older, array_of(own)[i]);
     bytes_clear(&index->leaves);
     bytes_clear(&index->retired);
+    bytes_clear(&index->creation_flags);
     free(index);
 }
 
@@ -352,9 +445,11 @@ struct queue_index *queue_versions_begin(struct queue_versions *all)
                                       .number = all->number + 1,
                                       .leaves.limit = BYTES_NO_LIMIT,
                                       .retired.limit = BYTES_NO_LIMIT,
+                                      .creation_flags.limit = BYTES_NO_LIMIT,
                                       .references = 1};
     if (last != NULL) {
         bytes_append(&all->open->leaves, last->leaves.data, last->leaves.size);
+        bytes_append(&all->open->creation_flags, last->creation_flags.data, last->creation_flags.size);
         all->open->bytes = last->bytes;
     }
     return all->open;

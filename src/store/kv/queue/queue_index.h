@@ -42,10 +42,15 @@ struct queue_iterator {
     size_t leaf, offset;
 };
 struct queue_iterator queue_index_before(const struct queue_index *index, struct view key);
+struct queue_iterator queue_index_after(const struct queue_index *index, struct view key);
 struct queue_iterator queue_index_after_all(const struct queue_index *index);
 /* These move over one item, or return false at the end. They replace *key, which may be NULL. */
 bool queue_index_next(struct queue_iterator *it, struct bytes *key, struct queue_item *out);
 bool queue_index_previous(struct queue_iterator *it, struct bytes *key, struct queue_item *out);
+/* These move towards `limit`, and stop there or in front of the first creation on the way. They
+ * read at most two leaves. */
+void queue_index_skip_forward(struct queue_iterator *it, struct queue_iterator limit);
+void queue_index_skip_backward(struct queue_iterator *it, struct queue_iterator limit);
 bool queue_index_find(const struct queue_index *index, struct view key, struct queue_item *out);
 
 /* Adds or replaces the key's item, or removes it if `item` is NULL. */
