@@ -27,7 +27,7 @@ AC_ARG_ENABLE([sanitizers],
   [AS_HELP_STRING([--enable-sanitizers=LIST], [build with these: "address,undefined" or "thread"])],
   [], [enable_sanitizers=no])
 AC_ARG_ENABLE([invariants],
-  [AS_HELP_STRING([--enable-invariants], [check every invariant of the core and of the shared state at each unlock])],
+  [AS_HELP_STRING([--enable-invariants], [check the invariants of the core, the shared state and the index of the update queue])],
   [], [enable_invariants=no])
 AC_ARG_ENABLE([failpoints],
   [AS_HELP_STRING([--enable-failpoints], [for tests: places where the process ends as by kill -9 (src/base/failpoint.h)])],

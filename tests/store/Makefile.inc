@@ -5,9 +5,12 @@ check_LIBRARIES += tests/store/libsupport.a
 tests_store_libsupport_a_SOURCES = \
 	tests/store/history.c tests/store/history.h \
 	tests/store/corrupt.c tests/store/corrupt.h \
+	tests/store/queue_check.c tests/store/queue_check.h \
 	tests/store/store_test.c tests/store/store_test.h
 store_test_libs = tests/store/libsupport.a libstore.a libwire.a libbase.a \
 	$(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(CHECK_LIBS)
+# Verifies the update queue after each commit (queue_check.h).
+check_queue = -Wl,--wrap=kv_store_open,--wrap=kv_store_commit
 
 check_PROGRAMS += tests/store/test_backup_retention
 tests_store_test_backup_retention_LDADD = $(store_test_libs)
@@ -35,9 +38,10 @@ check_PROGRAMS += tests/store/test_page_check
 tests_store_test_page_check_LDADD = $(store_test_libs)
 check_PROGRAMS += tests/store/test_pages
 tests_store_test_pages_LDADD = $(store_test_libs)
+tests_store_test_pages_LDFLAGS = $(AM_LDFLAGS) $(check_queue)
 check_PROGRAMS += tests/store/test_queue
 tests_store_test_queue_LDADD = $(store_test_libs)
-tests_store_test_queue_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=queue_presence
+tests_store_test_queue_LDFLAGS = $(AM_LDFLAGS) $(check_queue) -Wl,--wrap=queue_presence
 check_PROGRAMS += tests/store/test_salvage
 tests_store_test_salvage_LDADD = $(store_test_libs)
 check_PROGRAMS += tests/store/test_undo
@@ -83,5 +87,6 @@ tests_store_test_spill_SOURCES = tests/store/test_spill.c tests/store/crash_disk
 tests_store_test_spill_LDADD = $(store_test_libs) -ldl
 check_PROGRAMS += tests/store/test_split
 tests_store_test_split_LDADD = $(store_test_libs)
+tests_store_test_split_LDFLAGS = $(AM_LDFLAGS) $(check_queue)
 check_PROGRAMS += tests/store/test_verify
 tests_store_test_verify_LDADD = $(store_test_libs)

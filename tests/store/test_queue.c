@@ -8,6 +8,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "queue_check.h"
 #include "store/kv/kv_private.h"
 #include "store/kv/kv_salvage.h"
 #include "store/verify.h"
@@ -165,6 +166,7 @@ static void open_both(unsigned format, uint64_t max_size)
 static void setup(void)
 {
     temp_make();
+    queue_check_reset();
 }
 
 static void teardown(void)
@@ -235,25 +237,9 @@ static void compare_searches(struct readers r)
     ck_assert_uint_eq(keys, expected_keys);
 }
 
-static void check_totals(struct kv_read_txn *t)
-{
-    struct queue_extent left = t->state.queue;
-    struct queue_cursor *c = &t->keys;
-    struct queued r;
-
-    for (int err = queue_cursor_seek(c, view_of("", 0), QUEUE_WITH_DELETED); err == 0; err = queue_cursor_step(c)) {
-        if (c->at.presence == PRESENCE_CREATED && queue_find_current(&t->queue, &c->at, &r) == 0)
-            left.created.bytes -= r.size;
-        if (c->at.presence == PRESENCE_DELETED)
-            left.deleted.bytes -= QUEUE_RECORD_HEAD + c->at.key.size + c->at.row.mv_size;
-    }
-    ck_assert(left.created.bytes == 0 && left.deleted.bytes == 0);
-}
-
 static void compare_and_close(struct readers r)
 {
     compare_searches(r);
-    check_totals(r.store);
     compare_scans(r, KV_FIND_FROM);
     compare_scans(r, KV_FIND_BEFORE | KV_FIND_HEAD);
     ck_assert_int_eq(kv_rows_visit_all(r.store, accept_row, NULL), 0);
@@ -466,6 +452,29 @@ START_TEST(scans_skip_few_deleted_keys)
     ck_assert_uint_lt(store->state.queue.deleted.keys, 2 * KV_QUEUE_DELETED_RUN);
     ck_assert_uint_lt(queue_index_bytes(queue_versions_committed(store->queue_versions)), 8000);
     compare_and_close(open_readers());
+}
+END_TEST
+
+/* Q8. A large value is deleted in the table, and a queued creation is cancelled. */
+START_TEST(a_deletion_between_two_deleted_runs_merges_them)
+{
+    const unsigned middle = KV_QUEUE_DELETED_RUN - 1;
+
+    open_both(FORMAT_QUEUED, SMALL_QUOTA);
+    erase(middle);
+    drain();
+    set(middle, _i == 0 ? KV_QUEUE_VALUE_MAX + 1 : 10);
+    for (unsigned distance = 1; distance <= middle; distance++) {
+        erase(middle - distance);
+        erase(middle + distance);
+    }
+    restart();
+    ck_assert_uint_eq(store->state.queue.deleted.keys, 2 * middle);
+
+    erase(middle);
+    commit();
+
+    ck_assert_uint_eq(store->state.queue.deleted.keys, 0);
 }
 END_TEST
 
@@ -763,6 +772,29 @@ END_TEST
 
 /* ---- other threads ---- */
 
+START_TEST(a_reader_gets_the_index_of_its_own_transaction)
+{
+    open_both(FORMAT_QUEUED, SMALL_QUOTA);
+    struct queue_versions *all = queue_versions_new();
+    const uint64_t number = queue_versions_number(all);
+    const struct queue_index *committed = queue_versions_committed(all);
+    const struct queue_index *offered = queue_versions_begin(all);
+
+    queue_versions_offer(all, 8);
+    struct queue_index *early = queue_versions_ref(all, number, 7);
+    struct queue_index *late = queue_versions_ref(all, number, 8);
+    queue_versions_commit(all);
+
+    ck_assert_ptr_eq(early, committed);
+    ck_assert_ptr_eq(late, offered);
+    ck_assert_ptr_null(queue_versions_ref(all, number, 7));
+    queue_versions_check(all);
+    queue_index_unref(early);
+    queue_index_unref(late);
+    queue_versions_free(all);
+}
+END_TEST
+
 static atomic_bool stops;
 
 /* Each commit sets the first and the last key together, so a reader must see one revision. */
@@ -837,6 +869,7 @@ static void flip_bits_near(const char *text, int offset, uint8_t bits)
     const ssize_t size = read(fd, image, sizeof image);
     unsigned found = 0;
 
+    queue_check_expect_corruption();
     for (uint8_t *at = image; (at = memmem(at, (size_t)(image + size - at), text, strlen(text))) != NULL; at++) {
         at[offset] ^= bits;
         ck_assert_int_eq(pwrite(fd, at + offset, 1, at + offset - image), 1);
@@ -942,6 +975,39 @@ START_TEST(a_corrupt_key_does_not_let_a_creation_overtake_rows)
 }
 END_TEST
 
+/* Applies an entry to `store` alone. It may detect the corruption, but must not abort. */
+static void erase_in_corrupt_store(unsigned i)
+{
+    const struct command c = {.op = COMMAND_DELETE,
+                              .key = key_of(i),
+                              .has_envelope = true,
+                              .envelope = {.history_limit = UINT64_MAX, .elapsed_ms = last}};
+    struct entry *e = command_at(store->state.applied.index + 1, 1, &c);
+    struct command_result result;
+    const int err = apply_and_commit(store, &e, 1, &result);
+
+    ck_assert(err == 0 || err == ERR_CORRUPT);
+    entry_unref(e);
+}
+
+/* The bit is in the key or the revision of a hidden row, so it violates Q7. */
+START_TEST(a_corrupt_hidden_row_causes_errors_but_no_abort)
+{
+    open_both(FORMAT_QUEUED, SMALL_QUOTA);
+    for (unsigned i = 10; i < 30; i++)
+        erase(i);
+    commit();
+    flip_bits_near("key-00020-\x17", _i, 2); /* only in the row does the revision follow the key */
+    restart();
+
+    ck_assert_int_eq(scrub(), ERR_CORRUPT);
+    for (unsigned i = 0; i < 60; i++)
+        erase_in_corrupt_store(i);
+    const int err = kv_store_commit(store);
+    ck_assert(err == 0 || err == ERR_CORRUPT);
+}
+END_TEST
+
 static unsigned named_keys;
 
 static void note_loss(void *kinds, const struct kv_loss *loss)
@@ -1043,6 +1109,8 @@ static void add(TCase *t)
     tcase_add_loop_test(t, each_format_queues_only_what_its_release_reads, FORMAT_USERS, FORMAT_QUEUED + 1);
     tcase_add_test(t, a_deletion_in_the_table_does_not_revive_a_creation);
     tcase_add_test(t, scans_skip_few_deleted_keys);
+    tcase_add_loop_test(t, a_deletion_between_two_deleted_runs_merges_them, 0, 2);
+    tcase_add_test(t, a_reader_gets_the_index_of_its_own_transaction);
     tcase_add_test(t, a_full_disk_merges_no_creation_but_frees_deleted_ones);
     tcase_add_test(t, a_corrupt_key_does_not_let_a_creation_overtake_rows);
     tcase_add_test(t, a_restore_makes_the_queue_obsolete);
@@ -1057,6 +1125,7 @@ static void add(TCase *t)
     tcase_add_test(t, no_flipped_bit_in_a_queued_record_brings_back_the_old_value);
     tcase_add_test(t, a_later_record_with_the_hash_of_the_base_is_not_superseded);
     tcase_add_test(t, the_merge_does_not_copy_a_corrupt_key_over_an_intact_one);
+    tcase_add_loop_test(t, a_corrupt_hidden_row_causes_errors_but_no_abort, 7, 11);
     tcase_add_test(t, a_salvage_merges_the_queue);
     tcase_add_test(t, a_salvage_names_the_key_of_a_corrupt_queued_value);
     tcase_add_test(t, a_salvage_finds_the_key_of_a_lost_update_in_the_history);

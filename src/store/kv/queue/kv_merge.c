@@ -14,6 +14,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "base/check.h"
 #include "base/err.h"
 #include "store/kv/kv_private.h"
 #include "store/kv/limits.h"
@@ -40,6 +41,7 @@ static bool is_done(const struct merging *m)
 
 static void continue_at(struct merging *m, struct view key)
 {
+    CHECK(key.size <= sizeof m->progress->key);
     memcpy(m->progress->key, key.data, key.size);
     m->progress->key_size = key.size;
 }
@@ -80,8 +82,10 @@ static struct slice_record take_from_slice(struct view *rest)
 {
     struct slice_record r;
 
+    CHECK(sizeof r <= rest->size);
     memcpy(&r, rest->data, sizeof r);
     const size_t size = sizeof r + r.key.size + r.value.size;
+    CHECK(size <= rest->size);
     r.key.data = rest->data + sizeof r;
     r.value.data = r.key.data + r.key.size;
     *rest = view_of(rest->data + size, rest->size - size);
@@ -224,6 +228,7 @@ static int check_current(struct queue_cursor *c, const struct queued *r)
 
 static int requeue(struct merging *m, const struct queued *creation, struct bytes *buffer)
 {
+    CHECK(buffer->size == 0);
     bytes_append(buffer, creation->key.data, creation->key.size); /* the append may move them */
     bytes_append(buffer, creation->value.mv_data, creation->value.mv_size);
     const struct view key = view_of(buffer->data, creation->key.size);

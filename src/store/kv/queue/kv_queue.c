@@ -6,6 +6,7 @@
  * quota is exhausted. */
 #include <sys/param.h>
 
+#include "base/check.h"
 #include "store/kv/kv_private.h"
 #include "store/kv/limits.h"
 
@@ -137,6 +138,7 @@ static int merge_deleted(struct queue_cursor *c, struct view key, enum side side
             break;
         if (key_exists(&c->at))
             break;
+        CHECK(c->at.presence == PRESENCE_DELETED);
         queue_uncount(c->queue, &c->at, c->at.row.mv_size);
         queue_index_set(c->queue->index, c->at.key, NULL);
         err = key_cursor_delete(c->rows);
@@ -175,7 +177,7 @@ static int queue_deletion(struct kv_store *s, struct view key)
 }
 
 /* Also merges the queued deletions next to the key. Otherwise their rows would remain in pages that
- * kv_cost.c expects a range deletion to free, and two runs of them could join into a longer one. */
+ * kv_cost.c expects a range deletion to free, and two runs of them could join and violate Q8. */
 static int delete_directly(struct queue_cursor *c, struct view key)
 {
     int err = c->at.has_row ? key_cursor_delete(c->rows) : 0;

@@ -21,6 +21,8 @@
 
 enum { BASE_AT = 8, KEY_SIZE_AT = 16, VALUE_SIZE_AT = 20, KEY_AT = QUEUE_RECORD_HEAD };
 
+static_assert(KV_QUEUE_MAX <= UINT32_MAX / 4, "the low bits in an item identify a position, even in an overfull queue");
+
 static uint64_t checksum_of(const uint8_t *record, size_t key_size, uint64_t position)
 {
     return checksum(record + BASE_AT, KEY_AT - BASE_AT + key_size, position);
@@ -30,8 +32,10 @@ static uint64_t encode_base(struct queue_effect effect)
 {
     switch (effect.kind) {
     case QUEUE_UPDATE:
+        CHECK(effect.base.hash != 0);
         return effect.base.hash;
     case QUEUE_DELETION:
+        CHECK(effect.base.revision != 0);
         return effect.base.revision;
     case QUEUE_CREATION:
     case QUEUE_CANCELLATION:
@@ -153,6 +157,7 @@ struct key_state queue_look_up(const struct queue *q, struct view key, const MDB
 
 static int read_indexed(struct queue *q, const struct key_state *k, struct queued *out)
 {
+    CHECK(k->has_item);
     return queue_read(q, q->extent->begin + (uint32_t)(k->item.position - q->extent->begin), out);
 }
 
@@ -283,6 +288,7 @@ int queue_append(struct queue *q, struct view key, struct queue_effect effect, s
     const size_t size = KEY_AT + key.size + head.size + rest.size;
     uint8_t *bytes = NULL;
 
+    CHECK(q->reader == NULL);
     if (q->held.size + size > KV_PIECE_PAGES_MAX * KV_PIECE_PAGE - q->env->file->page_header) {
         const int err = write_held(q);
 
@@ -296,6 +302,7 @@ int queue_append(struct queue *q, struct view key, struct queue_effect effect, s
     codec_put_u32(bytes + VALUE_SIZE_AT, (uint32_t)(head.size + rest.size));
     memcpy(bytes + KEY_AT, key.data, key.size);
     codec_put_u64(bytes, checksum_of(bytes, key.size, q->extent->end));
+    CHECK(decode_effect(bytes).kind == effect.kind);
     q->held.size += KEY_AT + key.size;
     bytes_append(&q->held, head.data, head.size);
     bytes_append(&q->held, rest.data, rest.size);

@@ -7,11 +7,33 @@
  * Each queued record names its "base", the key's row in the table; a creation has none. A key's
  * newest record is "current" while the table has that base, and reads then obey it. Any write of
  * the key in the table, including the merge, makes it obsolete. Only a creation could become
- * current again, so a deletion in the table cancels it with a queued deletion that has no base.
+ * current again, so a deletion in the table withdraws it with a queued cancellation.
  *
  * The queue is a table in the store's file, and is committed together with the other tables. It has
  * updates from FORMAT_PACKED on, and all changes from FORMAT_QUEUED on. Its content differs between
- * members, and no hash or dump depends on it. */
+ * members, and no hash or dump depends on it.
+ *
+ * These invariants hold after each commit and after a restart. Q1 to Q4 concern only memory, and
+ * hold whatever the file contains. queue_versions_check verifies them.
+ *
+ * Q1  Key order. The keys of the index's items ascend strictly. No item is a cancellation.
+ * Q2  Lower bounds. A leaf's keys are not less than its lower bound, and are less than that of the
+ *     next leaf. The first leaf has the empty bound, and only that leaf may have no items.
+ * Q3  Summaries. A version's size is the sum over its leaves, and it flags exactly the leaves that
+ *     have a creation.
+ * Q4  Ownership. Only the open version changes. Each leaf has one owner, the newest version that
+ *     has it, and is freed when no version has it.
+ *
+ * A corrupt file can violate the others, so raftd must not assert them. tests/store/queue_check.c
+ * verifies them.
+ *
+ * Q5  Extent. Exactly `count` records lie back to back from `begin` to `end`, and no piece of the
+ *     queue's table lies entirely outside that range.
+ * Q6  Items. Each item describes the newest record of its key. That record has an item if it is
+ *     current or a creation. Other items are optional; a restart brings them back.
+ * Q7  Totals. `created` and `deleted` are the sums over the current creations and deletions.
+ * Q8  Deleted runs. Fewer than KV_QUEUE_DELETED_RUN hidden rows lie between two existing keys.
+ *     That bounds the work of a seek or a step, since cursors jump over obsolete items. */
 #ifndef STORE_KV_QUEUE_QUEUE_H
 #define STORE_KV_QUEUE_QUEUE_H
 
@@ -38,7 +60,7 @@ struct queue {
     MDB_txn *txn;
     struct env_reader *reader; /* NULL in a write transaction */
     struct queue_extent *extent;
-    struct queue_index *index; /* not owned; it has all current records and uncancelled creations */
+    struct queue_index *index; /* not owned */
     struct bytes held;         /* the newest records, which are in memory instead of in LMDB */
     MDB_cursor *pieces;        /* opened at its first use */
 };

@@ -11,6 +11,7 @@
 
 #include "base/check.h"
 #include "store/kv/limits.h"
+#include "wire/record.h"
 
 #define CACHE_LINE 64u
 
@@ -21,6 +22,8 @@ struct __attribute__((packed)) packed_item {
     uint8_t kind; /* enum queue_kind */
     uint8_t suffix[];
 };
+
+static_assert(RECORD_KEY_MAX <= UINT16_MAX, "an item can hold the size of any key");
 
 struct leaf {
     uint64_t version;    /* the first one that has it */
@@ -44,7 +47,7 @@ struct queue_versions {
     LIST_HEAD(version_list, queue_index) committed; /* the newest first */
     _Atomic uint64_t number;                        /* of the newest */
     uint64_t offered_txn_id;                        /* 0 unless readers may take `open` */
-    struct queue_index *open;
+    struct queue_index *open;                       /* NULL between write transactions */
     _Atomic uint64_t bytes;
     struct bytes draft, key; /* buffers for a new leaf */
 };
@@ -62,6 +65,11 @@ static struct leaf **array_of(const struct bytes *leaves)
 static struct leaf *leaf_of(struct queue_iterator it)
 {
     return array_of(&it.index->leaves)[it.leaf];
+}
+
+static struct view bound_of(const struct leaf *leaf)
+{
+    return view_of(leaf->bytes, leaf->bound_size);
 }
 
 static const struct packed_item *item_at(const struct leaf *leaf, size_t offset)
@@ -99,7 +107,7 @@ static bool search(const struct queue_index *index, struct view key, struct queu
 
         __builtin_prefetch(array_of(&index->leaves)[(it->leaf + middle) / 2]->bytes);
         __builtin_prefetch(array_of(&index->leaves)[(middle + end) / 2]->bytes);
-        if (view_compare(view_of(leaf->bytes, leaf->bound_size), key) <= 0)
+        if (view_compare(bound_of(leaf), key) <= 0)
             it->leaf = middle;
         else
             end = middle;
@@ -107,7 +115,7 @@ static bool search(const struct queue_index *index, struct view key, struct queu
     const struct leaf *leaf = leaf_of(*it);
     for (size_t at = 0; at < leaf->size; at += CACHE_LINE)
         __builtin_prefetch(leaf->bytes + at);
-    const size_t shared = shared_size(key, view_of(leaf->bytes, leaf->bound_size));
+    const size_t shared = shared_size(key, bound_of(leaf));
     const struct view suffix = shared > 0 ? view_of(key.data + shared, key.size - shared) : key;
 
     for (it->offset = leaf->bound_size; it->offset < leaf->size; it->offset = end_of_item(leaf, it->offset)) {
@@ -181,6 +189,8 @@ static size_t item_before(const struct leaf *leaf, size_t end)
 {
     size_t offset = leaf->bound_size;
 
+    CHECK(end > leaf->bound_size);
+    CHECK(end <= leaf->size);
     while (end_of_item(leaf, offset) < end)
         offset = end_of_item(leaf, offset);
     return offset;
@@ -297,6 +307,7 @@ static void retire(struct queue_versions *all, struct queue_index *older, struct
         bytes_append(&older->retired, (const void *)&leaf, sizeof(struct leaf *));
         return;
     }
+    CHECK(all->bytes >= memory_of(leaf)); /* Q4 */
     all->bytes -= memory_of(leaf);
     free(leaf);
 }
@@ -312,12 +323,16 @@ static bool has_creation(const struct leaf *leaf)
 /* Replaces leaf number `n` with up to two others. */
 static void replace(struct queue_index *index, size_t n, struct leaf *const *others, size_t count)
 {
+    CHECK(index == index->all->open); /* Q4 */
+    CHECK(n < count_of(&index->leaves));
+    CHECK(count <= 2);
     (void)bytes_reserve(&index->leaves, sizeof(struct leaf *));
     (void)bytes_reserve(&index->creation_flags, 1);
     uint8_t *flags = index->creation_flags.data + n;
     struct leaf **at = array_of(&index->leaves) + n;
     const size_t following = count_of(&index->leaves) - n - 1;
 
+    CHECK(index->bytes >= memory_of(*at)); /* Q3 */
     index->bytes -= memory_of(*at);
     retire(index->all, LIST_FIRST(&index->all->committed), *at);
     if (count != 1) {
@@ -341,6 +356,8 @@ static void append_item(struct bytes *draft, size_t bound_size, struct view key,
                                        .suffix_size = (uint16_t)(key.size - shared),
                                        .kind = (uint8_t)item.effect.kind};
 
+    CHECK(key.size <= RECORD_KEY_MAX);
+    CHECK(item.effect.kind != QUEUE_CANCELLATION); /* Q1 */
     bytes_append(draft, &packed, sizeof packed);
     bytes_append(draft, key.data + shared, packed.suffix_size);
 }
@@ -352,6 +369,7 @@ static void split(struct queue_index *index, size_t n)
         MAX(item_before(leaf, (leaf->bound_size + leaf->size) / 2), end_of_item(leaf, leaf->bound_size));
     struct bytes *draft = &index->all->draft, *key = &index->all->key;
 
+    CHECK(middle <= leaf->size);
     if (middle == leaf->size) /* it has one long key */
         return;
     (void)read_item(leaf, middle, draft);
@@ -430,6 +448,7 @@ void queue_versions_free(struct queue_versions *all)
 {
     if (all == NULL)
         return;
+    CHECK(all->open == NULL);
     free_version(LIST_FIRST(&all->committed), &LIST_FIRST(&all->committed)->leaves, NULL);
     bytes_clear(&all->draft);
     bytes_clear(&all->key);
@@ -440,6 +459,7 @@ struct queue_index *queue_versions_begin(struct queue_versions *all)
 {
     const struct queue_index *last = LIST_FIRST(&all->committed);
 
+    CHECK(all->open == NULL);
     all->open = xmalloc(sizeof *all->open);
     *all->open = (struct queue_index){.all = all,
                                       .number = all->number + 1,
@@ -457,6 +477,7 @@ struct queue_index *queue_versions_begin(struct queue_versions *all)
 
 void queue_versions_offer(struct queue_versions *all, uint64_t txn_id)
 {
+    CHECK(all->open != NULL);
     pthread_mutex_lock(&all->lock);
     all->offered_txn_id = txn_id;
     pthread_mutex_unlock(&all->lock);
@@ -466,18 +487,26 @@ void queue_versions_commit(struct queue_versions *all)
 {
     struct queue_index *last = LIST_FIRST(&all->committed);
 
+    CHECK(all->open != NULL);
+    CHECK(all->open->number == all->number + 1);
     pthread_mutex_lock(&all->lock);
     LIST_INSERT_HEAD(&all->committed, all->open, older);
+    all->open = NULL;
     all->offered_txn_id = 0;
     all->number++;
     pthread_mutex_unlock(&all->lock);
     queue_index_unref(last);
+#ifdef RAFTD_INVARIANTS
+    queue_versions_check(all);
+#endif
 }
 
 void queue_versions_abort(struct queue_versions *all)
 {
     queue_versions_offer(all, 0);
+    CHECK(all->open->references == 1); /* no reader has seen its transaction */
     free_version(all->open, &all->open->leaves, LIST_FIRST(&all->committed));
+    all->open = NULL;
     bytes_clear(&LIST_FIRST(&all->committed)->retired);
 }
 
@@ -497,7 +526,9 @@ struct queue_index *queue_versions_ref(struct queue_versions *all, uint64_t numb
 
     pthread_mutex_lock(&all->lock);
     if (all->number == number) {
-        index = txn_id == all->offered_txn_id ? all->open : LIST_FIRST(&all->committed);
+        const bool is_offered = all->offered_txn_id != 0 && txn_id == all->offered_txn_id;
+
+        index = is_offered ? all->open : LIST_FIRST(&all->committed);
         index->references++;
     }
     pthread_mutex_unlock(&all->lock);
@@ -516,11 +547,107 @@ void queue_index_unref(struct queue_index *index)
     struct queue_versions *all = index->all;
 
     pthread_mutex_lock(&all->lock);
-    if (--index->references == 0) {
+    CHECK(index->references > 0);
+    index->references--;
+    if (index->references == 0) {
         struct queue_index *older = LIST_NEXT(index, older);
 
+        CHECK(index->number < all->number); /* the newest version keeps a reference to itself */
         LIST_REMOVE(index, older);
         free_version(index, &index->retired, older);
     }
+    pthread_mutex_unlock(&all->lock);
+}
+
+/* ---- the invariants of queue.h ---- */
+
+/* Q1 and Q2. `next` is NULL for the last leaf. */
+static void check_items(const struct leaf *leaf, const struct leaf *next)
+{
+    struct bytes key = {.limit = BYTES_NO_LIMIT};
+    struct bytes previous = {.limit = BYTES_NO_LIMIT};
+
+    for (size_t offset = leaf->bound_size; offset < leaf->size; offset = end_of_item(leaf, offset)) {
+        CHECK(end_of_item(leaf, offset) <= leaf->size);
+        const struct queue_item item = read_item(leaf, offset, &key);
+
+        CHECK(item.effect.kind != QUEUE_CANCELLATION);
+        CHECK(item_at(leaf, offset)->shared == shared_size(bytes_view(&key), bound_of(leaf)));
+        if (offset == leaf->bound_size)
+            CHECK(view_compare(bound_of(leaf), bytes_view(&key)) <= 0);
+        else
+            CHECK(view_compare(bytes_view(&previous), bytes_view(&key)) < 0);
+        (void)read_item(leaf, offset, &previous);
+    }
+    if (next != NULL)
+        CHECK(view_compare(bytes_view(&key), bound_of(next)) < 0);
+    bytes_clear(&previous);
+    bytes_clear(&key);
+}
+
+/* Q1 to Q3. */
+static void check_leaves(const struct queue_index *index)
+{
+    struct leaf *const *leaves = array_of(&index->leaves);
+    const size_t count = count_of(&index->leaves);
+    uint64_t bytes = 0;
+
+    CHECK(count > 0);
+    CHECK(leaves[0]->bound_size == 0);
+    CHECK(index->creation_flags.size == count);
+    for (size_t n = 0; n < count; n++) {
+        if (n > 0)
+            CHECK(leaves[n]->size > leaves[n]->bound_size);
+        CHECK(leaves[n]->version <= index->number);
+        check_items(leaves[n], n + 1 < count ? leaves[n + 1] : NULL);
+        CHECK(index->creation_flags.data[n] == has_creation(leaves[n]));
+        bytes += memory_of(leaves[n]);
+    }
+    CHECK(bytes == index->bytes);
+}
+
+static bool has_leaf(const struct queue_index *index, const struct leaf *leaf)
+{
+    return leaf_of(queue_index_before(index, bound_of(leaf))) == leaf;
+}
+
+/* Q4, for a version and its successor. Returns the size of the leaves that `index` owns. */
+static uint64_t check_retired(const struct queue_index *index, const struct queue_index *newer)
+{
+    uint64_t owned = 0;
+    uint64_t shared = 0;
+
+    CHECK(index->number < newer->number);
+    CHECK(index->references > 0);
+    for (size_t n = 0; n < count_of(&index->retired); n++) {
+        const struct leaf *leaf = array_of(&index->retired)[n];
+
+        CHECK(has_leaf(index, leaf));
+        CHECK(!has_leaf(newer, leaf));
+        owned += memory_of(leaf);
+    }
+    for (size_t n = 0; n < count_of(&newer->leaves); n++) {
+        const struct leaf *leaf = array_of(&newer->leaves)[n];
+
+        if (leaf->version <= index->number)
+            shared += memory_of(leaf);
+    }
+    CHECK(owned + shared == index->bytes);
+    return owned;
+}
+
+void queue_versions_check(struct queue_versions *all)
+{
+    const struct queue_index *index = queue_versions_committed(all);
+    uint64_t owned = index->bytes;
+
+    CHECK(all->open == NULL);
+    CHECK(index->number == all->number);
+    CHECK(index->retired.size == 0);
+    check_leaves(index);
+    pthread_mutex_lock(&all->lock);
+    for (; LIST_NEXT(index, older) != NULL; index = LIST_NEXT(index, older))
+        owned += check_retired(LIST_NEXT(index, older), index);
+    CHECK(owned == all->bytes);
     pthread_mutex_unlock(&all->lock);
 }

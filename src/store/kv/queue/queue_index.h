@@ -53,7 +53,7 @@ void queue_index_skip_forward(struct queue_iterator *it, struct queue_iterator l
 void queue_index_skip_backward(struct queue_iterator *it, struct queue_iterator limit);
 bool queue_index_find(const struct queue_index *index, struct view key, struct queue_item *out);
 
-/* Adds or replaces the key's item, or removes it if `item` is NULL. */
+/* Adds or replaces the key's item in the open version, or removes it if `item` is NULL. */
 void queue_index_set(struct queue_index *index, struct view key, const struct queue_item *item);
 void queue_index_clear(struct queue_index *index);
 uint64_t queue_index_bytes(const struct queue_index *index);
@@ -63,7 +63,7 @@ uint64_t queue_index_bytes(const struct queue_index *index);
 struct queue_versions;
 struct queue_versions *queue_versions_new(void);
 void queue_versions_free(struct queue_versions *all); /* `all` may be NULL */
-/* Returns a copy of the committed version, which the writer may change. */
+/* Returns the open version: a copy of the committed one, which the writer may change. */
 struct queue_index *queue_versions_begin(struct queue_versions *all);
 /* Offers that copy to the readers of LMDB's transaction `txn_id`, before that is committed. */
 void queue_versions_offer(struct queue_versions *all, uint64_t txn_id);
@@ -71,6 +71,8 @@ void queue_versions_commit(struct queue_versions *all);
 void queue_versions_abort(struct queue_versions *all);
 const struct queue_index *queue_versions_committed(const struct queue_versions *all);
 uint64_t queue_versions_bytes(const struct queue_versions *all); /* beyond the committed one */
+/* Aborts unless Q1 to Q4 of queue.h hold. It reads the whole index. No version may be open. */
+void queue_versions_check(struct queue_versions *all);
 
 /* A reader gets the number before it begins its transaction, and the version afterwards. That is
  * NULL if a commit came between them, and the reader must then begin again. */

@@ -1,0 +1,173 @@
+/* This file uses CHECK, because each ck_assert that holds makes a system call. */
+#include "queue_check.h"
+
+#include <endian.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "base/err.h"
+#include "store/kv/kv_private.h"
+
+static bool expects_corruption;
+
+void queue_check_expect_corruption(void)
+{
+    expects_corruption = true;
+}
+
+void queue_check_reset(void)
+{
+    expects_corruption = false;
+}
+
+/* Q5, for the rows of the queue's table. */
+static void check_pieces(const struct queue *q)
+{
+    MDB_cursor *pieces = NULL;
+    MDB_val key, piece;
+
+    CHECK(mdb_cursor_open(q->txn, env_table(q->env, QUEUE), &pieces) == 0);
+    while (mdb_cursor_get(pieces, &key, &piece, MDB_NEXT) == 0) {
+        uint64_t end = 0;
+
+        CHECK(key.mv_size == sizeof end);
+        memcpy(&end, key.mv_data, sizeof end);
+        CHECK(be64toh(end) > q->extent->begin);
+        CHECK(be64toh(end) <= q->extent->end);
+    }
+    mdb_cursor_close(pieces);
+}
+
+static void check_same_item(struct queue_item item, struct queue_item newest)
+{
+    CHECK(item.position == newest.position);
+    CHECK(item.effect.kind == newest.effect.kind);
+    if (item.effect.kind == QUEUE_UPDATE)
+        CHECK(item.effect.base.hash == newest.effect.base.hash);
+    if (item.effect.kind == QUEUE_DELETION)
+        CHECK(item.effect.base.revision == newest.effect.base.revision);
+}
+
+/* Q6: each item describes its key's newest record. */
+static void check_items(const struct queue_index *index, const struct queue_index *rebuilt)
+{
+    struct queue_iterator it = queue_index_before(index, view_of_text(""));
+    struct bytes key = {.limit = BYTES_NO_LIMIT};
+    struct queue_item item, newest;
+
+    while (queue_index_next(&it, &key, &item)) {
+        CHECK(queue_index_find(rebuilt, bytes_view(&key), &newest));
+        check_same_item(item, newest);
+    }
+    bytes_clear(&key);
+}
+
+static struct key_state look_up(const struct queue *q, const struct key_table *table, struct view key)
+{
+    MDB_val row;
+    const int err = key_table_get(table, key, &row);
+
+    if (err == ERR_NOT_FOUND)
+        return queue_look_up(q, key, NULL);
+    CHECK(err == 0);
+    return queue_look_up(q, key, &row);
+}
+
+/* Q6: no required item is missing; and Q7. */
+static void check_newest_records(struct kv_read_txn *t, struct queue *rebuilt)
+{
+    struct queue_iterator it = queue_index_before(rebuilt->index, view_of_text(""));
+    struct queue_totals created = {0, 0}, deleted = {0, 0};
+    struct bytes key = {.limit = BYTES_NO_LIMIT};
+    struct queue_item item;
+
+    while (queue_index_next(&it, &key, &item)) {
+        const struct key_state k = look_up(rebuilt, &t->cursors.records.table, bytes_view(&key));
+        struct queued current;
+        const int err = queue_find_current(rebuilt, &k, &current);
+
+        CHECK(err == 0 || err == ERR_NOT_FOUND);
+        if (err == 0 || key_has_creation(&k))
+            CHECK(queue_index_find(t->queue.index, k.key, &item));
+        if (k.presence == PRESENCE_CREATED) {
+            created.keys++;
+            created.bytes += current.size;
+        }
+        if (k.presence == PRESENCE_DELETED) {
+            deleted.keys++;
+            deleted.bytes += current.size + k.row.mv_size;
+        }
+    }
+    bytes_clear(&key);
+    CHECK(created.keys == t->state.queue.created.keys);
+    CHECK(created.bytes == t->state.queue.created.bytes);
+    CHECK(deleted.keys == t->state.queue.deleted.keys);
+    CHECK(deleted.bytes == t->state.queue.deleted.bytes);
+}
+
+/* Q5 to Q7. An index that is rebuilt from the file has the newest record of each key. */
+static void check_records(struct kv_read_txn *t)
+{
+    struct queue rebuilt = {.env = t->queue.env, .txn = t->queue.txn, .reader = t->reader, .extent = &t->state.queue};
+    struct queue_versions *versions = queue_versions_new();
+
+    CHECK(queue_build_index(&rebuilt, versions) == 0);
+    check_items(queue_versions_committed(t->store->queue_versions), rebuilt.index);
+    check_newest_records(t, &rebuilt);
+    queue_close(&rebuilt);
+    queue_versions_free(versions);
+}
+
+/* Q8. */
+static void check_deleted_runs(struct queue_cursor *c)
+{
+    unsigned run = 0;
+    int err = queue_cursor_seek(c, view_of_text(""), QUEUE_WITH_DELETED);
+
+    for (; err == 0; err = queue_cursor_step(c)) {
+        run = key_exists(&c->at) ? 0 : run + 1;
+        CHECK(run < KV_QUEUE_DELETED_RUN);
+    }
+    CHECK(err == ERR_NOT_FOUND);
+}
+
+static void check_store(struct kv_store *s)
+{
+    struct kv_read_txn *t = NULL;
+
+    queue_versions_check(s->queue_versions);
+    if (expects_corruption)
+        return;
+    if (s->state.metadata.format < FORMAT_PACKED)
+        return;
+    CHECK(kv_read_txn_open(s, &t) == 0);
+    check_pieces(&t->queue);
+    check_records(t);
+    if (t->state.queue.deleted.keys > 0)
+        check_deleted_runs(&t->keys);
+    kv_read_txn_close(t);
+}
+
+/* The linker redirects these calls (Makefile.inc). */
+__typeof__(kv_store_open) real_kv_store_open __asm__("__real_kv_store_open");
+__typeof__(kv_store_open) wrap_kv_store_open __asm__("__wrap_kv_store_open");
+__typeof__(kv_store_commit) real_kv_store_commit __asm__("__real_kv_store_commit");
+__typeof__(kv_store_commit) wrap_kv_store_commit __asm__("__wrap_kv_store_commit");
+
+int wrap_kv_store_open(const char *path, uint64_t max_size, unsigned readers, struct kv_store **out, struct why *why)
+{
+    const int err = real_kv_store_open(path, max_size, readers, out, why);
+
+    if (err == 0)
+        check_store(*out);
+    return err;
+}
+
+int wrap_kv_store_commit(struct kv_store *s)
+{
+    const int err = real_kv_store_commit(s);
+
+    if (err == 0)
+        check_store(s);
+    return err;
+}
