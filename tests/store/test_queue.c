@@ -331,6 +331,13 @@ static void write_at_random(void)
     }
 }
 
+/* Random writes favour a few keys. Writing every key fills the queue, and so forces a merge. */
+static void set_all_keys(void)
+{
+    for (unsigned i = 0; i < KEYS; i++)
+        set(i * 7 % KEYS, 300);
+}
+
 /* Fails the open transaction, and applies its entries again. Their records go to the table this
  * time, so that later records reuse their positions in the queue. */
 static void roll_back(void)
@@ -361,7 +368,7 @@ START_TEST(the_queue_is_invisible_through_restarts_rollbacks_and_snapshots)
     uint64_t longest = 0, merged = 0;
 
     random_seed((uint32_t)_i + 1);
-    open_both(FORMAT_PACKED, _i % 2 == 0 ? SMALL_QUOTA / 4 : SMALL_QUOTA / 2);
+    open_both(FORMAT_PACKED, _i % 2 == 0 ? SMALL_QUOTA / 2 : SMALL_QUOTA);
     old = open_readers();
 
     for (unsigned round = 1; round <= 60; round++) {
@@ -369,6 +376,8 @@ START_TEST(the_queue_is_invisible_through_restarts_rollbacks_and_snapshots)
 
         for (unsigned n = random_below(round % 16 == 0 ? 4000 : 400); n > 0; n--)
             write_at_random();
+        if (round % 16 == 10 || round % 16 == 11)
+            set_all_keys();
         if (round == 5)
             apply((struct command){.op = COMMAND_FORMAT, .format = FORMAT_QUEUED, .hash_key = {1, 2}});
         if (round % 9 == 0)
@@ -379,7 +388,7 @@ START_TEST(the_queue_is_invisible_through_restarts_rollbacks_and_snapshots)
         commit();
         longest = queued() > longest ? queued() : longest;
         merged += store->state.queue.begin - begin;
-        ck_assert_uint_le(store->state.queue.end - store->state.queue.begin,
+        ck_assert_uint_le(kv_queue_length(&store->state.queue, queue_versions_committed(store->queue_versions)),
                           quota / KV_QUEUE_SPACE_PART + KV_QUEUE_VALUE_MAX);
         if (round == 33)
             load_own_snapshot();
@@ -395,7 +404,7 @@ START_TEST(the_queue_is_invisible_through_restarts_rollbacks_and_snapshots)
     }
 
     compare_and_close(old);
-    ck_assert_uint_gt(longest, 500);
+    ck_assert_uint_gt(longest, 1024);
     ck_assert_uint_gt(merged, 1u << 20);
     close_and_verify();
 }
