@@ -27,7 +27,8 @@ static_assert(RECORD_KEY_MAX <= UINT16_MAX, "an item can hold the size of any ke
 
 struct leaf {
     uint64_t version;    /* the first one that has it */
-    uint32_t bound_size; /* of the lower bound */
+    uint16_t creations;  /* the number of such items */
+    uint16_t bound_size; /* of the lower bound */
     uint32_t size;       /* of the lower bound and the items */
     uint8_t bytes[];
 };
@@ -289,11 +290,12 @@ static size_t memory_of(const struct leaf *leaf)
     return 3 * sizeof *leaf + leaf->size; /* with the allocator's header, and pointers to it */
 }
 
+/* The caller sets `creations`. */
 static struct leaf *new_leaf(struct queue_index *index, size_t bound_size, struct view bytes)
 {
     struct leaf *leaf = xmalloc(sizeof *leaf + bytes.size);
 
-    *leaf = (struct leaf){index->number, (uint32_t)bound_size, (uint32_t)bytes.size};
+    *leaf = (struct leaf){.version = index->number, .bound_size = (uint16_t)bound_size, .size = (uint32_t)bytes.size};
     memcpy(leaf->bytes, bytes.data, bytes.size);
     index->bytes += memory_of(leaf);
     index->all->bytes += memory_of(leaf);
@@ -312,12 +314,14 @@ static void retire(struct queue_versions *all, struct queue_index *older, struct
     free(leaf);
 }
 
-static bool has_creation(const struct leaf *leaf)
+static uint16_t count_creations(const struct leaf *leaf)
 {
+    uint16_t count = 0;
+
     for (size_t offset = leaf->bound_size; offset < leaf->size; offset = end_of_item(leaf, offset))
         if (item_at(leaf, offset)->kind == QUEUE_CREATION)
-            return true;
-    return false;
+            count++;
+    return count;
 }
 
 /* Replaces leaf number `n` with up to two others. */
@@ -341,7 +345,7 @@ static void replace(struct queue_index *index, size_t n, struct leaf *const *oth
     }
     for (size_t i = 0; i < count; i++) {
         at[i] = others[i];
-        flags[i] = has_creation(others[i]);
+        flags[i] = others[i]->creations > 0;
     }
     index->creation_flags.size = n + count + following;
     index->leaves.size = (n + count + following) * sizeof(struct leaf *);
@@ -380,7 +384,11 @@ static void split(struct queue_index *index, size_t n)
         append_item(draft, bound_size, bytes_view(key), item);
     }
     struct leaf *left = new_leaf(index, leaf->bound_size, view_of(leaf->bytes, middle));
-    replace(index, n, (struct leaf *[]){left, new_leaf(index, bound_size, bytes_view(draft))}, 2);
+    struct leaf *right = new_leaf(index, bound_size, bytes_view(draft));
+
+    left->creations = count_creations(left);
+    right->creations = count_creations(right);
+    replace(index, n, (struct leaf *[]){left, right}, 2);
 }
 
 void queue_index_set(struct queue_index *index, struct view key, const struct queue_item *item)
@@ -390,7 +398,12 @@ void queue_index_set(struct queue_index *index, struct view key, const struct qu
     const bool is_found = search(index, key, &it);
     struct leaf *leaf = leaf_of(it);
     const size_t rest = is_found ? end_of_item(leaf, it.offset) : it.offset;
+    uint16_t creations = leaf->creations;
 
+    if (is_found && item_at(leaf, it.offset)->kind == QUEUE_CREATION)
+        creations--;
+    if (item != NULL && item->effect.kind == QUEUE_CREATION)
+        creations++;
     bytes_reset(draft);
     bytes_append(draft, leaf->bytes, it.offset);
     if (item != NULL)
@@ -401,6 +414,7 @@ void queue_index_set(struct queue_index *index, struct view key, const struct qu
         return;
     }
     leaf = new_leaf(index, leaf->bound_size, bytes_view(draft));
+    leaf->creations = creations;
     replace(index, it.leaf, &leaf, 1);
     if (leaf->size - leaf->bound_size > KV_QUEUE_LEAF_BYTES)
         split(index, it.leaf);
@@ -600,7 +614,8 @@ static void check_leaves(const struct queue_index *index)
             CHECK(leaves[n]->size > leaves[n]->bound_size);
         CHECK(leaves[n]->version <= index->number);
         check_items(leaves[n], n + 1 < count ? leaves[n + 1] : NULL);
-        CHECK(index->creation_flags.data[n] == has_creation(leaves[n]));
+        CHECK(leaves[n]->creations == count_creations(leaves[n]));
+        CHECK(index->creation_flags.data[n] == (leaves[n]->creations > 0));
         bytes += memory_of(leaves[n]);
     }
     CHECK(bytes == index->bytes);
