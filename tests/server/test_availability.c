@@ -84,7 +84,7 @@ static const struct row rows[] = {
      {REDIRECT, REDIRECT, REDIRECT, OK,       OK,       OK,       OK,       OK,       NOT_READY,OK,       OK}},
     {FOLLOWS, 0, "this member is not the leader",
      {NO_LEADER,NO_LEADER,NO_LEADER,OK,       OK,       OK,       OK,       OK,       NOT_READY,OK,       OK}},
-    {IS_QUARANTINED, 0, "the store is quarantined: the damage",
+    {IS_QUARANTINED, 0, "the store is quarantined: the corruption",
      {NO_LEADER,NO_LEADER,NO_LEADER,CORRUPT,  CORRUPT,  NOT_READY,NOT_READY,NOT_READY,OK,       OK,       NOT_READY}},
     {BUMPS, 0, "the leader pauses",
      {NO_LEADER,NO_LEADER,NO_LEADER,OK,       OK,       OK,       OK,       OK,       OK,       OK,       OK}},
@@ -198,7 +198,7 @@ bool integrity_is_quarantined(const struct shared *s)
 struct why integrity_public_reason(const struct shared *s)
 {
     (void)s;
-    return (struct why){"the damage"};
+    return (struct why){"the corruption"};
 }
 
 bool revision_bump_is_pending(const struct shared *s)
