@@ -101,11 +101,37 @@ static void respond_to_change(struct rpc *r, uint64_t added, uint64_t removed)
     free(cluster);
 }
 
-/* The list does not come from the store, so it is given even if a read has failed. But
- * clients replace their endpoints by it, so a server outside their cluster gives none. */
+enum standing { NOT_A_MEMBER, LEARNER, VOTER };
+
+static enum standing standing_of(const struct rpc *r, int64_t id)
+{
+    struct service_cluster *cluster = xmalloc(sizeof *cluster);
+    enum standing standing = NOT_A_MEMBER;
+
+    service_cluster(r->api->node, cluster);
+    for (unsigned i = 0; i < cluster->count; i++)
+        if (cluster->members[i].id == (uint64_t)id)
+            standing = cluster->members[i].voter ? VOTER : LEARNER;
+    free(cluster);
+    return standing;
+}
+
+/* A new member's list is empty or obsolete until it has the entry that added it. */
+static bool knows_cluster(const struct rpc *r)
+{
+    struct service_stamp own;
+
+    if (!service_allows(r->api->node, USE_CONNECTION, NULL))
+        return false;
+    service_stamp(r->api->node, &own);
+    return standing_of(r, (int64_t)own.id) != NOT_A_MEMBER;
+}
+
+/* The list does not come from the store, so it is given even if a read has failed. But clients
+ * replace their endpoints by it, so a server that does not know their cluster gives none. */
 static void respond_with_members(struct rpc *r)
 {
-    if (!service_allows(r->api->node, USE_CONNECTION, NULL) && !rpc_check_result(r))
+    if (!knows_cluster(r) && !rpc_check_result(r))
         return;
     respond_to_change(r, NO_MEMBER, NO_MEMBER);
 }
@@ -127,21 +153,6 @@ void cluster_handle_member_list(struct rpc *r)
 }
 
 /* ---- all changes ---- */
-
-enum standing { NOT_A_MEMBER, LEARNER, VOTER };
-
-static enum standing standing_of(const struct rpc *r, int64_t id)
-{
-    struct service_cluster *cluster = xmalloc(sizeof *cluster);
-    enum standing standing = NOT_A_MEMBER;
-
-    service_cluster(r->api->node, cluster);
-    for (unsigned i = 0; i < cluster->count; i++)
-        if (cluster->members[i].id == (uint64_t)id)
-            standing = cluster->members[i].voter ? VOTER : LEARNER;
-    free(cluster);
-    return standing;
-}
 
 /* After the barrier this member knows the present members, and their leader. */
 static void begin_change(struct rpc *r, rpc_callback *next)
