@@ -66,8 +66,11 @@ func repeat(call func() error) {
 func connect() *clientv3.Client {
 	const directory = "raftd-cluster/recipes/"
 	files := transport.TLSInfo{TrustedCAFile: directory + "ca.pem", CertFile: directory + "cert.pem", KeyFile: directory + "cert.pem"}
-	config := clientv3.Config{Endpoints: strings.Split(os.Args[1], ","), TLS: must(files.ClientConfig())}
-	config.TLS.ServerName = "localhost"
+	config := clientv3.Config{Endpoints: strings.Split(os.Args[1], ",")}
+	if strings.HasPrefix(os.Args[1], "https:") {
+		config.TLS = must(files.ClientConfig())
+		config.TLS.ServerName = "localhost"
+	}
 	return must(clientv3.New(config))
 }
 
