@@ -14,7 +14,7 @@ check-e2e: e2e-tools
 	$(MAKE) $(AM_MAKEFLAGS) -j$(E2E_JOBS) check-some SOME="$$(echo $(E2E_TESTS))"
 e2e-tools: all tests/e2e/tools/attack$(EXEEXT) tests/e2e/tools/iofault.so$(EXEEXT) tests/e2e/tools/slow_link$(EXEEXT) \
 	tests/e2e/tools/wrong_clock.so$(EXEEXT) tests/bench/etcd_load$(EXEEXT) tests/bench/bare_write$(EXEEXT) \
-	tests/e2e/tools/ignore_case.so$(EXEEXT) tests/e2e/tools/print_routes$(EXEEXT) \
+	tests/e2e/tools/ignore_case.so$(EXEEXT) tests/e2e/tools/print_routes$(EXEEXT) tests/e2e/tools/print_methods$(EXEEXT) \
 	tests/e2e/tools/bad_key.so$(EXEEXT) tests/e2e/tools/corrupt_store$(EXEEXT) $(POWER_DISK) $(nemesis_programs)
 .PHONY: check-e2e e2e-tools
 
@@ -73,6 +73,12 @@ tests/e2e/store/power-cut.log tests/e2e/store/cloud-disk.log: $(POWER_DISK)
 EXTRA_PROGRAMS += tests/e2e/tools/print_routes
 tests_e2e_tools_print_routes_LDADD = $(api_test_libs)
 tests/e2e/api/openapi.log: tests/e2e/tools/print_routes$(EXEEXT)
+
+# The method table of the etcd API.
+EXTRA_PROGRAMS += tests/e2e/tools/print_methods
+tests_e2e_tools_print_methods_LDADD = $(raftd_LDADD)
+tests/e2e/etcd/states.log: tests/e2e/tools/print_methods$(EXEEXT) tests/e2e/tools/print_routes$(EXEEXT) \
+	tests/e2e/tools/corrupt_store$(EXEEXT) tests/e2e/tools/slow_link$(EXEEXT)
 
 # A link of little bandwidth.
 EXTRA_PROGRAMS += tests/e2e/tools/slow_link
