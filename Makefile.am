@@ -81,6 +81,7 @@ EXTRA_DIST += \
 	.clang-format \
 	.clang-tidy \
 	.shellcheckrc \
+	scripts/alerts/test-outages.yml \
 	scripts/alerts/test.yml \
 	scripts/arm64.sh \
 	scripts/bench/etcd-clusters.sh \

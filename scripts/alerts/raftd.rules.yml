@@ -3,16 +3,32 @@
 groups:
   - name: raftd
     rules:
+      # 1 for a job that runs raftd, and 0 for one that runs etcd, which alone exports go_info. The
+      # first line that has the job decides. The rule repeats its last result, so it outlasts any
+      # outage of the members. The ranges cover times in which the rule was not evaluated.
+      - record: job:raftd:detected
+        expr: count by (job) (raftd_has_leader) > bool 0
+          or (0 * count by (job) (go_info{job=~"(kube-)?etcd"}) unless on (job) up == 0)
+          or (max by (job) (job:raftd:detected) and on (job) up)
+          or (max by (job) (max_over_time(job:raftd:detected{job=~"(kube-)?etcd"}[3d])) and on (job) up)
+          or (count by (job) (count_over_time(raftd_has_leader{job=~"(kube-)?etcd"}[1d])) > bool 0)
+          or 0 * count by (job) (go_info{job=~"(kube-)?etcd"})
+      # "up" for raftd's targets. An unidentified job with etcd's name counts only if no other job
+      # runs raftd.
+      - record: instance:raftd:up
+        expr: up{job=~"raftd(-etcd)?"}
+          or (up{job=~"(kube-)?etcd"} and on (job) job:raftd:detected == 1)
+          or (up{job=~"(kube-)?etcd"} unless on (job) job:raftd:detected unless on () job:raftd:detected == 1)
       - alert: RaftdDown
-        expr: up{job=~"raftd|(raftd-|kube-)?etcd"} == 0
+        expr: instance:raftd:up == 0
         for: 1m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} is not responding"}
       # Every target of the job counts as a voter: give learners a job of their own.
       - alert: RaftdMajorityAtRisk
-        expr: count by (job) (up{job=~"raftd|(raftd-|kube-)?etcd"}) - count by (job) (up{job=~"raftd|(raftd-|kube-)?etcd"} == 0 or on (instance)
-          max by (job, instance) (raftd_condition{job=~"raftd|(raftd-|kube-)?etcd",code=~"no_space|little_space"}) == 1)
-          <= floor(count by (job) (up{job=~"raftd|(raftd-|kube-)?etcd"}) / 2) + 1
+        expr: count by (job) (instance:raftd:up) - count by (job) (instance:raftd:up == 0 or on (instance)
+          max by (job, instance) (raftd_condition{code=~"no_space|little_space"}) == 1)
+          <= floor(count by (job) (instance:raftd:up) / 2) + 1
         for: 1m
         labels: {severity: critical}
         annotations: {summary: "members are down or out of space, and the cluster cannot tolerate another failure"}

@@ -239,3 +239,55 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, instance: a, code: backup_fails}
             exp_annotations: {summary: "a reports backup_fails: see raftctl status for the cause"}
+  - name: an unreachable etcd beside raftd raises no alert
+    interval: 1m
+    input_series:
+      - {series: 'up{job="raftd",instance="z"}', values: 1x40}
+      - {series: 'raftd_has_leader{job="raftd",instance="z"}', values: 1x40}
+      - {series: 'up{job="kube-etcd",instance="a"}', values: 0x40}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 40m, exp_samples: []}
+  - name: a failing etcd raises no alert, even if no job runs raftd
+    interval: 1m
+    input_series:
+      - {series: 'up{job="etcd",instance="a"}', values: 1x20 0x20}
+      - {series: 'go_info{job="etcd",instance="a"}', values: 1x20 stale}
+      - {series: 'up{job="etcd",instance="b"}', values: 0x40}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 20m, exp_samples: []}
+      - {expr: ALERTS, eval_time: 40m, exp_samples: []}
+  - name: the only cluster has etcd's job name, and has never responded
+    interval: 1m
+    input_series:
+      - {series: 'up{job="etcd",instance="a"}', values: 0x40}
+    promql_expr_test:
+      - expr: max by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{alertname="RaftdDown",job="etcd"}', value: 1}
+          - {labels: '{alertname="RaftdMajorityAtRisk",job="etcd"}', value: 1}
+  - name: the first member of a takeover fails
+    interval: 1m
+    input_series:
+      - {series: 'up{job="raftd",instance="z"}', values: 1x40}
+      - {series: 'raftd_has_leader{job="raftd",instance="z"}', values: 1x40}
+      - {series: 'up{job="kube-etcd",instance="a"}', values: 1x20 0x20}
+      - {series: 'go_info{job="kube-etcd",instance="a"}', values: 1x9 stale}
+      - {series: 'raftd_has_leader{job="kube-etcd",instance="a"}', values: _x10 1x10 stale}
+      - {series: 'up{job="kube-etcd",instance="b"}', values: 1x40}
+      - {series: 'go_info{job="kube-etcd",instance="b"}', values: 1x40}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 20m, exp_samples: []}
+      - expr: max by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{alertname="RaftdDown",job="kube-etcd"}', value: 1}
+          - {labels: '{alertname="RaftdMajorityAtRisk",job="kube-etcd"}', value: 1}
+  - name: a job that has returned to etcd raises no alert
+    interval: 1m
+    input_series:
+      - {series: 'up{job="etcd",instance="a"}', values: 1x20 0x20}
+      - {series: 'raftd_has_leader{job="etcd",instance="a"}', values: 1x9 stale}
+      - {series: 'go_info{job="etcd",instance="a"}', values: _x10 1x10 stale}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 40m, exp_samples: []}

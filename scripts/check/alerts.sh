@@ -13,4 +13,4 @@ if ! command -v promtool >/dev/null; then
     exit 77
 fi
 promtool check rules raftd.rules.yml
-promtool test rules test.yml
+promtool test rules test.yml test-outages.yml
