@@ -274,9 +274,10 @@ static void check_space(struct election *e)
         why_set(&e->shortage, 0, "the data needs %" PRIu64 " MiB of free disk space", needed_mib);
 }
 
-static bool must_abstain(const struct election *e)
+static void update_abstention(struct election *e)
 {
-    return e->fence.is_used || e->obstacle.text[0] != '\0' || e->shortage.text[0] != '\0';
+    e->view.self.has_failed_check = e->obstacle.text[0] != '\0' || e->shortage.text[0] != '\0';
+    e->view.abstains = e->fence.is_used || takeover_rules_is_disqualified(&e->view);
 }
 
 /* Once a majority is present, a machine that is down must not delay every poll by a timeout. */
@@ -291,7 +292,7 @@ static void poll_peers(struct election *e)
     e->view.have_voters_responded = have_voters_responded(e);
     if (e->fence.is_used && takeover_rules_may_begin_again(&e->view))
         e->fence.is_used = false;
-    e->view.abstains = must_abstain(e);
+    update_abstention(e);
     e->view.self.is_supported = takeover_rules_is_supported(&e->view);
     e->view.is_impatient = clock_now_ms() >= e->patient_until;
 }
@@ -317,7 +318,7 @@ static struct why describe_wait(const struct election *e, struct takeover_decisi
         why_set(&wait, 0,
                 "this member was reset after a takeover, so etcd's files are outdated; replace it in the raftd "
                 "cluster, or abandon the takeover on all members");
-    else if (e->obstacle.text[0] != '\0')
+    else if (d.action == TAKEOVER_ABSTAIN && e->obstacle.text[0] != '\0')
         why_set(&wait, 0, "this member cannot take over: %.250s; change it back to etcd, and correct that",
                 e->obstacle.text);
     else if (d.action == TAKEOVER_ABSTAIN)
@@ -459,7 +460,10 @@ static int elect(void *election, struct node *node, struct why *why)
     e->node = node;
     e->patient_until = clock_now_ms() + TAKEOVER_PATIENCE_MS;
     check_own_link(e);
-    e->view.abstains = must_abstain(e);
+    update_abstention(e);
+    if (e->view.self.has_failed_check && !e->view.abstains)
+        log_warn("the restored snapshot has failed a check, but this member tries to load it: check=\"%s\"",
+                 e->obstacle.text);
     publish(e);
     while (err == 0 && !e->is_done) {
         poll_peers(e);

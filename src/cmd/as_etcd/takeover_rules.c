@@ -101,6 +101,31 @@ bool takeover_rules_may_begin_again(const struct takeover_view *v)
     return v->have_voters_responded;
 }
 
+/* ---- failed checks ---- */
+
+/* etcdutl writes a log of term 1. etcd's first leader appends an entry of a later term. */
+static bool has_had_leader(struct takeover_log log)
+{
+    return log.last.term > 1;
+}
+
+static bool has_etcd_served(const struct takeover_view *v)
+{
+    for (unsigned i = 0; i < v->report_count; i++)
+        if (is_electing(v, &v->reports[i]) && has_had_leader(v->reports[i].log))
+            return true;
+    return has_had_leader(v->self.log);
+}
+
+bool takeover_rules_is_disqualified(const struct takeover_view *v)
+{
+    if (!v->self.has_failed_check)
+        return false;
+    if (v->self.vote.member != 0) /* it is already fenced */
+        return false;
+    return has_etcd_served(v);
+}
+
 /* ---- deciding ---- */
 
 static bool expects_self(const struct takeover_view *v, const struct takeover_report *r)
@@ -143,7 +168,13 @@ static bool should_go_first(const struct takeover_view *v, const struct takeover
 {
     if (is_candidate(r))
         return r->is_supported;
-    return r->is_voter && r->vote.member == 0 && is_better(r->log, v->self.log);
+    if (!r->is_voter)
+        return false;
+    if (r->vote.member != 0)
+        return false;
+    if (r->has_failed_check != v->self.has_failed_check)
+        return v->self.has_failed_check;
+    return is_better(r->log, v->self.log);
 }
 
 static struct takeover_decision decide_without_vote(const struct takeover_view *v)

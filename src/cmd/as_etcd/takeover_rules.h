@@ -11,6 +11,10 @@
  *  4. Every other member joins that cluster, at once or when it is restarted, and receives the data
  *     as a Raft snapshot.
  *
+ * Preflight's checks protect a working etcd, and their estimates err on the high side. After
+ * "etcdutl snapshot restore", there is no such etcd. A member that fails a check then still counts,
+ * but leaves the import to one that has passed, if there is any.
+ *
  * A "majority" is a majority of the voters in the candidate's own log. If the last membership
  * change in that log is not known to be committed, it must be a majority both before and after that
  * change. The protocol keeps these invariants:
@@ -70,7 +74,7 @@ struct takeover_view {
     struct takeover_voters voters, committed_voters;
     bool has_draft;
     bool have_voters_responded; /* true if each other voter's address has sent a report */
-    bool abstains;              /* true if it has failed a check, or by V6; it can still join */
+    bool abstains;              /* true if it is disqualified, or by V6; it can still join */
     /* True if this member has waited long enough for a member that should import in its place. That
      * member may be unable to reach a majority. */
     bool is_impatient;
@@ -101,6 +105,8 @@ struct takeover_decision {
 struct takeover_decision takeover_rules_decide(const struct takeover_view *v);
 /* Returns the value for the field `is_supported` of this member's report. */
 bool takeover_rules_is_supported(const struct takeover_view *v);
+/* Returns whether a failed check keeps this member out of the election. */
+bool takeover_rules_is_disqualified(const struct takeover_view *v);
 /* Returns whether a used vote counts again (V6). */
 bool takeover_rules_may_begin_again(const struct takeover_view *v);
 /* Returns whether `report` is from a raftd cluster that expects this member, but that this member

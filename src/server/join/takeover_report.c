@@ -56,11 +56,12 @@ json_t *takeover_report_json(struct node *n)
 {
     const struct takeover_report r = current_report(n);
 
-    return json_pack("{s:I, s:o, s:b, s:b, s:b, s:o, s:b, s:o, s:o, s:I}", "etcd_cluster", (json_int_t)r.etcd_cluster,
-                     "log", encode_log(r.log), "voter", (int)r.is_voter, "supported", (int)r.is_supported, "importing",
-                     (int)r.is_importing, "vote", encode_log(r.vote), "has_cluster", (int)r.has_cluster, "unstarted",
-                     encode_ids(r.unstarted, r.unstarted_count), "linked", encode_ids(r.linked, r.linked_count),
-                     "needed_mib", (json_int_t)r.needed_mib);
+    return json_pack("{s:I, s:o, s:b, s:b, s:b, s:o, s:b, s:o, s:o, s:I, s:b}", "etcd_cluster",
+                     (json_int_t)r.etcd_cluster, "log", encode_log(r.log), "voter", (int)r.is_voter, "supported",
+                     (int)r.is_supported, "importing", (int)r.is_importing, "vote", encode_log(r.vote), "has_cluster",
+                     (int)r.has_cluster, "unstarted", encode_ids(r.unstarted, r.unstarted_count), "linked",
+                     encode_ids(r.linked, r.linked_count), "needed_mib", (json_int_t)r.needed_mib, "failed_check",
+                     (int)r.has_failed_check);
 }
 
 /* ---- requesting ---- */
@@ -102,6 +103,7 @@ static int decode(struct view body, struct takeover_report *out)
                                     .is_importing = json_is_true(json_object_get(json, "importing")),
                                     .vote = decode_log(json_object_get(json, "vote")),
                                     .has_cluster = json_is_true(json_object_get(json, "has_cluster")),
+                                    .has_failed_check = json_is_true(json_object_get(json, "failed_check")),
                                     .needed_mib = number_of(json_object_get(json, "needed_mib")),
                                     .reports_links = json_object_get(json, "linked") != NULL};
     out->unstarted_count = decode_ids(unstarted, out->unstarted);
