@@ -3,7 +3,7 @@
 # Before that, it goes through the takeover of an etcd cluster of $MEGABYTES (400), and through the
 # replacement of a member. recipes.go uses its STM, Mutex, Election and mirror, all at once.
 . "$(dirname "$0")/servers.sh"
-need_programs go etcd etcdctl
+need_programs etcd etcdctl go
 unset "${!GO@}"
 export GO111MODULE=off GOENV=off CGO_ENABLED=0 GOPATH=$programs/usr/share/gocode:/usr/share/gocode
 [[ -d ${GOPATH%:*}/src/go.etcd.io/etcd/clientv3 || -d ${GOPATH#*:}/src/go.etcd.io/etcd/clientv3 ]] ||

@@ -152,13 +152,18 @@ removed() {
     end_traffic
 }
 
+# The member frees space, so its disk is filled again and again.
+while_full() { fill_disk 1; pause 0.1 && "$@"; } # COMMAND...
+
 # A full disk and a restore come last, because they discard the history that requests read.
 out_of_space() {
     may_mount || { skip_part "a full disk needs root and namespaces" && return; }
     make_leader 1
     fill_disk 1
     start_traffic "out of space" 1
-    eventually "$state: the server reports it" 20 has_condition 1 no_space
+    eventually "$state: the server reports it" 20 while_full has_condition 1 no_space
+    eventually "$state: each request gets a response meanwhile" 20 \
+        while_full has_rounds $(($(grep -c ^round traffic) + 2))
     free_disk 1
     eventually "$state: a write succeeds under the traffic" 20 succeeds 1 /db/w/space -d v
     recovers
