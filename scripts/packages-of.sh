@@ -16,7 +16,7 @@ install  \<node.-e                               nodejs
 install  ^tests/e2e/api/openapi                  python3-jsonschema openapi-specification
 install  ^tests/e2e/cmd/(package|release)        build-essential debhelper lintian git
 install  ^tests/e2e/store/(power-cut|cloud-disk) libfuse3-dev
-install  ^tests/nemesis/                         iproute2 nftables
+install  ^tests/nemesis/|command.-v.nft          iproute2 nftables
 install  \<mandoc\>                              mandoc
 install  command.-v.zsh                          zsh
 install  has_release|build_release               git

@@ -9,6 +9,10 @@
 #define OPTIONS_VALUE_SIZE_DEFAULT (3u << 19)
 /* Maximum -max-value-size, in bytes. */
 #define OPTIONS_VALUE_SIZE_MAX (32u << 20)
+
+/* The range of -leader-priority begins at 0. The default leaves room in both directions. */
+#define OPTIONS_PRIORITY_DEFAULT 50
+#define OPTIONS_PRIORITY_MAX     100
 /* Default -max-txn-ops, the limit on the operations in a transaction. It is the same as in etcd. */
 #define OPTIONS_TXN_OPS_DEFAULT 128u
 /* Maximum -max-txn-ops: the most that programs are known to need. */

@@ -103,6 +103,7 @@ struct options {
     bool rejoin;
     uint64_t rejoin_after_ms;
     bool learner;
+    uint64_t leader_priority;
     const char *name; /* NULL: the name in DATADIR, or a generated one */
     uint64_t heartbeat_ms, election_ms;
     uint64_t max_value_size, max_txn_ops, max_request_memory, max_db_size;

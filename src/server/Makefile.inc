@@ -95,6 +95,8 @@ libserver_a_SOURCES = \
 	src/server/state/membership.h \
 	src/server/state/peers.c \
 	src/server/state/peers.h \
+	src/server/state/priority.c \
+	src/server/state/priority.h \
 	src/server/state/reconfig.c \
 	src/server/state/reconfig.h \
 	src/server/state/rejoin.c \
@@ -127,6 +129,8 @@ libserver_a_SOURCES = \
 	src/server/state/tail.h \
 	src/server/state/timeline.c \
 	src/server/state/timeline.h \
+	src/server/state/voter_links.c \
+	src/server/state/voter_links.h \
 	src/server/task.c \
 	src/server/task.h \
 	src/server/tasks/applier.c \

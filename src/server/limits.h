@@ -35,6 +35,7 @@ _Static_assert(RAFT_MEMBERS_MAX - 1 + NODE_NON_MEMBERS <= RAFT_PEERS_MAX,
 /* Idle timeout of a link, which is a connection on which another member sends to this one. An idle
  * link is closed, and the other member reopens it when needed. */
 #define RECEIVER_IDLE_MS 60000
+_Static_assert(2 * LINK_PROBE_MS < RECEIVER_IDLE_MS, "probes keep the links between voters open");
 /* Idle timeout of a link from a non-member. It is shorter because each such link occupies one of
  * the few receivers for non-members. */
 #define RECEIVER_NON_MEMBER_IDLE_MS 5000

@@ -380,11 +380,6 @@ static bool hears_members(const struct node *n, const struct shared *s)
     return false;
 }
 
-static bool has_long_writes(const struct shared *s)
-{
-    return s->lifecycle.bulks > 0 || s->store.client_restores;
-}
-
 static bool has_successor(const struct shared *s)
 {
     return !raft_is_leader(s->raft) && raft_leader(s->raft) != 0;
@@ -397,7 +392,7 @@ bool node_transfer_leadership(struct node *n, unsigned timeout_ms)
     bool led = raft_is_leader(s->raft) && !shared_is_only_voter(s) && hears_members(n, s);
 
     s->lifecycle.is_transferring = led;
-    while (led && has_long_writes(s) && clock_now_ms() < began + timeout_ms / 2)
+    while (led && shared_has_long_writes(s) && clock_now_ms() < began + timeout_ms / 2)
         node_pause(n, s, clock_now_ms() + NODE_DRAIN_POLL_MS);
     while (led && !has_successor(s) && s->lifecycle.failure == 0 && clock_now_ms() < began + timeout_ms) {
         successor_transfer_any(s, clock_now_ms(), TIMELINE_STOPPING);

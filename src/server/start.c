@@ -209,6 +209,7 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
         .version = PACKAGE_VERSION,
         .store_format = KV_STORE_FORMAT,
         .tls = options_advertise_https(o),
+        .leader_priority = (uint8_t)o->leader_priority,
         .options = {[ABOUT_HISTORY_MS] = o->history_ms,
                     [ABOUT_HISTORY_SIZE] = o->history_size,
                     [ABOUT_MAX_DB_SIZE] = o->max_db_size},
@@ -241,6 +242,8 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
     s->snapshot.response_ms = 2 * o->election_ms;
     s->snapshot.chunk_size = SNAPSHOT_CHUNK_BYTES_MAX;
     s->rejoin_after_ms = o->rejoin_after_ms;
+    s->peer_review_at = now + PEER_REVIEW_MS;
+    s->voter_links.broken_after_ms = LINK_BROKEN_MS + 2 * o->election_ms;
     s->report_ms = NODE_REPORT_MS;
     s->scrub_ms = NODE_SCRUB_MS;
     s->deferral_ms = COMMIT_DEFERRED_MS;

@@ -124,7 +124,17 @@ static void walk_about(struct codec *c, struct about *a)
     codec_bool(c, &a->keeps_peer);
     codec_text(c, a->full_name, sizeof a->full_name);
     codec_bool(c, &(bool){false}); /* release 0.6.0 reads it as "a member is older" */
-    c->in.size = 0;                /* fields of later versions */
+    if (c->decoding && c->in.size == 0) {
+        a->leader_priority = OPTIONS_PRIORITY_DEFAULT;
+        a->wants_to_lead = true;
+        return;
+    }
+    codec_u8(c, &a->leader_priority);
+    codec_bool(c, &a->wants_to_lead);
+    codec_u64(c, &a->chosen_term);
+    for (size_t i = 0; i < RAFT_MEMBERS_MAX; i++)
+        codec_u64(c, &a->unreachable[i]);
+    c->in.size = 0; /* fields of later versions */
 }
 CODEC_DEFINE(about, walk_about)
 

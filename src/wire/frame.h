@@ -128,6 +128,15 @@ struct about {
     uint64_t options[ABOUT_OPTIONS];
     bool keeps_peer;                      /* its hello must not replace its peer address */
     char full_name[MEMBER_FULL_NAME_MAX]; /* etcd's --name if that was shortened, or "" */
+
+    /* Releases before 0.8.0 end here. Such a member has the default priority, and wants to lead. */
+    uint8_t leader_priority;
+    /* True if the receiver leads with a lower priority, and the sender is ready. */
+    bool wants_to_lead;
+    /* The term for which an operator has chosen the receiver as the leader, or 0. */
+    raft_term chosen_term;
+    /* The voters to which the sender cannot connect. Any item may be 0, for none. */
+    raft_id unreachable[RAFT_MEMBERS_MAX];
 };
 void about_encode(const struct about *in, struct bytes *out);
 int about_decode(struct view in, struct about *out);

@@ -355,6 +355,8 @@ START_TEST(a_leader_without_space_hands_over)
     m.s.space.largest = 1u << 20;
     look();
     ck_assert(!space_budget(&m.s).is_full);
+    (void)run_task(&m, &timer_ops, 0, m.timer);
+    ck_assert(!raft_is_transferring(m.s.raft));
     ck_assert_uint_gt(timer_ops.due(&m.s, 0), m.now);
 
     free_bytes(5u << 20);

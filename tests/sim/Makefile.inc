@@ -81,7 +81,7 @@ SIM_TASKS = \
 	src/server/tasks/audit.c src/server/tasks/sender.c \
 	src/server/incoming.c \
 	src/server/start.c \
-	src/server/state/peers.c \
+	src/server/state/peers.c src/server/state/priority.c src/server/state/voter_links.c \
 	src/server/state/shared.c \
 	src/server/state/space.c src/server/state/retention.c src/server/state/clocks.c src/server/tasks/retainer.c \
 	src/server/tasks/snapshotter.c \
@@ -104,6 +104,8 @@ check_PROGRAMS += tests/sim/test_membership
 tests_sim_test_membership_LDADD = $(sim_test_libs)
 check_PROGRAMS += tests/sim/test_replay
 tests_sim_test_replay_LDADD = $(SIM_BELOW) libwire.a libraft.a libbase.a $(XXHASH_LIBS) $(CRYPTO_LIBS) $(CHECK_LIBS)
+check_PROGRAMS += tests/sim/test_peer_review
+tests_sim_test_peer_review_LDADD = $(sim_test_libs)
 check_PROGRAMS += tests/sim/test_scenario
 tests_sim_test_scenario_LDADD = $(sim_test_libs)
 check_PROGRAMS += tests/sim/test_slow_links

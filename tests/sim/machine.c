@@ -460,6 +460,7 @@ void machine_start(struct machine *m)
     struct identity self = {.id = m->id, .cluster = SIM_CLUSTER, .joined = m->joined};
     struct options options = {.election_ms = w->config.election_ms,
                               .heartbeat_ms = w->config.heartbeat_ms,
+                              .leader_priority = m->leader_priority,
                               .log_max_entries = w->config.log_max != 0 ? w->config.log_max : UINT64_MAX,
                               .log_max_size = w->config.log_bytes,
                               .history_size = HISTORY_LEAST << sim_mix(w->config.seed, m->slot) % HISTORY_DOUBLINGS};

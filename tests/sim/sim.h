@@ -317,6 +317,7 @@ struct machine {
     unsigned generation;
     uint64_t resume_at;
     raft_id id;
+    unsigned leader_priority; /* for its next start */
     char name[MEMBER_NAME_MAX];
     char client[ADDRESS_MAX], peer[ADDRESS_MAX];
     unsigned port; /* of `peer` */

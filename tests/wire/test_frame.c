@@ -201,8 +201,11 @@ START_TEST(an_about_comes_back_and_may_have_more_fields)
 
     bytes_init(&b, FRAME_GREETING_MAX);
     about_encode(&a, &b);
+    const size_t size_in_0_7 = b.size - 10 - sizeof a.unreachable;
     for (size_t size = 0; size < b.size; size++)
-        ck_assert_int_eq(about_decode(view_of(b.data, size), &back), ERR_MALFORMED);
+        ck_assert_int_eq(about_decode(view_of(b.data, size), &back), size == size_in_0_7 ? 0 : ERR_MALFORMED);
+    ck_assert_uint_eq(back.leader_priority, 50);
+    ck_assert(back.wants_to_lead);
     bytes_append(&b, "of a later version", 18);
     ck_assert_int_eq(about_decode(bytes_view(&b), &back), 0);
     ck_assert_str_eq(back.version, "1.2?");

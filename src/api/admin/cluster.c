@@ -28,6 +28,8 @@ static json_t *member_object(const struct service_member *m)
                   m->role, "voter", m->voter, "client", m->client, "peer", m->peer, "profile", profile_name(m->profile),
                   "version", m->version[0] != '\0' ? m->version : NULL, "tls", m->tls ? json_true() : NULL);
 
+    if (m->version[0] != '\0')
+        json_add_number(object, "leader_priority", m->leader_priority);
     if (m->users_compared)
         json_object_set_new(object, "users_agree", json_boolean(m->users_agree));
     if (m->delays_format)
@@ -53,6 +55,10 @@ static json_t *member_object(const struct service_member *m)
         json_object_set_new(object, "full", json_true());
     if (m->needs_snapshot)
         json_object_set_new(object, "needs_snapshot", json_true());
+    if (m->has_broken_link)
+        json_object_set_new(object, "link_broken", json_true());
+    if (m->round_trip_us != 0)
+        json_add_number(object, "round_trip_us", m->round_trip_us);
     return object;
 }
 

@@ -77,6 +77,8 @@ static const struct option options[] = {
     {ALL, KIND_TEXT, "tls-ca", AT(tls_ca), "FILE",
      .text = "trust these CAs when connecting to the client ports of other members"},
     {RAFTD, KIND_FLAG, "learner", AT(learner), .text = "join as a learner (non-voting member)"},
+    {ALL, KIND_NUMBER, "leader-priority", AT(leader_priority), "N", 0, OPTIONS_PRIORITY_MAX, OPTIONS_PRIORITY_DEFAULT,
+     .text = "a leader hands over to a healthy voter of higher priority; 0 to 100"},
     {RAFTD, KIND_TEXT, "name", AT(name), "NAME", .text = "name of this member (generated and kept in DATADIR)"},
 
     {ALL, KIND_TIME, "heartbeat", AT(heartbeat_ms), "MS", 5, 10000,

@@ -19,6 +19,7 @@ const struct condition_kind condition_kinds[CONDITIONS] = {
     [CONDITION_OTHER_CLUSTER] = {.code = "other_cluster"},
     [CONDITION_TAKEOVER_INCOMPLETE] = {.code = "takeover_incomplete"},
     [CONDITION_OLD_COPY] = {.code = "old_copy"},
+    [CONDITION_LINK_BROKEN] = {.code = "link_broken"},
     [CONDITION_DISK_TOO_SLOW] = {.code = "disk_too_slow"},
     [CONDITION_LITTLE_SPACE] = {.code = "little_space"},
     [CONDITION_NO_HOLES] = {.code = "no_holes"},

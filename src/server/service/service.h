@@ -470,7 +470,11 @@ struct service_member {
     bool is_quarantined;
     /* True if the member needs a snapshot. Only the leader knows that. */
     bool needs_snapshot;
-    bool delays_format; /* true if the format upgrade is waiting for this member */
+    /* True if a broken link keeps the member from adding fault tolerance (state/voter_links.h). */
+    bool has_broken_link;
+    uint32_t round_trip_us;   /* from this leader to the member, or 0 if unknown */
+    unsigned leader_priority; /* valid only if `version` is known */
+    bool delays_format;       /* true if the format upgrade is waiting for this member */
     /* True if the member's users file (-users) has been compared with the leader's, so that
      * `users_agree` is valid. */
     bool users_compared;

@@ -36,6 +36,7 @@ static void fill_identity(const struct shared *s, const struct member *m, struct
     out->created_ns = m->created_ns;
     snprintf(out->version, sizeof out->version, "%s", about->version);
     out->tls = about->tls;
+    out->leader_priority = about->leader_priority;
 }
 
 static void try_full_name(struct view full, struct service_member *out)
@@ -83,8 +84,8 @@ static void fill_progress(const struct shared *s, raft_time now, raft_time elect
     } else if (progress.heard == 0 && heard_at >= s->leader.heard_at) {
         progress.heard = heard_at; /* it has not answered this leader, but spoke in the election */
     }
-    /* Followers send each other nothing, so an older message does not date a failure. A member
-     * that was added later has been missed only since then. */
+    /* Followers send each other no Raft messages, so an older one does not date a failure. A
+     * member that was added later has been missed only since then. */
     missed_since = MAX(s->leader.heard_at, progress.since);
     if (progress.heard < s->leader.heard_at && now > missed_since)
         out->unheard_ms = now - missed_since;
@@ -95,6 +96,9 @@ static void fill_progress(const struct shared *s, raft_time now, raft_time elect
     out->is_full = out->id == s->self.id ? space_budget(s).lacks_space : progress.full;
     out->is_quarantined = p != NULL ? integrity_needs_snapshot(s, p) : s->integrity.quarantined;
     out->needs_snapshot = snapshot_is_needed(s, now, out->id);
+    out->has_broken_link = voter_links_discount(s, now, out->id);
+    if (p != NULL && out->active)
+        out->round_trip_us = p->round_trip_us;
     out->last_contact_ms = ms_since(progress.heard, now);
 }
 

@@ -82,6 +82,7 @@ void service_conditions(struct node *n, struct conditions *out)
     split_brain_add_conditions(s, clock_now_ms(), out);
     if (!bootstrap_is_complete(s) && clock_now_ms() >= n->started_ms + n->options.listen_ms + BOOTSTRAP_OVERDUE_MS)
         conditions_raise(out, CONDITION_BOOTSTRAP_INCOMPLETE, "%s", bootstrap_explain(s).text);
+    voter_links_add_condition(s, clock_now_ms(), out);
     backup_schedule_add_condition(s, clock_now_ms(), out);
     history_conditions_add(s, clock_now_ms(), s->envelopes.wall_ms(s->envelopes.clock), out);
     node_unlock(n, &s);

@@ -42,8 +42,10 @@ static enum service_code transfer(struct node *n, struct shared *s, const char *
         return reconfig_refuse(r, SERVICE_NOT_FOUND, "no member has this name or id");
     if (m != NULL && m->role != RAFT_VOTER)
         return reconfig_refuse(r, SERVICE_CONFLICT, "it is a learner: only a voter can lead");
-    if (m != NULL && m->id == s->self.id)
+    if (m != NULL && m->id == s->self.id) {
+        priority_keep_leadership(s);
         return SERVICE_OK;
+    }
     if (!shared_has_other_voter(s))
         return reconfig_refuse(r, SERVICE_CONFLICT, "there is no other voter");
     if (m != NULL)

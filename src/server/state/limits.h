@@ -306,6 +306,21 @@ _Static_assert(SNAPSHOT_WINDOW_MIN <= SNAPSHOT_WINDOW_FIRST && SNAPSHOT_WINDOW_F
  * largest group. */
 #define TIMELINE_EVENTS_KEPT 200u
 
+/* Interval at which a member reviews the links between voters, and the priorities. */
+#define PEER_REVIEW_MS 1000
+/* Interval at which a voting follower uses its link to each other one (voter_links.h). */
+#define LINK_PROBE_MS 5000
+/* A link is broken after it has failed for this time plus two election timeouts. By then the leader
+ * has missed a member that has stopped, and a probe has reached one that has started. */
+#define LINK_BROKEN_MS (3 * LINK_PROBE_MS)
+
+/* Time for which a voter of higher priority must be fit before it gets leadership (priority.h). */
+#define PRIORITY_WAIT_MS 5000
+/* Factor by which that time grows with each further turn of the voter. */
+#define PRIORITY_WAIT_FACTOR 4
+/* The longest wait. A voter's turns are forgotten when it has been steady for as long. */
+#define PRIORITY_WAIT_MAX_MS 3600000
+
 _Static_assert(STALL_MS % STALL_POLL_MS == 0, "a stall is counted in polls");
 
 #endif

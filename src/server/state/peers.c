@@ -38,15 +38,31 @@ static void set_address(struct peer *p, const char *address)
     p->stale_link = true;
 }
 
+static bool has_same_users(const struct about *a, const struct about *b)
+{
+    return memcmp(a->users, b->users, sizeof a->users) == 0;
+}
+
+static bool repeats_users(const struct peer *p, const struct about *about)
+{
+    if (p == NULL || p->about.version[0] == '\0')
+        return false;
+    return has_same_users(&p->about, about);
+}
+
 void peer_record_about(struct shared *s, raft_id id, const struct about *about)
 {
     struct peer *p = peer_slot(s, id);
+    const bool is_repeated = repeats_users(p, about);
 
-    if (p != NULL)
+    priority_record_about(s, id, about);
+    if (p != NULL) {
         p->about = *about;
+        voter_links_record_about(s, p);
+    }
     if (p != NULL && p->moved && !about->keeps_peer)
         set_address(p, p->last_hello.peer);
-    if (memcmp(about->users, s->self.about.users, sizeof about->users) != 0)
+    if (!is_repeated && !has_same_users(about, &s->self.about))
         log_warn(
             advice("a member has other users: peer=%llu to-do=\"give all members the same -users, and send SIGHUP; set "
                    "-tls-client-ca on all members or on none\""),
@@ -212,6 +228,7 @@ void peers_record_hello(struct shared *s, const struct hello *h)
     peers_add_non_member(s, h->from, h->peer);
     if (m == NULL || p == NULL)
         return;
+    priority_record_hello(p);
     p->last_hello = *h;
     p->moved = lives_elsewhere(m, h);
     if (!peer_keeps_address(s, m->id))

@@ -20,8 +20,10 @@
 #include "server/service/service.h"
 #include "server/state/clocks.h"
 #include "server/state/integrity.h"
+#include "server/state/priority.h"
 #include "server/state/retention.h"
 #include "server/state/snapshot_transfer.h"
+#include "server/state/voter_links.h"
 #include "wire/frame.h"
 
 struct shared;
@@ -66,8 +68,8 @@ struct peer {
     bool found;
     /* When to send the peer a hello with this member's new address. Written by the sender. */
     raft_time greet_at;
-    /* True if the sender has not tried to reach the peer since this member started. The sender
-     * clears this flag. */
+    /* True if the sender is to send this member's description, after a start or as a probe
+     * (voter_links.h). The sender clears this flag. */
     bool announcement_owed;
     /* The peer's last hello. For a non-member, only last_hello.peer is set. If the addresses in the
      * hello differ from the configuration, `moved` is true. The new addresses are then used
@@ -93,7 +95,10 @@ struct peer {
     struct reported_hash reported;
     struct peer_space space;
     struct peer_clock clock;
+    struct peer_links links;
+    struct peer_priority priority;
     struct peer_counters counters;
+    uint32_t round_trip_us; /* the latest sample, or 0. Written by the sender. */
 };
 
 /* These functions return the slot of the server `id`, or NULL if it has none. */
@@ -114,9 +119,9 @@ void peer_record_received(struct shared *s, raft_id id, size_t bytes);
 void peers_assign(struct shared *s);
 
 /* Makes each sender open its link once after startup. That tells the peer which raftd version this
- * member now runs, and whether this member uses TLS. Two followers might otherwise never connect. A
- * failed attempt is not repeated, because it means that the peer is not running. A peer that starts
- * later has no outdated information about this member. */
+ * member now runs, and whether this member uses TLS. A learner and a follower might otherwise never
+ * connect. A failed attempt is not repeated, because it means that the peer is not running. A peer
+ * that starts later has no outdated information about this member. */
 void peers_announce_start(struct shared *s);
 /* If this member's name was shortened, sends its description with the full name to the member `id`.
  * An open link is used, so two members do not keep answering each other's hellos. */

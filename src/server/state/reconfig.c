@@ -459,6 +459,7 @@ struct votes {
     unsigned all, reachable, unheard;
     unsigned full;      /* reachable, but out of disk space */
     unsigned behind;    /* reachable and not full, but waiting for a snapshot */
+    unsigned unlinked;  /* able to accept a write, but with a broken link to another voter */
     unsigned unchanged; /* current voters that keep their address */
 };
 
@@ -490,6 +491,8 @@ static struct votes count_votes(const struct shared *s, raft_time now, const str
             v.full++;
         else if (is_reachable && snapshot_is_needed(s, now, m->id))
             v.behind++;
+        else if (is_reachable && voter_links_discount(s, now, m->id))
+            v.unlinked++;
         v.unheard += is_unheard(s, now, m->id);
         v.unchanged += stays && known->role == RAFT_VOTER;
     }
@@ -550,6 +553,8 @@ static void describe_preview(const struct reconfig *c, struct votes v, struct se
         used += (size_t)snprintf(r->text + used, sizeof r->text - used, ", %u without space", v.full);
     if (v.behind > 0)
         used += (size_t)snprintf(r->text + used, sizeof r->text - used, ", %u waiting for a snapshot", v.behind);
+    if (v.unlinked > 0)
+        used += (size_t)snprintf(r->text + used, sizeof r->text - used, ", %u with a broken link", v.unlinked);
     used += (size_t)snprintf(r->text + used, sizeof r->text - used, ", can lose %u", o->can_lose);
     if (c->request->kind == RECONFIG_VACATE)
         snprintf(r->text + used, sizeof r->text - used,
@@ -563,7 +568,7 @@ static void describe_preview(const struct reconfig *c, struct votes v, struct se
     else
         snprintf(r->text + used, sizeof r->text - used,
                  "; when the new member has caught up it becomes a voter: %u voters, can lose %u", o->voters + 1,
-                 can_lose(o->voters + 1, able_voters(v) + 1));
+                 can_lose(o->voters + 1, able_voters(v) - v.unlinked + 1));
 }
 
 enum service_code reconfig_plan(const struct shared *s, raft_time now, struct reconfig *c)
@@ -582,7 +587,7 @@ enum service_code reconfig_plan(const struct shared *s, raft_time now, struct re
     v = count_votes(s, now, &c->next);
     *o = (struct service_preview){.voters = v.all, .learners = c->next.count - v.all, .reachable = v.reachable};
     o->quorum = quorum_of(v.all);
-    o->can_lose = can_lose(v.all, able_voters(v));
+    o->can_lose = can_lose(v.all, able_voters(v) - v.unlinked);
     o->reconfigures = r->created || !reconfig_is_none(s, &c->next);
     describe_preview(c, v, r);
     if (c->request->force)

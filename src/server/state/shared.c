@@ -159,3 +159,8 @@ bool shared_expects_scan(const struct shared *s)
 {
     return s->store.unpublished_since < s->store.scanning_until;
 }
+
+bool shared_has_long_writes(const struct shared *s)
+{
+    return s->lifecycle.bulks > 0 || s->store.client_restores;
+}

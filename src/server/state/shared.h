@@ -210,6 +210,7 @@ struct shared {
         raft_time housekeeping_at;
         /* The term in which this member last began a leadership transfer (successor.h). */
         raft_term transfer_term;
+        enum timeline_cause transfer_cause; /* of that transfer */
         /* The number of membership requests that this member has forwarded, and that are waiting
          * for a response. A leader that is asked to remove or demote itself transfers leadership,
          * and then forwards the request to the next leader. */
@@ -263,6 +264,9 @@ struct shared {
      * passing of time for longer TTLs (ELAPSED_PERIOD_MS). Simulations use lower values, which must
      * be the same on all members. */
     raft_time short_ttl_ms, elapsed_period_ms;
+    raft_time peer_review_at; /* when the timer next reviews the following two */
+    struct voter_links voter_links;
+    struct priority priority;
     /* The value of -rejoin-after: how long a member must be silent before a server with the same
      * name may replace it. */
     raft_time rejoin_after_ms;
@@ -318,7 +322,9 @@ raft_index shared_propose(struct shared *s, raft_time now, struct entry *e, cons
 /* Returns whether this server is stopping or has failed, in which case tasks begin no new work. */
 bool shared_is_ending(const struct shared *s);
 bool shared_has_other_voter(const struct shared *s); /* in the latest configuration */
-bool shared_is_only_voter(const struct shared *s);   /* in the latest configuration */
+/* Returns whether a bulk write or a restore is in progress, which a leader change would fail. */
+bool shared_has_long_writes(const struct shared *s);
+bool shared_is_only_voter(const struct shared *s); /* in the latest configuration */
 /* Returns whether a reader is waiting for entries to be published, which needs an LMDB commit. */
 bool shared_scan_waits(const struct shared *s);
 /* Returns whether the store's open transaction began while further scans were expected

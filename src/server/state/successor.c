@@ -32,11 +32,13 @@ struct successor {
     raft_id id; /* 0: none */
     bool is_full;
     raft_time asked_at;
+    unsigned priority;
     raft_index match;
 };
 
 /* A member with a full disk would hand over again. Of the others the one that was asked longest ago
- * is next, and of those that were never asked the one with the longest log. */
+ * is next, and of those that were never asked the one with the highest priority, and then the
+ * longest log. */
 static bool is_better(struct successor a, struct successor b)
 {
     if (b.id == 0)
@@ -45,6 +47,8 @@ static bool is_better(struct successor a, struct successor b)
         return b.is_full;
     if (a.asked_at != b.asked_at)
         return a.asked_at < b.asked_at;
+    if (a.priority != b.priority)
+        return a.priority > b.priority;
     return a.match > b.match;
 }
 
@@ -62,12 +66,51 @@ raft_id successor_best(const struct shared *s, raft_time now)
             continue;
         if (p == NULL || !may_succeed(s, m))
             continue;
-        next = (struct successor){
-            .id = m->id, .is_full = progress.full, .asked_at = p->transfer_began_at, .match = progress.match};
+        next = (struct successor){.id = m->id,
+                                  .is_full = progress.full,
+                                  .asked_at = p->transfer_began_at,
+                                  .priority = p->about.leader_priority,
+                                  .match = progress.match};
         if (is_better(next, best))
             best = next;
     }
     return best.id;
+}
+
+bool successor_is_sound(const struct shared *s, raft_time now, const struct peer *p)
+{
+    const struct member *m = membership_find(&s->membership, p->id);
+    struct raft_progress progress;
+
+    if (m == NULL || !may_succeed(s, m))
+        return false;
+    if (!raft_progress(s->raft, now, p->id, &progress) || !progress.active)
+        return false;
+    if (progress.full || progress.forgot)
+        return false;
+    if (progress.match < s->priority.required_match)
+        return false;
+    if (integrity_needs_snapshot(s, p))
+        return false;
+    return !voter_links_discount(s, now, p->id);
+}
+
+/* Returns the sound voter of the highest priority, or 0 if it outranks no other sound voter. */
+static raft_id preferred_successor(const struct shared *s, raft_time now)
+{
+    const struct peer *best = NULL;
+    unsigned lowest = OPTIONS_PRIORITY_MAX;
+
+    for (const struct peer *p = s->peers; p < s->peers + RAFT_MEMBERS_MAX; p++) {
+        if (!successor_is_sound(s, now, p))
+            continue;
+        lowest = MIN(lowest, p->about.leader_priority);
+        if (best == NULL || p->about.leader_priority > best->about.leader_priority)
+            best = p;
+    }
+    if (best == NULL || best->about.leader_priority == lowest)
+        return 0;
+    return best->id;
 }
 
 /* The free disk space that the member's last report implies, without its reserves. */
@@ -117,6 +160,7 @@ void successor_transfer(struct shared *s, raft_time now, raft_id voter, enum tim
         return;
     timeline_record_transfer(s, now, cause);
     s->leader.transfer_term = raft_current_term(s->raft);
+    s->leader.transfer_cause = cause;
     asked = peer_slot(s, raft_transfer_target(s->raft));
     if (asked != NULL)
         asked->transfer_began_at = now;
@@ -127,5 +171,5 @@ void successor_transfer_any(struct shared *s, raft_time now, enum timeline_cause
     /* A transfer that succeeds ends the term. */
     const bool has_asked_in_vain = s->leader.transfer_term == raft_current_term(s->raft);
 
-    successor_transfer(s, now, has_asked_in_vain ? successor_best(s, now) : 0, cause);
+    successor_transfer(s, now, has_asked_in_vain ? successor_best(s, now) : preferred_successor(s, now), cause);
 }

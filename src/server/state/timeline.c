@@ -21,6 +21,7 @@ static const struct {
     [TIMELINE_HIGHER_TERM] = {"higher_term", "another member had started a newer term"},
     [TIMELINE_LEAVING] = {"leaving", "it was being removed, replaced or demoted"},
     [TIMELINE_REQUESTED] = {"requested", "a client requested the change"},
+    [TIMELINE_PRIORITY] = {"priority", "that member has a higher leader priority"},
     [TIMELINE_STOPPING] = {"stopping", "the leader was shutting down"},
     [TIMELINE_STALLED] = {"stalled", "the leader was stalled"},
     [TIMELINE_QUARANTINED] = {"quarantined", "the leader's store was quarantined"},

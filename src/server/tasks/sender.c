@@ -30,7 +30,7 @@ enum sender_step {
     SENDER_NOTHING,
     SENDER_CLOSE,
     SENDER_GREET,
-    SENDER_ANNOUNCE, /* opens the link after a start, if no frame has done that */
+    SENDER_ANNOUNCE, /* the description alone, if no other frame has used the link */
     SENDER_LOAD,
     SENDER_CHUNK,   /* reads the bytes of a chunk into the frame, and sends it */
     SENDER_FORWARD, /* a piece of the outbox, by turns with other frames */
@@ -335,6 +335,28 @@ static enum sender_step take_step(struct shared *s, raft_time now, struct peer *
     return SENDER_CHUNK;
 }
 
+/* Compares the fields that change while a member runs. */
+static bool about_differs(const struct about *a, const struct about *b)
+{
+    if (memcmp(a->users, b->users, sizeof a->users) != 0)
+        return true;
+    if (memcmp(a->unreachable, b->unreachable, sizeof a->unreachable) != 0)
+        return true;
+    if (a->keeps_peer != b->keeps_peer)
+        return true;
+    return a->wants_to_lead != b->wants_to_lead || a->chosen_term != b->chosen_term;
+}
+
+static void take_about(const struct shared *s, raft_time now, const struct peer *p, struct sender_job *j)
+{
+    struct about about = s->self.about;
+
+    priority_describe(s, now, p, &about);
+    if (about_differs(&j->about, &about))
+        j->about_owed = true;
+    j->about = about;
+}
+
 static void sender_take(struct shared *s, raft_time now, void *job)
 {
     struct sender_job *j = job;
@@ -358,11 +380,7 @@ static void sender_take(struct shared *s, raft_time now, void *job)
     j->expectation.name[0] = '\0';
     if (!link_is_open(j->link))
         split_brain_expect(s, p->id, &j->expectation);
-    if (memcmp(j->about.users, s->self.about.users, sizeof j->about.users) != 0)
-        j->about_owed = true;
-    if (j->about.keeps_peer != s->self.about.keeps_peer)
-        j->about_owed = true;
-    j->about = s->self.about;
+    take_about(s, now, p, j);
     link_set_secret(j->link, &s->self.secret);
 }
 
@@ -541,6 +559,14 @@ static void sender_work(void *job)
     }
 }
 
+static void note_attempt(struct shared *s, struct peer *p, const struct sender_job *j)
+{
+    p->announcement_owed = false;
+    p->links.is_unreachable = j->err != 0;
+    if (j->err != 0)
+        peer_record_miss(s, p);
+}
+
 /* Notes whether the peer has taken the hello or frame, and why it has refused. */
 static void note_link(struct shared *s, raft_time now, struct peer *p, const struct sender_job *j)
 {
@@ -552,10 +578,8 @@ static void note_link(struct shared *s, raft_time now, struct peer *p, const str
     } else if (j->err == 0 || j->step == SENDER_GREET) {
         p->refused = 0;
     }
-    p->announcement_owed = false;
     p->connected = j->err == 0;
-    if (j->err != 0)
-        peer_record_miss(s, p);
+    note_attempt(s, p, j);
 }
 
 static void count_sent(struct shared *s, struct peer *p, struct sender_job *j)
@@ -563,8 +587,10 @@ static void count_sent(struct shared *s, struct peer *p, struct sender_job *j)
     s->counters.messages_sent++;
     s->counters.bytes_sent += j->frame.size + j->bytes;
     p->counters.bytes_sent += j->frame.size + j->bytes;
-    if (j->round_trip_us != 0)
-        histogram_count(&p->counters.round_trips, &histogram_network_scale, j->round_trip_us);
+    if (j->round_trip_us == 0)
+        return;
+    histogram_count(&p->counters.round_trips, &histogram_network_scale, j->round_trip_us);
+    p->round_trip_us = j->round_trip_us;
     j->round_trip_us = 0;
 }
 
@@ -606,7 +632,7 @@ static void sender_done(struct shared *s, raft_time now, void *job)
         break;
     case SENDER_ANNOUNCE:
         /* A refusal means nothing yet: this member may have missed changes of the members. */
-        p->announcement_owed = false;
+        note_attempt(s, p, j);
         break;
     case SENDER_LOAD:
         p->loaded = j->err == 0;

@@ -1,6 +1,6 @@
 /* timer.c -- the task for what is due at a time: raft_tick, the leader's housekeeping
- * (housekeeping.h), the looks for a stall (stall.h), and the warning that no other member
- * answers. */
+ * (housekeeping.h), the looks for a stall (stall.h), the review of the peers (voter_links.h,
+ * priority.h), and the warning that no other member answers. */
 #include <stdio.h>
 #include <sys/param.h>
 
@@ -27,12 +27,28 @@ static void timer_clear(void *job)
     entry_unref(j->entry);
 }
 
+static raft_time peer_review_due(const struct shared *s)
+{
+    if (s->membership.latest.count < 2 || shared_is_ending(s))
+        return RAFT_NEVER;
+    return s->peer_review_at;
+}
+
+static void review_peers(struct shared *s, raft_time now)
+{
+    s->peer_review_at = now + PEER_REVIEW_MS;
+    voter_links_review(s, now);
+    priority_review(s, now);
+}
+
 static raft_time timer_due(const struct shared *s, unsigned which)
 {
+    const raft_time poll_due = MIN(stall_poll_due(s), peer_review_due(s));
+
     (void)which;
     if (s->lifecycle.failure != 0 || deliver_is_removed(s))
         return RAFT_NEVER;
-    return housekeeping_due(s, MIN(raft_tick_due(s->raft), stall_poll_due(s)));
+    return housekeeping_due(s, MIN(raft_tick_due(s->raft), poll_due));
 }
 
 static bool hears_nobody(const struct shared *s, raft_time now)
@@ -80,6 +96,8 @@ static void timer_take(struct shared *s, raft_time now, void *job)
 
     raft_tick(s->raft, now);
     log_silence(s, now);
+    if (peer_review_due(s) <= now)
+        review_peers(s, now);
     housekeeping_plan(s, now, &j->plan);
 }
 
