@@ -282,9 +282,9 @@ bool deliver_caught_up(const struct shared *s)
     return !has(LAGS);
 }
 
-const struct member *membership_find(const struct membership *m, raft_id id)
+const struct member *membership_find(const struct membership *d, raft_id id)
 {
-    (void)m;
+    (void)d;
     (void)id;
     return NULL;
 }

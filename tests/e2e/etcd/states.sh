@@ -47,7 +47,7 @@ start_traffic() {
     "${client[@]}" flood "$(address "$2")" "${@:3}" >>traffic &
     traffic=$!
     helpers+=($!)
-    eventually "$state: each request gets a response" 20 has_rounds $rounds
+    eventually "$state: each request gets a response" 20 has_rounds "$rounds"
 }
 
 # hold STATE N REASON [empty]: the same, while server N is not ready for that reason.
@@ -204,15 +204,15 @@ forming() {
 
 awaiting_takeover() {
     local n
-    for n in 4 5 6; do real_etcd $n "$(listing_of 4 5 6)"; done
+    for n in 4 5 6; do real_etcd "$n" "$(listing_of 4 5 6)"; done
     eventually "$setting: etcd accepts a write" 20 at 4 put a etcd
     check "$setting: etcd is seeded" env TOKENS= "${client[@]}" seed "$(address 4)"
     stop 4
     as_etcd 4
     hold "waiting for a takeover" 4 'waiting until'
     for n in 5 6; do
-        stop $n
-        as_etcd $n
+        stop "$n"
+        as_etcd "$n"
     done
     recovers
     await 5 6
