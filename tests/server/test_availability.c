@@ -67,9 +67,9 @@ struct row {
     enum service_code codes[COLUMNS];
 };
 
+/* The codes are in the order of `columns`. */
 /* clang-format off */
 static const struct row rows[] = {
-   /* proposal  write     members   read      local     watch     backup    readyz    leader    connect   overtime */
     {HAS_FAILED, 0, "the failure",
      {STOPPING, STOPPING, STOPPING, STOPPING, OK,       OK,       OK,       NOT_READY,OK,       OK,       NOT_READY}},
     {IS_STOPPING, 0, "stopping",
@@ -92,7 +92,6 @@ static const struct row rows[] = {
      {NO_LEADER,NO_LEADER,NO_LEADER,OK,       OK,       OK,       OK,       OK,       OK,       OK,       OK}},
     {HAS_NEW_TERM | CANNOT_APPLY, 0, "no space to apply",
      {NO_SPACE, NO_SPACE, NO_SPACE, OK,       OK,       OK,       OK,       OK,       OK,       OK,       OK}},
-   /* proposal  write     members   read      local     watch     backup    readyz    leader    connect   overtime */
     {HAS_NEW_TERM, 0, "the new leader",
      {NO_LEADER,NO_LEADER,NO_LEADER,OK,       OK,       OK,       OK,       OK,       OK,       OK,       OK}},
     {IS_FENCED, 0, "the other cluster",
@@ -115,7 +114,6 @@ static const struct row rows[] = {
      {OK,       OK,       OK,       OK,       OK,       OK,       OK,       NOT_READY,OK,       OK,       NOT_READY}},
     {AWAITS_SPACE, 0, "no space on the disk:",
      {OK,       OK,       OK,       OK,       OK,       OK,       OK,       NOT_READY,OK,       OK,       OK}},
-   /* proposal  write     members   read      local     watch     backup    readyz    leader    connect   overtime */
     {LACKS_LEADER | HAS_OLD_STORE, 0, "no leader is known, and",
      {OK,       OK,       OK,       OK,       OK,       OK,       OK,       NOT_READY,OK,       OK,       OK}},
     {LACKS_LEADER, 0, "no leader is known",
