@@ -10,6 +10,7 @@
 #include "auth/limits.h"
 #include "base/limits.h"
 #include "front/limits.h"
+#include "net/limits.h"
 #include "raft/limits.h"
 #include "server/limits.h"
 #include "server/service/limits.h"
@@ -37,6 +38,8 @@
 /* Maximum time that raftctl waits before it retries a rate-limited request, even if Retry-After
  * asks for more. A raised rate limit thus takes effect soon. */
 #define CLIENT_RETRY_AFTER_MAX_S 60
+/* Idle time of a connection before each TCP keepalive probe. */
+#define CLIENT_KEEPALIVE_S SOCKET_CLIENT_KEEPALIVE_S
 
 _Static_assert(RAFT_MEMBERS_MAX <= CLIENT_SERVERS_MAX, "all members of a cluster can be named");
 

@@ -1,12 +1,9 @@
 #include "front/http.h"
 
-#include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <sys/resource.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include "base/check.h"
@@ -68,7 +65,6 @@ struct http *http_new(const struct http_options *o)
 int http_listen(struct http *h, const char *bind, const struct listener *listener, struct why *why)
 {
     const unsigned port = listener->port;
-    const int on = 1;
     int fd = -1;
     int err = socket_listen(bind, listener->port, &fd, why);
 
@@ -82,9 +78,7 @@ int http_listen(struct http *h, const char *bind, const struct listener *listene
                        listener->option);
     if (err != 0)
         return err;
-    /* Connections inherit both options. Keepalive finds dead clients of silent streams. */
-    (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-    (void)setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+    socket_set_client_options(fd);
     h->listeners[h->listener_count] = *listener;
     h->listeners[h->listener_count].fd = fd;
     h->listeners[h->listener_count].speaks_tls = h->speaks_tls && !listener->is_plain;

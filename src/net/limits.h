@@ -21,6 +21,11 @@
 #define SOCKET_KEEPALIVE_PERIOD_S 2
 /* Number of unanswered keepalive probes after which the kernel closes the connection. */
 #define SOCKET_KEEPALIVE_PROBES 3
+/* Idle time before each keepalive probe on a client's connection, as in etcd. The probes keep a NAT
+ * or firewall from dropping the connection of a quiet watch. */
+#define SOCKET_CLIENT_KEEPALIVE_S 30
+/* Number of unanswered probes after which the kernel closes a client's connection, as in etcd. */
+#define SOCKET_CLIENT_KEEPALIVE_PROBES 9
 /* Maximum time for which unread input is read and discarded before a socket is closed
  * (socket_drain). */
 #define SOCKET_DRAIN_MS 500

@@ -70,6 +70,16 @@ static void set_connection_options(int fd)
     set_option(fd, IPPROTO_TCP, TCP_KEEPCNT, SOCKET_KEEPALIVE_PROBES);
 }
 
+/* TCP_USER_TIMEOUT is not set, because it would disconnect a client that has paused its reading. */
+void socket_set_client_options(int listener)
+{
+    set_option(listener, IPPROTO_TCP, TCP_NODELAY, 1);
+    set_option(listener, SOL_SOCKET, SO_KEEPALIVE, 1);
+    set_option(listener, IPPROTO_TCP, TCP_KEEPIDLE, SOCKET_CLIENT_KEEPALIVE_S);
+    set_option(listener, IPPROTO_TCP, TCP_KEEPINTVL, SOCKET_CLIENT_KEEPALIVE_S);
+    set_option(listener, IPPROTO_TCP, TCP_KEEPCNT, SOCKET_CLIENT_KEEPALIVE_PROBES);
+}
+
 /* ---- listening ---- */
 
 static socklen_t size_of(const union ip_address *a)

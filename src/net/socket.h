@@ -33,6 +33,9 @@ struct socket_wait socket_wait_for(int timeout_ms, int wake);
  * that belongs to this machine, or an IPv6 address if there is none. On ERR_IN_USE, ERR_RESOLVE,
  * ERR_PERMISSION or ERR_NO_RESOURCES, *why gives the address and the remedy. */
 int socket_listen(const char *host, uint16_t port, int *fd, struct why *why);
+/* Sets TCP_NODELAY and TCP keepalive on a listener for clients. Its connections inherit them from
+ * accept(2); socket_accept would replace them with the stricter options for peers. */
+void socket_set_client_options(int listener);
 enum socket_reach {
     SOCKET_REACHES_NOT,
     /* The name cannot be resolved, or the listener has all addresses and may be behind NAT. */

@@ -269,6 +269,53 @@ START_TEST(a_busy_connection_stays_while_others_wait)
 }
 END_TEST
 
+/* ---- TCP keepalive ---- */
+
+static int server_end_of(const struct client *c)
+{
+    struct sockaddr_in own = {.sin_port = 0};
+    socklen_t size = sizeof own;
+
+    ck_assert_int_eq(getsockname(c->fd, (struct sockaddr *)&own, &size), 0);
+    for (int fd = 3; fd < 200; fd++) {
+        struct sockaddr_in remote = {.sin_port = 0};
+
+        size = sizeof remote;
+        if (getpeername(fd, (struct sockaddr *)&remote, &size) == 0 && remote.sin_port == own.sin_port)
+            return fd;
+    }
+    ck_abort_msg("the server has not accepted the connection");
+}
+
+static int option_of(int fd, int level, int name)
+{
+    int value = 0;
+    socklen_t size = sizeof value;
+
+    ck_assert_int_eq(getsockopt(fd, level, name, &value, &size), 0);
+    return value;
+}
+
+START_TEST(a_quiet_connection_has_the_tcp_keepalive_of_etcd)
+{
+    struct world *w = start_world(1, &patient);
+    struct client *c = connect_client(w);
+    char byte;
+
+    send_text(c, "GET /db/none HTTP/1.1\r\nHost: x\r\n\r\n");
+    ck_assert_int_eq(recv(c->fd, &byte, 1, MSG_PEEK), 1);
+    const int fd = server_end_of(c);
+
+    ck_assert_int_eq(option_of(fd, SOL_SOCKET, SO_KEEPALIVE), 1);
+    ck_assert_int_eq(option_of(fd, IPPROTO_TCP, TCP_KEEPIDLE), 30);
+    ck_assert_int_eq(option_of(fd, IPPROTO_TCP, TCP_KEEPINTVL), 30);
+    ck_assert_int_eq(option_of(fd, IPPROTO_TCP, TCP_KEEPCNT), 9);
+    ck_assert_msg(option_of(fd, IPPROTO_TCP, TCP_USER_TIMEOUT) == 0, "the kernel would disconnect a paused client");
+    close_client(c);
+    end_world(w);
+}
+END_TEST
+
 /* ---- the private port of the workers ---- */
 
 /* The listening socket of this process that is not the one for clients. */
@@ -538,4 +585,4 @@ TEST_MAIN("http_slow", a_trickled_body_is_ended, a_client_that_does_not_read_is_
           idle_connections_are_closed_when_descriptors_run_out, too_few_descriptors_fail_the_start_with_a_hint,
           without_memory_for_its_threads_a_server_does_not_start, a_waiting_request_is_not_idle,
           thousands_of_slow_bodies_take_little_memory, a_response_of_a_worker_leaves_no_port_in_use,
-          a_server_may_stop_before_a_worker_begins)
+          a_server_may_stop_before_a_worker_begins, a_quiet_connection_has_the_tcp_keepalive_of_etcd)

@@ -351,6 +351,14 @@ static void set_limit(CURL *curl, const struct http_request *r)
     curl_easy_setopt(curl, CURLOPT_LOW_SPEED_TIME, (long)(r->limit_ms / 1000));
 }
 
+/* A backup or a restore can be silent for minutes, and a proxy may send no probes of its own. */
+static void set_keepalive(CURL *curl)
+{
+    curl_easy_setopt(curl, CURLOPT_TCP_KEEPALIVE, 1L);
+    curl_easy_setopt(curl, CURLOPT_TCP_KEEPIDLE, (long)CLIENT_KEEPALIVE_S);
+    curl_easy_setopt(curl, CURLOPT_TCP_KEEPINTVL, (long)CLIENT_KEEPALIVE_S);
+}
+
 static struct curl_slist *headers_new(const struct http_request *r)
 {
     struct curl_slist *headers = NULL;
@@ -389,6 +397,7 @@ void http_perform(const struct http_server *server, const struct http_request *r
     bytes_reset(body);
     set_server(t.curl, server, r->path);
     set_limit(t.curl, r);
+    set_keepalive(t.curl);
     curl_easy_setopt(t.curl, CURLOPT_CUSTOMREQUEST, r->method);
     curl_easy_setopt(t.curl, CURLOPT_HTTPHEADER, headers);
     if (r->body.size > 0) {

@@ -90,6 +90,14 @@ in_background text watch w/
 in_background json watch w/ -json
 in_background runs watch w/ -- sh -c 'echo "$RAFTD_EVENT $RAFTD_KEY $RAFTD_ETAG"; false'
 for file in text json runs; do eventually "a watch begins with what exists" 10 grep -q w/old $file; done
+# In /proc/net/tcp, timer 02 is the keepalive timer. It counts hundredths of a second.
+has_keepalive() { # PROCESS
+    local inodes timer
+    inodes=$(readlink "/proc/$1"/fd/* | grep socket)
+    timer=$(awk -v inodes="${inodes//$'\n'/}" 'index(inodes, "[" $10 "]") { print $6; exit }' /proc/net/tcp)
+    [[ $timer == 02:* ]] && ((16#${timer#*:} <= 3000))
+}
+eventually "raftctl's connection has a TCP keepalive probe due within 30 seconds" 5 has_keepalive "$job"
 printf 'a\n\0' | ctl put 'w/a b'
 ctl put w/large <large
 ctl put w/brief x -ttl 1
