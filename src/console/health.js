@@ -37,8 +37,10 @@ function healthByLeader(m, listed) {
     const atLeast = listed.last_contact_ms === null ? 'at least ' : '';
     if (silence < BRIEF_SILENCE_MS)
       return isReached(m) ? undefined : {tone: 'bad', word: 'down', reason: 'It is not responding to the leader.'};
-    return {tone: 'bad', word: isReached(m) ? 'partitioned' : 'down',
-      reason: `The leader has not heard from it for ${atLeast}${age(silence)}.`};
+    const reason = `The leader has not heard from it for ${atLeast}${age(silence)}.`;
+    if (!isReached(m)) return {tone: 'bad', word: 'down', reason};
+    return {tone: 'bad', word: 'partitioned',
+      reason: `${reason} It is running, so check the connection to its peer address ${listed.peer}.`};
   }
   if (listed.map_agrees === false)
     return {tone: 'bad', word: 'corrupt', reason: "Its store differs from the leader's store."};

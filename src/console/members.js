@@ -15,7 +15,7 @@ import {hasTimedToken, user} from './session.js';
  *   history: {floor: number, floor_time: string | null, bytes: number} | null, conditions?: Condition[],
  *   backups?: Backups | null}} Status
  * @typedef {{cluster: number, term: number, commit: number, leader_id: number | null, members: Listed[]}} Overview
- * @typedef {{id: number, name: string, role: string, voter: boolean, client: string, version?: string,
+ * @typedef {{id: number, name: string, role: string, voter: boolean, client: string, peer: string, version?: string,
  *   tls?: boolean, active?: boolean, match?: number, lag?: number, last_contact_ms?: number | null,
  *   unheard_ms?: number, map_agrees?: boolean, users_agree?: boolean, full?: boolean,
  *   needs_snapshot?: boolean, from_etcd?: boolean}} Listed

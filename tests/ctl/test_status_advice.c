@@ -52,6 +52,19 @@ START_TEST(a_member_of_etcd_only_needs_a_restart)
 }
 END_TEST
 
+START_TEST(a_running_member_is_neither_started_nor_replaced)
+{
+    json_auto_t *members = json_pack("[{s:s, s:s, s:s, s:{}}]", "name", "b", "client", "b:1", "peer", "b:2", "status");
+    struct bytes verdict = {.limit = BYTES_NO_LIMIT};
+
+    status_advise_on_missing(&verdict, "raftctl", members, json_array_get(members, 0));
+    bytes_append_char(&verdict, '\0');
+    ck_assert_str_eq((const char *)verdict.data, "; b is running, but the leader cannot reach it at its peer address "
+                                                 "b:2; check the firewalls and both members' logs");
+    bytes_clear(&verdict);
+}
+END_TEST
+
 START_TEST(other_members_keep_their_advice)
 {
     expect_for_missing("{\"name\":\"b\"}", "takeover_incomplete",
@@ -65,4 +78,5 @@ START_TEST(other_members_keep_their_advice)
 END_TEST
 
 TEST_MAIN("status_advice", a_critical_condition_replaces_the_advice_to_start_other_servers,
-          a_member_of_etcd_only_needs_a_restart, other_members_keep_their_advice)
+          a_member_of_etcd_only_needs_a_restart, a_running_member_is_neither_started_nor_replaced,
+          other_members_keep_their_advice)

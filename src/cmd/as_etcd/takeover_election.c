@@ -172,6 +172,16 @@ static const char *name_of(const struct election *e, raft_id id)
     return "a newer member";
 }
 
+static const char *name_at(const struct election *e, const char *address)
+{
+    const struct etcd_membership *all = &e->etcd->members;
+
+    for (const struct etcd_listed_member *m = all->list; m < all->list + all->count; m++)
+        if (strcasecmp(m->peer, address) == 0 && m->name[0] != '\0')
+            return m->name;
+    return "name unknown";
+}
+
 /* ---- polling ---- */
 
 static bool is_excluded_by(const struct election *e, const struct takeover_report *r)
@@ -182,7 +192,7 @@ static bool is_excluded_by(const struct election *e, const struct takeover_repor
 static const char *describe_report(const struct election *e, const struct takeover_report *r)
 {
     if (r->etcd_cluster == e->view.self.etcd_cluster)
-        return r->lacks_link ? "has no peer link to this member" : "runs raftd";
+        return "runs raftd";
     if (r->etcd_cluster != 0)
         return "belongs to another etcd cluster";
     if (r->log.member != 0)
@@ -213,7 +223,10 @@ static void check_link(struct election *e, struct peer_state *state, struct addr
         return;
     }
     self->linked[self->linked_count++] = r->log.member;
-    why_set(&state->description, 0, "%s", describe_report(e, r));
+    if (r->lacks_link && r->etcd_cluster == self->etcd_cluster)
+        why_set(&state->description, 0, "has no peer link to this member at %s", e->o->peer);
+    else
+        why_set(&state->description, 0, "%s", describe_report(e, r));
 }
 
 static void poll_peer(struct election *e, unsigned i)
@@ -234,6 +247,8 @@ static void poll_peer(struct election *e, unsigned i)
         check_link(e, state, to, report);
     } else if (err == ERR_PERMISSION) {
         why_set(&state->description, 0, "fails peer authentication (%s)", cause.text);
+    } else if (err == ERR_UNREACHABLE || err == ERR_TIMEOUT) {
+        why_set(&state->description, 0, "(%s) is down or unreachable", name_at(e, e->peers.addresses[i]));
     } else {
         why_set(&state->description, 0, err == ERR_NOT_FOUND ? "runs etcd" : "does not respond as raftd");
     }

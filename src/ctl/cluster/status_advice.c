@@ -64,7 +64,12 @@ void status_advise_on_missing(struct bytes *verdict, const char *invocation, con
 {
     const char *name = field_text(missing, "name"), *peer = field_text(missing, "peer");
 
-    if (field_has_text(missing, "client")) {
+    if (field_exists(missing, "status")) {
+        bytes_printf(verdict,
+                     "; %s is running, but the leader cannot reach it at its peer address %s; check the firewalls "
+                     "and both members' logs",
+                     name, peer);
+    } else if (field_has_text(missing, "client")) {
         bytes_printf(verdict, "; start %s, or if its data are lost: %s members replace %s ", name, invocation, name);
         shell_quote(verdict, field_text(missing, "client"));
     } else if (field_is_true(missing, "from_etcd")) {

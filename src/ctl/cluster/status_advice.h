@@ -13,7 +13,7 @@ bool status_has_condition(const json_t *member, const char *code);
  * responded has joined a cluster. `joining` is the array of those servers. */
 void status_advise_on_joining(struct bytes *verdict, const json_t *joining);
 /* Appends to `verdict` advice on how to bring back `missing`, an element of `members` that does not
- * respond. Suggested raftctl commands begin with `invocation`. */
+ * respond to the leader. Suggested raftctl commands begin with `invocation`. */
 void status_advise_on_missing(struct bytes *verdict, const char *invocation, const json_t *members,
                               const json_t *missing);
 

@@ -90,6 +90,8 @@ static void print_silence(const json_t *member)
         printf("  no answer for %s%ld s", bound, seconds);
     else
         printf("  no answer for %s%ld min", bound, seconds / 60);
+    if (field_exists(member, "status"))
+        printf(" at peer address %s", field_text(member, "peer"));
 }
 
 static void print_message(const char *message, const char *invocation)

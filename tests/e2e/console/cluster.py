@@ -62,6 +62,7 @@ def rare_faults():
     silent = r'"last_contact_ms":\d+,"active":true'
     shows_problem_if("/cluster", silent, '"last_contact_ms":5000,"active":false', "are partitioned$")
     shows("#headline h1", "^The cluster has no quorum$")
+    shows(".member.bad", r"It is running, so check the connection to its peer address \S+:\d+\.")
     assert "none" not in text(".member.bad"), "no lag of 0 for a member that is not heard"
     shows_problem_if("/cluster", '"active":true', '"active":true,"map_agrees":false', "are corrupt$")
     shows_problem_if("/cluster", '"name":"c"', '"name":"c","from_etcd":true', "^c is expected$")

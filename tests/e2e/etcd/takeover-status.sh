@@ -33,6 +33,8 @@ if may_mount; then
     check "and commits its database" at 2 defrag
 fi
 kill9 2
+eventually "the condition names a member whose peer port is unreachable" 20 \
+    says "127.0.0.1:$(peer_port 2) \(m2\) is down or unreachable"
 as_etcd 2
 if may_mount; then
     eventually "the first member lacks space for the newer data" 20 says 'cannot take over: the data needs'
