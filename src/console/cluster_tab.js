@@ -6,7 +6,7 @@ import {cluster, isReached, leader, members, onMembers} from './members.js';
 import {explainFailure} from './recent.js';
 import {go} from './route.js';
 import {followSamples, gauges, refreshGauges} from './samples.js';
-import {age, count, day, list, moment, number, size} from './words.js';
+import {age, count, day, duration, list, moment, number, size} from './words.js';
 
 /** @typedef {import('./members.js').Member} Member */
 
@@ -25,6 +25,16 @@ function lagOf(m) {
   if (listed.lag) return count(listed.lag, 'entry', 'entries');
   return listed.active ? 'none' : undefined;
 }
+
+/** @param {Member} m */
+function roundTripOf(m) {
+  const us = seenByLeader(m)?.round_trip_us;
+  return us === undefined ? undefined : duration(us / 1000);
+}
+
+/** @param {Member} m */
+const priorityOf = m => (seenByLeader(m) ?? m.listed).leader_priority;
+const doPrioritiesDiffer = () => new Set(members().flatMap(m => priorityOf(m) ?? [])).size > 1;
 
 /** @param {import('./members.js').Backups} backups */
 function backupFacts({newest, checked_ms: checkedMs, count: kept, failures, command_failures: commandFailures}) {
@@ -50,6 +60,8 @@ function memberCard(m) {
       ['Version', versionOf(m)],
       ['Uptime', status && age(status.uptime_ms)],
       ['Lag', lagOf(m)],
+      ['Round trip', roundTripOf(m)],
+      ['Leader priority', doPrioritiesDiffer() && priorityOf(m)?.toString()],
       ['Disk free', diskFreeBytes >= 0 && size(diskFreeBytes)],
       ['Last backup', backups?.newest],
       ['Backups', backups?.kept],

@@ -74,6 +74,8 @@ export function healthOf(m) {
   if (isReached(m) && !m.status.ready)
     return {tone: 'warn', word: 'not ready', reason: `Reason: ${m.status.reason}.`};
   const [gravest] = conditionsOf(m);
+  if (listed?.link_broken && gravest?.severity !== 'critical')
+    return {tone: 'warn', word: 'partly connected', reason: 'It lacks a link to another voter, which elections need.'};
   if (gravest) return {tone: toneOf(gravest), word: 'needs attention'};
   return listed || isReached(m) ? HEALTHY : healthByOthers(m);
 }
@@ -81,11 +83,11 @@ export function healthOf(m) {
 const spareVoters = () => voters().filter(m => !['down', 'partitioned'].includes(healthOf(m).word)).length - majority();
 
 /** @type {(m: Member) => boolean} It responds to the leader, but adds no fault tolerance. */
-function cannotKeepUp(m) {
+function isImpeded(m) {
   const listed = seenByLeader(m);
   if (!listed?.active) return false;
   const isStalled = isReached(m) && m.status.conditions?.some(c => c.code === 'stalled');
-  return Boolean(listed.full || listed.needs_snapshot || isStalled);
+  return Boolean(listed.full || listed.needs_snapshot || listed.link_broken || isStalled);
 }
 
 /** @returns {string} How many more voters may fail. */
@@ -95,7 +97,7 @@ function reserve() {
   if (head && conditionsOf(head).some(c => c.stops_writes)) return '';
   const spare = spareVoters();
   if (spare < 0) return `Writes fail because they need ${majority()} of ${count(voters().length, 'voter')}.`;
-  const canLose = spare - voters().filter(cannotKeepUp).length;
+  const canLose = spare - voters().filter(isImpeded).length;
   if (canLose <= 0) return 'Writes still succeed, but would stop if one more voter failed.';
   return `The cluster can lose ${count(canLose, 'voter')} and stay available.`;
 }

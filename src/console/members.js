@@ -18,7 +18,8 @@ import {hasTimedToken, user} from './session.js';
  * @typedef {{id: number, name: string, role: string, voter: boolean, client: string, peer: string, version?: string,
  *   tls?: boolean, active?: boolean, match?: number, lag?: number, last_contact_ms?: number | null,
  *   unheard_ms?: number, map_agrees?: boolean, users_agree?: boolean, full?: boolean,
- *   needs_snapshot?: boolean, from_etcd?: boolean}} Listed
+ *   needs_snapshot?: boolean, from_etcd?: boolean, link_broken?: boolean, round_trip_us?: number,
+ *   leader_priority?: number}} Listed
  */
 /**
  * @typedef {object} Member

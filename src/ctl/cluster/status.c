@@ -28,7 +28,7 @@ struct survey {
 struct votes {
     int can_lose;          /* further voters; negative if those that respond are no majority */
     const json_t *missing; /* a member that does not respond, if possible a voter; NULL: all do */
-    const json_t *impeded; /* a voter that responds, but cannot keep up; NULL: none */
+    const json_t *impeded; /* a voter that responds, but adds no fault tolerance; NULL: none */
 };
 
 static json_t *members_of(const json_t *cluster)
@@ -213,13 +213,15 @@ static bool responds(const struct survey *survey, const json_t *member)
     return !field_exists(member, "error");
 }
 
-/* Why a member that responds cannot keep up with the leader; NULL: it can. */
+/* Why a member that responds adds no fault tolerance, or NULL if it does. */
 static const char *find_impediment(const json_t *member)
 {
     if (field_is_true(member, "full"))
         return "waits for space";
     if (field_is_true(member, "needs_snapshot"))
         return "needs a snapshot";
+    if (field_is_true(member, "link_broken"))
+        return "lacks a link to another voter";
     return status_has_condition(member, "stalled") ? "is stalled" : NULL;
 }
 

@@ -1,4 +1,5 @@
-/* The table of status: a row for each member, and lines for their backups and conditions. */
+/* The table of status: a row for each member, and lines for their round trips, priorities, backups
+ * and conditions. Scripts read the columns by position, so new figures go into such lines. */
 #include "ctl/cluster/status_table.h"
 
 #include <stdbool.h>
@@ -136,6 +137,54 @@ static void print_row(const struct table *table, const json_t *member)
     putchar('\n');
 }
 
+static void print_round_trips(const json_t *members)
+{
+    unsigned printed = 0;
+
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+
+        if (!field_exists(member, "round_trip_us"))
+            continue;
+        fputs(printed == 0 ? "round trips: " : ", ", stdout);
+        printf("%s %.1f ms", field_text(member, "name"), (double)field_number(member, "round_trip_us") / 1000);
+        printed++;
+    }
+    if (printed > 0)
+        putchar('\n');
+}
+
+static bool do_priorities_differ(const json_t *members)
+{
+    const json_t *previous = NULL;
+
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *priority = json_object_get(json_array_get(members, i), "leader_priority");
+
+        if (priority == NULL)
+            continue;
+        if (previous != NULL && !json_equal(priority, previous))
+            return true;
+        previous = priority;
+    }
+    return false;
+}
+
+static void print_priorities(const json_t *members)
+{
+    const char *separator = "priorities: ";
+
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+
+        if (!field_exists(member, "leader_priority"))
+            continue;
+        printf("%s%s %ld", separator, field_text(member, "name"), field_number(member, "leader_priority"));
+        separator = ", ";
+    }
+    putchar('\n');
+}
+
 static struct output_text age_of(const json_t *object, const char *name)
 {
     const uint64_t seconds = (uint64_t)field_number(object, name) / 1000;
@@ -204,6 +253,9 @@ void status_table_print(const json_t *members, enum status_source source, const 
            table.address_width, "ADDRESS", table.applied_width, "APPLIED");
     for (size_t i = 0; i < json_array_size(members); i++)
         print_row(&table, json_array_get(members, i));
+    print_round_trips(members);
+    if (do_priorities_differ(members))
+        print_priorities(members);
     for (size_t i = 0; i < json_array_size(members); i++)
         print_backups(json_object_get(json_array_get(members, i), "status"));
     for (size_t i = 0; i < json_array_size(members); i++)

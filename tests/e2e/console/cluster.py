@@ -91,6 +91,20 @@ def rare_faults():
                      r"^The members run 0\.0\.1 and \d")
 
 
+def distant_member():
+    """The fields are appended to each member, where they override those of the server."""
+    def report(names, fields):
+        rewrite("/cluster", rf'("name":"[{names}]"[^}}]*)', "$1," + fields)
+
+    report("abc", '"leader_priority":70,"round_trip_us":101400')
+    shows("#members", r"Round trip\s+101 ms")
+    assert "priority" not in text("#members"), "equal priorities are not shown"
+    report("c", '"leader_priority":0,"link_broken":true')
+    shows("#headline", "would stop if one more voter failed.*c is partly connected")
+    shows("#members", r"(Leader priority\s+50.*){2}Leader priority\s+0")
+    fits("distant")
+
+
 def full_hour():
     """Each member reports 10 reads and 5 entries per second, with a pause of ten minutes."""
     def report(seconds):
@@ -198,6 +212,7 @@ with browser():
     with dev() as prompt:
         first = healthy()
         rare_faults()
+        distant_member()
         full_hour()
         skew_and_old_member()
         minority(prompt, first, election(prompt, first))

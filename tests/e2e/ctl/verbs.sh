@@ -138,6 +138,7 @@ gives 64 'not a regular file' backup fifo
 # ---- status, members ----
 
 gives 0 '^MEMBER +ROLE +ADDRESS +VERSION +TERM +APPLIED +BEHIND +KEYS +STORE +NOTE.*can lose 1 more member$' status
+equals "status omits priorities that are equal" '' "$(grep priorities <<<"$said")"
 matches "a row" "kv2 +(leader|follower) +$(at 2) +[0-9.]+( +[0-9]+){5} [KM]iB" "$said"
 gives 0 '^\{"members":' members -json
 gives 0 '^$' members lead kv2 -yes

@@ -33,8 +33,18 @@ check "one end of the link is marked" answer_has 1 '"link_broken":true'
 equals "the condition has a metric" 1 "$(metric_of 2 'raftd_condition{code="link_broken".*')"
 answers PUT 2 '/cluster/members/a?dry-run' 200 -d '{"role":"voter"}'
 equals "a preview does not count that member" 0 "$(number can_lose)"
+check "status does not count that member" status_says 'can lose 0 more members; [ac] lacks a link to another voter'
+eventually "status shows the round trip to each follower" 10 status_says 'round trips: a [0-9.]+ ms, c [0-9.]+ ms'
+check "status shows priorities that differ" status_says 'priorities: a 50, (b 50, c 0|c 0, b 50)'
 
 nft delete table inet test
 eventually "the report ends when the port is opened" 20 eval '! status_says link_broken'
 check "the cluster can lose a member again" status_says 'can lose 1 more member$'
+
+check "the firewall is enabled again" close_port 3
+kill9 3
+start 3 -leader-priority 0
+peer="peer address localhost:$(peer_port 3)"
+eventually "status names the peer address of a running member that the leader cannot reach" 20 \
+    status_says "no answer for [0-9]+ s at $peer.*c is running, but the leader cannot reach it at its $peer"
 finish
