@@ -111,10 +111,14 @@ groups:
         expr: raftd_condition{code=~"history_cut_for_.*"} == 1
         for: 1m
         annotations: {summary: "history retention is far shorter than -history-time ({{ $labels.code }}): raftctl status shows who filled the history"}
+      # The leader has already waited before it raises this condition.
+      - alert: RaftdLinkBroken
+        expr: raftd_condition{code="link_broken"} == 1
+        annotations: {summary: "one voter cannot reach another, so a failover may fail: raftctl status shows both names and the address"}
       # This alert has the condition's severity. Each excluded condition has a rule above, which
-      # also covers members of release 0.3.0, or waits longer.
+      # also covers members of release 0.3.0, or has a different delay.
       - alert: RaftdCondition
-        expr: raftd_condition{code!~"store_quarantined|stores_differ|(store|disk)_nearly_full|users_differ|certificate_ends|history_cut_for_.*|backup_.*"} == 1
+        expr: raftd_condition{code!~"store_quarantined|stores_differ|(store|disk)_nearly_full|users_differ|certificate_ends|history_cut_for_.*|backup_.*|link_broken"} == 1
         for: 1m
         annotations: {summary: "{{ $labels.instance }} reports {{ $labels.code }}: see raftctl status for the next step"}
       - alert: RaftdLogLinesDropped

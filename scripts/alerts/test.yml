@@ -239,6 +239,18 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, instance: a, code: backup_fails}
             exp_annotations: {summary: "a reports backup_fails: see raftctl status for the cause"}
+  - name: a broken link raises one alert, without a further delay
+    interval: 1m
+    input_series:
+      - {series: 'raftd_condition{job="raftd",instance="a",code="link_broken",severity="warning"}', values: 0x20 1x20}
+    alert_rule_test:
+      - {alertname: RaftdLinkBroken, eval_time: 20m, exp_alerts: []}
+      - {alertname: RaftdCondition, eval_time: 40m, exp_alerts: []}
+      - alertname: RaftdLinkBroken
+        eval_time: 21m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, instance: a, code: link_broken}
+            exp_annotations: {summary: "one voter cannot reach another, so a failover may fail: raftctl status shows both names and the address"}
   - name: an unreachable etcd beside raftd raises no alert
     interval: 1m
     input_series:
