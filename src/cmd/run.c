@@ -78,9 +78,13 @@ static int bootstrap(struct run *r, struct why *why)
         node_bootstrap(r->options, options_list_peer_ports(r->options) ? r->poll.absent : "", r->datadir, why);
 
     r->new_cluster = err == 0;
-    if (err == 0)
-        log_info("Initializing new cluster: id=%" PRIu64 " member=%" PRIu64, i->cluster, i->id);
-    return err;
+    if (err != 0)
+        return err;
+    log_info("Initializing new cluster: id=%" PRIu64 " member=%" PRIu64, i->cluster, i->id);
+    if (r->options->learner)
+        log_warn("-learner ignored, the member that creates a cluster is a voter: to-do=\"raftctl members demote %s\"",
+                 i->name);
+    return 0;
 }
 
 static void log_ignored_options(const struct options *o, const struct identity *i)

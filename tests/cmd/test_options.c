@@ -333,7 +333,7 @@ END_TEST
 START_TEST(a_learner_joins)
 {
     ck_assert_wrong("-learner needs -join", "-learner", "dir");
-    ck_assert_wrong("-learner needs -join", "-p", "2", "-learner", "-cluster", "localhost:2", "dir");
+    ck_assert_int_eq(PARSE("-p", "2", "-learner", "-cluster", "localhost:2", "dir"), 0);
     ck_assert_int_eq(PARSE("-learner", "-join", "localhost:1", "dir"), 0);
     ck_assert(o.learner);
 }

@@ -382,10 +382,10 @@ static int complete_raftd(struct options *o, struct why *why)
         return why_set(why, ERR_INVALID,
                        "-join and -cluster are mutually exclusive: use -join for an existing cluster, or -cluster to "
                        "bootstrap a new cluster");
-    if (o->learner && o->join == NULL)
+    if (o->learner && o->join == NULL && o->cluster == NULL)
         return why_set(why, ERR_INVALID,
-                       "-learner needs -join: add -join, or omit -learner; to invite a server as a learner, set "
-                       "\"role\" in the request that adds it");
+                       "-learner needs -join or -cluster: add one, or omit -learner; to invite a server as a learner, "
+                       "set \"role\" in the request that adds it");
     if (o->cluster != NULL)
         return take_list(o, why);
     if (o->join != NULL)
