@@ -570,6 +570,7 @@ static void parse_values(const struct subcommand *s, const struct user_input *ty
     args->out = typed->values[OPTION_OUT];
     args->dir = typed->values[OPTION_DIR];
     args->alias = typed->values[OPTION_ALIAS];
+    args->learner = option_is_given(typed, OPTION_LEARNER);
     args->requests = parse_count(typed, OPTION_REQUESTS);
     args->write_bytes = parse_size(typed, OPTION_WRITE_BYTES);
     args->watches = parse_count(typed, OPTION_WATCHES);

@@ -47,7 +47,7 @@ struct arguments {
     const char *format, *separator;     /* NULL if not given */
     const char **excludes;              /* the value of every -exclude; NULL-terminated */
     const char **allowed_names;         /* the value of every -allow; NULL-terminated */
-    bool prune, missing, in_parts, gitignore, check, show_secrets, follow, restart, include_ttl, keep_case;
+    bool prune, missing, in_parts, gitignore, check, show_secrets, follow, restart, include_ttl, keep_case, learner;
     /* The text that stands for "raftctl" in the commands that raftctl suggests to the user. It
      * consists of the environment variables that select this cluster, quoted for a shell, followed
      * by "raftctl". This struct owns the string. */

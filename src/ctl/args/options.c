@@ -72,6 +72,7 @@ const struct ctl_option ctl_options[OPTION_COUNT] = {
     [OPTION_LIST] = {"list", NULL, .text = "list the scheduled backups"},
     [OPTION_DIR] = {"dir", "DIR", .text = "the cluster directory; default: raftd-cluster"},
     [OPTION_ALIAS] = {"alias", "HOST,...", .text = "additional host names for the member certificates"},
+    [OPTION_LEARNER] = {"learner", NULL, .text = "the new members join as learners (non-voting members)"},
     [OPTION_FINISH] = {"finish", NULL, .text = "revoke the old token"},
     [OPTION_CANCEL] = {"cancel", NULL, .text = "revoke the new token instead"},
     [OPTION_REQUESTS] = {"requests", "N", .text = "requests per second; 0 means unlimited"},

@@ -39,6 +39,7 @@ struct setup {
     time_t end; /* of new certificates; 0: this run makes none */
     struct machines machines;
     struct machines gone; /* listed in LAYOUT_SERVERS, but without a directory */
+    bool adds_learners;
     struct server_hosts aliases;
     struct bytes clients; /* the names of their directories, each with a NUL */
     struct steps steps;
@@ -302,6 +303,8 @@ static void add_machine_files(struct setup *s, const struct machines *added, str
         struct bytes *options = add_file(s, m->directory, LAYOUT_OPTIONS);
 
         layout_write_options(m, &s->machines, options);
+        if (s->adds_learners)
+            bytes_append_text(options, "RAFTD_LEARNER=1\n");
         if (common->added_options.size > 0) {
             bytes_append_text(options, "# Copied from the other members. These lines override those above.\n");
             bytes_append(options, common->added_options.data, common->added_options.size);
@@ -458,6 +461,7 @@ int run_init_add(struct ctl *ctl)
     *present = s->machines;
     const struct machines added = take_machines(s, &ctl->args);
 
+    s->adds_learners = ctl->args.learner;
     common.added_options = read_added_options(s, present);
     update_lists(s, present);
     for (unsigned i = 0; i < added.count; i++)
