@@ -48,6 +48,9 @@ alpha=$(wait_for "$patience" id_of alpha)
 type_example compose-restart
 equals "the rolling restart has stopped three containers" 3 "$(wc -l </run/engine/exits)"
 await_cluster "all are ready after it"
+docker compose down gamma
+type_example compose-restart
+equals "with gamma down, the rolling restart stops no other container" 4 "$(wc -l </run/engine/exits)"
 docker compose down
 check "all start again at new addresses" docker compose up -d --wait
 eventually "alpha is the member that it was" 10 prints "$alpha" id_of alpha

@@ -66,8 +66,9 @@ type_example compact "1d; s/4712/$next/"
 matches "the old secret cannot be read any more" 'has been compacted' \
     "$(type_command "raftctl get -at $leaked password"; cat typed.last)"
 
-# ---- options, and a new version ----
+# ---- options ----
 
+type_example roll
 type_example rejoin
 before=$(processes)
 type_example timeouts
@@ -79,15 +80,6 @@ await_cluster "alpha is back"
 eventually "and has recorded that" 10 [ -s "$machines/alpha/var/lib/raftd/recording" ]
 type_example replay
 matches "the replay has found every state as recorded" 'as recorded' "$typed"
-
-# Like the real package, which cmd/package.sh upgrades, it restarts the service after an upgrade.
-echo "[ -z \"\$2\" ] || /usr/local/bin/systemctl restart raftd" >>"$machines/raftd/DEBIAN/postinst"
-sed -i 's/^Version: 1$/Version: 2/' "$machines/raftd/DEBIAN/control"
-rm raftd_*.deb
-dpkg-deb --root-owner-group -Znone -b "$machines/raftd" raftd_2_all.deb >/dev/null
-before=$(processes)
-type_example upgrade
-were_restarted "$before"
 
 # ---- members ----
 

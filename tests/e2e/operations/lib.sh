@@ -55,7 +55,10 @@ type_command() {
 type_example() {
     local line commands=() command
     while IFS= read -r line; do
-        if [[ $line == ' '* || $line == done* ]]; then commands[-1]+=$'\n'$line; else commands+=("$line"); fi
+        case $line in
+        ' '* | done* | ')') commands[-1]+=$'\n'$line ;;
+        *) commands+=("$line") ;;
+        esac
     done < <(example "$1" | sed "s/-timeout 10m/-timeout ${patience}s/; ${2:-}")
     [ ${#commands[@]} -gt 0 ] || { not_ok "the page has the example $1" && finish; }
     : >"$dir/typed.all"
@@ -94,6 +97,39 @@ has_new_id() { # NAME OLD-ID
 await_cluster() {
     eventually "$1" 30 has_ready_voters 3
     [ "$not_oks" = 0 ] || finish
+}
+
+# ---- a client that keeps writing ----
+
+write_numbered_keys() {
+    local n=0
+    while [ ! -e "$dir/enough" ]; do
+        n=$((n + 1))
+        if raftctl put "load/$n" $n >/dev/null 2>>"$dir/load.log"; then
+            echo "load/$n" >>"$dir/acked.load"
+        fi
+        pause 0.1
+    done
+}
+
+begin_load() {
+    write_numbered_keys &
+    load=$!
+    helpers+=("$load")
+    eventually "a client is writing" 20 more_acked_than 0
+}
+
+has_acked_keys() {
+    pause 0.2
+    [ -z "$(comm -23 <(sort "$dir/acked.load") <(raftctl ls load/ | sort))" ]
+}
+
+end_load() {
+    eventually "the client is still writing" 20 more_acked_than "$(acked)"
+    touch "$dir/enough"
+    wait "$load"
+    cat "$dir/load.log"
+    eventually "the cluster has all $(acked) acknowledged writes" 10 has_acked_keys
 }
 
 # ---- containers ----

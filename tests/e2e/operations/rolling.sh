@@ -1,0 +1,94 @@
+#!/usr/bin/env bash
+# The rolling restart of raftd-operations(7): an upgrade from the last release, restarts and
+# reboots, also with a member that is already down.
+. "$(dirname "$0")/machines.sh"
+. "$(dirname "$0")/lib.sh"
+has_release "$last_release" || skip "the git history has no release $last_release"
+build_release "$last_release" || abort "release $last_release is built"
+begin_machines
+raftd=$build/released/$last_release/raftd set_up_cluster
+type_example roll
+
+processes() { # HOST...
+    local host
+    for host; do cat "$machines/$host/run/raftd.pid"; done
+}
+
+# restart_all_with_example EXAMPLE [SED-SCRIPT]
+restart_all_with_example() {
+    local before
+    before=$(processes alpha beta gamma 2>/dev/null)
+    type_example "$@"
+    equals "$1: all three members have a new process" 3 "$(processes alpha beta gamma | grep -cvxF "$before")"
+    await_cluster "$1: all three members are ready"
+}
+
+# is_stopped_by_beta EXAMPLE
+is_stopped_by_beta() {
+    local before
+    before=$(processes alpha gamma)
+    RAFTCTL_TIMEOUT=${slow}s type_line "set -e; $(example "$1")" &
+    wait $!
+    equals "$1: roll fails while beta is unavailable" 3 $?
+    matches "$1: the output names beta" 'checking beta:4001.*raftctl: ' "$(<typed.out)"
+    equals "$1: the other members keep running" "$before" "$(processes alpha gamma)"
+    eventually "$1: the cluster still accepts writes" 20 more_acked_than "$(acked)"
+}
+
+begin_load
+
+# ---- an upgrade ----
+
+# Like the real package, which cmd/package.sh upgrades, it restarts the service after an upgrade.
+echo "[ -z \"\$2\" ] || /usr/local/bin/systemctl restart raftd" >>"$machines/raftd/DEBIAN/postinst"
+sed -i 's/^Version: 1$/Version: 2/' "$machines/raftd/DEBIAN/control"
+install "$raftd" "$machines/raftd/usr/bin/raftd"
+rm raftd_*.deb
+dpkg-deb --root-owner-group -Znone -b "$machines/raftd" raftd_2_all.deb >/dev/null
+
+equals "all members run the last release" 3 "$(raftctl status | grep -c ":4001 *$last_release ")"
+check "beta stops" ssh root@beta systemctl stop raftd
+is_stopped_by_beta upgrade
+check "beta starts" ssh root@beta systemctl start raftd
+restart_all_with_example upgrade
+for host in alpha beta gamma; do
+    check "$host runs the new program" cmp "$raftd" "/proc/$(processes $host)/exe"
+done
+
+# ---- restarts ----
+
+restart_all_with_example restart
+check "beta stops" ssh root@beta systemctl stop raftd
+is_stopped_by_beta restart
+restart_all_with_example restart 's/gamma beta/beta gamma/'
+
+# beta cannot send to the other members. It reports that it is ready while it hears the leader.
+eventually "alpha becomes the leader" 20 raftctl members lead -yes alpha
+await_cluster "all members follow alpha"
+for n in 1 3; do ip -netns beta route add blackhole 192.0.2.$n; done
+is_stopped_by_beta restart
+for n in 1 3; do ip -netns beta route delete blackhole 192.0.2.$n; done
+await_cluster "beta is connected again"
+
+before=$(processes alpha beta)
+roll 'echo RAFTD_HEARTBEAT=wrong >>/etc/default/raftd && systemctl restart raftd' gamma beta alpha
+equals "roll fails if a member rejects a new option" 1 $?
+equals "the invalid option stops no other member" "$before" "$(processes alpha beta)"
+check "roll repairs the member that is down" roll 'sed -i /=wrong/d /etc/default/raftd && systemctl restart raftd' gamma
+
+# ---- reboots, while a learner is down ----
+
+raftctl init add -learner delta >add.out
+type_printed add.out
+check "the learner stops" ssh root@delta systemctl stop raftd
+
+# Like the real command, it returns before the machine restarts.
+for host in alpha beta gamma; do
+    install /dev/stdin "$machines/$host/usr/local/sbin/shutdown" <<'END'
+#!/bin/sh
+(sleep 3 && systemctl restart raftd) >/dev/null 2>&1 &
+END
+done
+restart_all_with_example reboot
+end_load
+finish_machines
