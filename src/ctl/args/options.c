@@ -67,6 +67,7 @@ const struct ctl_option ctl_options[OPTION_COUNT] = {
     [OPTION_BEFORE] = {"before", "N", .text = "only changes or backups before this point", .keeps_abbreviations = true},
     [OPTION_SORT] = {"sort", "ORDER", .text = "sort by requests, bytes or time"},
     [OPTION_ONCE] = {"once", NULL, .text = "print once, even on a terminal"},
+    [OPTION_ROUND_TRIPS] = {"round-trips", NULL, .text = "show the round trip from the leader to each member"},
     [OPTION_OUT] = {"out", "FILE", .text = "write the token to this new file"},
     [OPTION_LINES] = {"lines", NULL, .text = "write JSON Lines, which other tools can read"},
     [OPTION_LIST] = {"list", NULL, .text = "list the scheduled backups"},

@@ -57,6 +57,7 @@ enum option_id {
     OPTION_BEFORE,
     OPTION_SORT,
     OPTION_ONCE,
+    OPTION_ROUND_TRIPS,
     OPTION_OUT,
     OPTION_LINES,
     OPTION_LIST,

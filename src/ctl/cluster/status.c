@@ -334,7 +334,7 @@ int run_status(struct ctl *ctl)
     survey_init(&survey, &ctl->client);
     if (!ctl->args.json) { /* before the verdict, which may take seconds */
         status_table_print(survey_members(&survey), survey.of_leader != NULL ? STATUS_FROM_LEADER : STATUS_FROM_OTHER,
-                           ctl->args.invocation);
+                           &ctl->args);
         status_print_joining(survey.joining, ctl->args.invocation);
         if (survey.warning.size > 0)
             printf("warning: %.*s\n", (int)survey.warning.size, (const char *)survey.warning.data);

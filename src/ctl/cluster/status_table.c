@@ -1,5 +1,6 @@
 /* The table of status: a row for each member, and lines for their round trips, priorities, backups
- * and conditions. Scripts read the columns by position, so new figures go into such lines. */
+ * and conditions. Scripts read the columns by position and search for a member's name, so new
+ * figures go into such lines, and only on request. */
 #include "ctl/cluster/status_table.h"
 
 #include <stdbool.h>
@@ -237,8 +238,10 @@ void status_print_joining(const json_t *servers, const char *invocation)
     }
 }
 
-void status_table_print(const json_t *members, enum status_source source, const char *invocation)
+void status_table_print(const json_t *members, enum status_source source, const struct arguments *args)
 {
+    const char *invocation = args->invocation;
+    const bool priorities_differ = do_priorities_differ(members);
     const struct table table = {
         .name_width = width_of("MEMBER", members, "name"),
         .address_width = width_of("ADDRESS", members, "client"),
@@ -253,8 +256,9 @@ void status_table_print(const json_t *members, enum status_source source, const 
            table.address_width, "ADDRESS", table.applied_width, "APPLIED");
     for (size_t i = 0; i < json_array_size(members); i++)
         print_row(&table, json_array_get(members, i));
-    print_round_trips(members);
-    if (do_priorities_differ(members))
+    if (args->round_trips || priorities_differ)
+        print_round_trips(members);
+    if (priorities_differ)
         print_priorities(members);
     for (size_t i = 0; i < json_array_size(members); i++)
         print_backups(json_object_get(json_array_get(members, i), "status"));

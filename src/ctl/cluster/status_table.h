@@ -6,11 +6,13 @@
 
 #include <jansson.h>
 
+#include "ctl/args/command_line.h"
+
 /* Whether the list of members came from the leader. Only the leader knows how far each member is
  * behind. */
 enum status_source { STATUS_FROM_LEADER, STATUS_FROM_OTHER };
 
-void status_table_print(const json_t *members, enum status_source source, const char *invocation);
+void status_table_print(const json_t *members, enum status_source source, const struct arguments *args);
 /* Prints the servers that have not joined a cluster. Each has only "client" and "status". */
 void status_print_joining(const json_t *servers, const char *invocation);
 /* Prints the conditions in one member's /status response. `status` may be NULL. */

@@ -138,8 +138,9 @@ gives 64 'not a regular file' backup fifo
 # ---- status, members ----
 
 gives 0 '^MEMBER +ROLE +ADDRESS +VERSION +TERM +APPLIED +BEHIND +KEYS +STORE +NOTE.*can lose 1 more member$' status
-equals "status omits priorities that are equal" '' "$(grep priorities <<<"$said")"
+equals "status names a healthy member only in its row" 3 "$(grep -c 'kv[123]' <<<"$said")"
 matches "a row" "kv2 +(leader|follower) +$(at 2) +[0-9.]+( +[0-9]+){5} [KM]iB" "$said"
+gives 0 'round trips: kv[123] [0-9.]+ ms, kv[123] [0-9.]+ ms.can lose' status -round-trips
 gives 0 '^\{"members":' members -json
 gives 0 '^$' members lead kv2 -yes
 check "kv2 leads" leads "$(port 2)"
