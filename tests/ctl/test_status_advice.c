@@ -59,8 +59,9 @@ START_TEST(a_running_member_is_neither_started_nor_replaced)
 
     status_advise_on_missing(&verdict, "raftctl", members, json_array_get(members, 0));
     bytes_append_char(&verdict, '\0');
-    ck_assert_str_eq((const char *)verdict.data, "; b is running, but the leader cannot reach it at its peer address "
-                                                 "b:2; check the firewalls and both members' logs");
+    ck_assert_str_eq((const char *)verdict.data,
+                     "; b is running, but the leader cannot reach it at its peer address "
+                     "b:2, or gets no response; check the firewalls of both members' peer ports, and their logs");
     bytes_clear(&verdict);
 }
 END_TEST

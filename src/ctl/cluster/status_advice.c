@@ -66,8 +66,8 @@ void status_advise_on_missing(struct bytes *verdict, const char *invocation, con
 
     if (field_exists(missing, "status")) {
         bytes_printf(verdict,
-                     "; %s is running, but the leader cannot reach it at its peer address %s; check the firewalls "
-                     "and both members' logs",
+                     "; %s is running, but the leader cannot reach it at its peer address %s, or gets no response; "
+                     "check the firewalls of both members' peer ports, and their logs",
                      name, peer);
     } else if (field_has_text(missing, "client")) {
         bytes_printf(verdict, "; start %s, or if its data are lost: %s members replace %s ", name, invocation, name);
