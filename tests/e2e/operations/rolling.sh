@@ -70,6 +70,18 @@ is_stopped_by_beta restart
 for n in 1 3; do ip -netns beta route delete blackhole 192.0.2.$n; done
 await_cluster "beta is connected again"
 
+# beta and gamma reach only the leader, so they could not elect its successor.
+has_broken_link() { pause 0.5 && [[ $(raftctl status) = *link_broken* ]]; }
+eventually "alpha leads again" 20 raftctl members lead -yes alpha
+ip -netns beta route add blackhole 192.0.2.3
+eventually "status reports the broken link" 60 has_broken_link
+before=$(processes alpha)
+roll 'systemctl restart raftd' alpha
+equals "roll fails while a link is broken" 3 $?
+equals "the leader keeps running" "$before" "$(processes alpha)"
+ip -netns beta route delete blackhole 192.0.2.3
+eventually "the link works again" 30 eval '! has_broken_link'
+
 before=$(processes alpha beta)
 roll 'echo RAFTD_HEARTBEAT=wrong >>/etc/default/raftd && systemctl restart raftd' gamma beta alpha
 equals "roll fails if a member rejects a new option" 1 $?
