@@ -1,6 +1,9 @@
 /* Leader priorities (server/state/priority.h) and the links between voters (voter_links.h), with
  * raftd's default timeouts and with clients. Each case runs with several seeds. */
+#include <stdio.h>
+
 #include "../suite.h"
+#include "server/state/reconfig.h"
 #include "server/state/successor.h"
 #include "sim.h"
 
@@ -172,7 +175,7 @@ static unsigned discounted(void)
     unsigned set = 0;
 
     for (const struct machine *m = w->machines; m < w->machines + w->machine_count; m++)
-        if (voter_links_discount(&leader->shared, machine_ms(leader), m->id))
+        if (voter_links_discount(&leader->shared, machine_ms(leader), &leader->shared.membership.latest, m->id))
             set |= 1u << m->slot;
     return set;
 }
@@ -219,13 +222,45 @@ START_TEST(a_member_that_reaches_only_the_leader_is_reported_and_not_preferred)
 }
 END_TEST
 
-START_TEST(one_broken_link_costs_one_voter)
+static void break_link_of_followers(void)
 {
-    begin(_i, 5);
     w->cut[follower(1)->slot][follower(2)->slot] = true;
     restart_with_priority(follower(1), 0);
     restart_with_priority(follower(2), 0);
     pass_seconds(30);
+}
+
+static struct service_result plan_removal(const struct machine *m)
+{
+    const struct machine *leader = machine_leader(w);
+    struct service_reconfig request = {.kind = RECONFIG_REMOVE};
+    struct service_result result = {0};
+    struct reconfig plan = {.request = &request, .r = &result};
+
+    snprintf(request.name, sizeof request.name, "%s", m->name);
+    result.code = reconfig_plan(&leader->shared, machine_ms(leader), &plan);
+    return result;
+}
+
+START_TEST(the_leader_is_not_removed_if_the_others_need_a_broken_link)
+{
+    begin(_i, 3);
+    ck_assert_int_eq(plan_removal(machine_leader(w)).code, SERVICE_OK);
+    break_link_of_followers();
+    ck_assert_int_eq(plan_removal(machine_leader(w)).code, SERVICE_CONFLICT);
+    ck_assert_int_eq(plan_removal(follower(1)).code, SERVICE_OK);
+    ck_assert_int_eq(plan_removal(follower(2)).code, SERVICE_OK);
+}
+END_TEST
+
+START_TEST(one_broken_link_costs_one_voter)
+{
+    begin(_i, 5);
+    break_link_of_followers();
+    ck_assert_int_eq(plan_removal(machine_leader(w)).code, SERVICE_OK);
+    ck_assert_uint_eq(plan_removal(follower(1)).preview.can_lose, 1);
+    ck_assert_uint_eq(plan_removal(follower(2)).preview.can_lose, 1);
+    ck_assert_uint_eq(plan_removal(follower(3)).preview.can_lose, 0);
     ck_assert(discounted() == 1u << follower(1)->slot || discounted() == 1u << follower(2)->slot);
 }
 END_TEST
@@ -239,6 +274,7 @@ int main(void)
                                   a_restart_between_two_reviews_restarts_the_wait,
                                   a_stopped_member_is_no_broken_link,
                                   a_member_that_reaches_only_the_leader_is_reported_and_not_preferred,
+                                  the_leader_is_not_removed_if_the_others_need_a_broken_link,
                                   one_broken_link_costs_one_voter};
     TCase *all = new_cases("peer review");
 

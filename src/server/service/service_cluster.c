@@ -96,7 +96,7 @@ static void fill_progress(const struct shared *s, raft_time now, raft_time elect
     out->is_full = out->id == s->self.id ? space_budget(s).lacks_space : progress.full;
     out->is_quarantined = p != NULL ? integrity_needs_snapshot(s, p) : s->integrity.quarantined;
     out->needs_snapshot = snapshot_is_needed(s, now, out->id);
-    out->has_broken_link = voter_links_discount(s, now, out->id);
+    out->has_broken_link = voter_links_discount(s, now, &s->membership.latest, out->id);
     if (p != NULL && out->active)
         out->round_trip_us = p->round_trip_us;
     out->last_contact_ms = ms_since(progress.heard, now);

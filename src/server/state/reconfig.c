@@ -491,7 +491,7 @@ static struct votes count_votes(const struct shared *s, raft_time now, const str
             v.full++;
         else if (is_reachable && snapshot_is_needed(s, now, m->id))
             v.behind++;
-        else if (is_reachable && voter_links_discount(s, now, m->id))
+        else if (is_reachable && voter_links_discount(s, now, next, m->id))
             v.unlinked++;
         v.unheard += is_unheard(s, now, m->id);
         v.unchanged += stays && known->role == RAFT_VOTER;
@@ -536,6 +536,25 @@ static enum service_code check_writes(const struct shared *s, raft_time now, str
                            "after this: %u voter%s, only %u of them reachable and with space now, which is not a "
                            "majority: writes would be rejected; free space on the other members",
                            next.all, text_plural(next.all), able_voters(next));
+}
+
+/* A leader that leaves needs a successor that can reach a majority without it. */
+static bool needs_broken_link(const struct shared *s, const struct members *next, struct votes v)
+{
+    if (!reconfig_deposes_us(s, next))
+        return false;
+    if (!accepts_writes(v))
+        return false;
+    return able_voters(v) - v.unlinked < quorum_of(v.all);
+}
+
+static enum service_code refuse_for_link(struct votes next, struct service_result *r)
+{
+    r->conflict = SERVICE_CONFLICT_WOULD_STOP;
+    return reconfig_refuse(r, SERVICE_CONFLICT,
+                           "after this: %u voters, but no majority of them can reach each other now: the cluster "
+                           "would stop; first repair the link that raftctl status reports",
+                           next.all);
 }
 
 static void describe_preview(const struct reconfig *c, struct votes v, struct service_result *r)
@@ -592,6 +611,8 @@ enum service_code reconfig_plan(const struct shared *s, raft_time now, struct re
     describe_preview(c, v, r);
     if (c->request->force)
         return SERVICE_OK;
+    if (needs_broken_link(s, &c->next, v))
+        return refuse_for_link(v, r);
     if (o->reachable >= o->quorum)
         return c->request->rejoins ? SERVICE_OK : check_writes(s, now, v, r);
     if (v.unchanged == v.all && v.all == member_voters(&s->membership.latest))

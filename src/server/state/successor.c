@@ -92,7 +92,7 @@ bool successor_is_sound(const struct shared *s, raft_time now, const struct peer
         return false;
     if (integrity_needs_snapshot(s, p))
         return false;
-    return !voter_links_discount(s, now, p->id);
+    return !voter_links_discount(s, now, &s->membership.latest, p->id);
 }
 
 /* Returns the sound voter of the highest priority, or 0 if it outranks no other sound voter. */

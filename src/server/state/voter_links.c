@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/logger.h"
 #include "server/state/conditions.h"
 #include "server/state/limits.h"
 #include "server/state/shared.h"
@@ -85,15 +86,6 @@ static void review_links_from(const struct shared *s, raft_time now, struct peer
     }
 }
 
-void voter_links_review(struct shared *s, raft_time now)
-{
-    if (s->voter_links.probe_at <= now)
-        probe(s, now);
-    list_unreachable(s);
-    for (struct peer *p = s->peers; p < s->peers + RAFT_MEMBERS_MAX; p++)
-        review_links_from(s, now, p);
-}
-
 /* ---- results ---- */
 
 static raft_time failing_since(const struct shared *s, const struct peer *from, const struct peer *to)
@@ -144,13 +136,17 @@ static const struct peer *suspect_of(const struct shared *s, raft_time now, cons
     return from->id > to->id ? from : to;
 }
 
-bool voter_links_discount(const struct shared *s, raft_time now, raft_id voter)
+bool voter_links_discount(const struct shared *s, raft_time now, const struct members *config, raft_id voter)
 {
     const struct peer *p = peer_find(s, voter);
 
     if (p == NULL)
         return false;
     for (const struct peer *other = s->peers; other < s->peers + RAFT_MEMBERS_MAX; other++) {
+        const struct member *m = member_find(config, other->id);
+
+        if (m == NULL || m->role != RAFT_VOTER)
+            continue;
         if (is_broken(s, now, p, other) && suspect_of(s, now, p, other) == p)
             return true;
         if (is_broken(s, now, other, p) && suspect_of(s, now, other, p) == p)
@@ -159,23 +155,57 @@ bool voter_links_discount(const struct shared *s, raft_time now, raft_id voter)
     return false;
 }
 
-static void raise_condition(const struct shared *s, const struct peer *from, const struct peer *to,
-                            struct conditions *out)
-{
-    const struct member *source = membership_find(&s->membership, from->id);
-    const struct member *target = membership_find(&s->membership, to->id);
+/* ---- reporting ---- */
 
+struct broken_link {
+    const struct member *from, *to;
+};
+
+/* Of several broken links, the first is named. */
+static bool find_broken(const struct shared *s, raft_time now, struct broken_link *out)
+{
+    for (const struct peer *from = s->peers; from < s->peers + RAFT_MEMBERS_MAX; from++) {
+        for (const struct peer *to = s->peers; to < s->peers + RAFT_MEMBERS_MAX; to++) {
+            if (!is_broken(s, now, from, to))
+                continue;
+            out->from = membership_find(&s->membership, from->id);
+            out->to = membership_find(&s->membership, to->id);
+            return true;
+        }
+    }
+    return false;
+}
+
+void voter_links_add_condition(const struct shared *s, raft_time now, struct conditions *out)
+{
+    struct broken_link link;
+
+    if (!find_broken(s, now, &link))
+        return;
     conditions_raise(out, CONDITION_LINK_BROKEN,
                      "%s cannot reach %s at its peer address %s, so an election may fail when this leader stops; "
                      "check firewalls, routes, DNS and peer credentials between them",
-                     source->name, target->name, target->peer);
+                     link.from->name, link.to->name, link.to->peer);
 }
 
-/* Of several broken links, one is named. */
-void voter_links_add_condition(const struct shared *s, raft_time now, struct conditions *out)
+/* The condition ends with this leader, so the log must explain a failover that then fails. */
+static void warn_once(struct shared *s, raft_time now)
 {
-    for (const struct peer *from = s->peers; from < s->peers + RAFT_MEMBERS_MAX; from++)
-        for (const struct peer *to = s->peers; to < s->peers + RAFT_MEMBERS_MAX; to++)
-            if (is_broken(s, now, from, to))
-                raise_condition(s, from, to, out);
+    struct broken_link link;
+    const bool is_any_broken = find_broken(s, now, &link);
+
+    if (is_any_broken && !s->voter_links.has_warned)
+        log_warn("a link between voters is broken: from=%s to=%s address=%s", link.from->name, link.to->name,
+                 link.to->peer);
+    s->voter_links.has_warned = is_any_broken;
+}
+
+void voter_links_review(struct shared *s, raft_time now)
+{
+    if (s->voter_links.probe_at <= now)
+        probe(s, now);
+    list_unreachable(s);
+    for (struct peer *p = s->peers; p < s->peers + RAFT_MEMBERS_MAX; p++)
+        review_links_from(s, now, p);
+    warn_once(s, now);
 }

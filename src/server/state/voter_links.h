@@ -14,6 +14,7 @@
 
 #include "raft/raft.h"
 #include "server/service/condition.h"
+#include "wire/members.h"
 
 struct shared;
 struct peer;
@@ -21,6 +22,7 @@ struct peer;
 struct voter_links {
     raft_time probe_at;
     raft_time broken_after_ms; /* how long a link must stay listed */
+    bool has_warned;           /* true if a link was broken at the last review */
 };
 
 struct peer_links {
@@ -36,9 +38,9 @@ void voter_links_record_about(const struct shared *s, struct peer *p);
 
 /* Returns whether a link from or to the peer was listed at the last review, however briefly. */
 bool voter_links_are_failing(const struct shared *s, const struct peer *p);
-/* Returns whether the voter must not count towards fault tolerance. That holds for at least one end
- * of each broken link, so any majority of the other voters can elect a leader. */
-bool voter_links_discount(const struct shared *s, raft_time now, raft_id voter);
+/* Returns whether the voter must not count towards the fault tolerance of `config`. That holds for
+ * at least one end of each broken link, so any majority of the other voters can elect a leader. */
+bool voter_links_discount(const struct shared *s, raft_time now, const struct members *config, raft_id voter);
 void voter_links_add_condition(const struct shared *s, raft_time now, struct conditions *out);
 
 #endif

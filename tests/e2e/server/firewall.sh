@@ -28,6 +28,8 @@ check "the others accept writes after the leader has stopped" write_until key 1 
 start 1
 eventually "status names the link that the restarted member lacks" 30 \
     status_says "a cannot reach c at its peer address localhost:$(peer_port 3).*link_broken"
+eventually "the leader logs the link" 10 grep -q 'link between voters is broken: from=a to=c' "$dir/node.2.log"
+answers DELETE 2 /cluster/members/b 409
 look 2 /cluster
 check "one end of the link is marked" answer_has 1 '"link_broken":true'
 equals "the condition has a metric" 1 "$(metric_of 2 'raftd_condition{code="link_broken".*')"
