@@ -142,14 +142,15 @@ START_TEST(only_committed_entries_prevent_a_join)
 }
 END_TEST
 
-START_TEST(a_failed_check_disqualifies_only_if_etcd_has_served)
+START_TEST(an_estimate_disqualifies_only_if_etcd_has_served)
 {
     static const struct {
         raft_term own_term, peer_term;
         raft_id vote;
-        bool is_disqualified;
+        bool cannot_import, is_disqualified;
     } rows[] = {
         {.own_term = 1, .peer_term = 1, .is_disqualified = false},
+        {.own_term = 1, .peer_term = 1, .cannot_import = true, .is_disqualified = true},
         {.own_term = 2, .peer_term = 1, .is_disqualified = true},
         {.own_term = 1, .peer_term = 2, .is_disqualified = true},
         {.own_term = 1, .peer_term = 2, .vote = 3, .is_disqualified = false},
@@ -164,6 +165,7 @@ START_TEST(a_failed_check_disqualifies_only_if_etcd_has_served)
         (void)decide_with("2");
         ck_assert(!takeover_rules_is_disqualified(v));
         v->self.has_failed_check = true;
+        v->cannot_import = rows[i].cannot_import;
         ck_assert_msg(takeover_rules_is_disqualified(v) == rows[i].is_disqualified, "row %u", i);
     }
 }
@@ -298,5 +300,5 @@ TEST_MAIN("takeover_rules", nobody_is_fenced_without_a_peer_link, a_member_that_
           only_the_most_recent_log_of_a_majority_is_imported, other_clusters_learners_and_repeated_reports_do_not_count,
           an_uncommitted_change_needs_both_majorities, a_draft_alone_fences_nobody,
           the_vote_of_a_more_recent_log_does_not_count, only_committed_entries_prevent_a_join,
-          a_failed_check_disqualifies_only_if_etcd_has_served, a_member_that_has_passed_the_checks_imports_first,
+          an_estimate_disqualifies_only_if_etcd_has_served, a_member_that_has_passed_the_checks_imports_first,
           random_elections_have_one_founder_that_all_join)

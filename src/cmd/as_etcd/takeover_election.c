@@ -50,9 +50,9 @@ struct election {
     unsigned senders[RAFT_MEMBERS_MAX];
     enum takeover_action action; /* the latest decision */
     raft_time patient_until;
-    struct why status;   /* the message that was logged last */
-    struct why obstacle; /* the check that this member has failed, or "" */
-    struct why shortage; /* the same for the disk space at the latest poll */
+    struct why status; /* the message that was logged last */
+    struct preflight_refusals rehearsal;
+    struct why shortage; /* the lack of disk space at the latest poll, or "" */
     struct why own_link; /* a remark for the status, or "" */
     struct takeover_fence fence;
     bool is_done;
@@ -289,9 +289,17 @@ static void check_space(struct election *e)
         why_set(&e->shortage, 0, "the data needs %" PRIu64 " MiB of free disk space", needed_mib);
 }
 
+/* Returns the check that this member has failed in its rehearsal, or "". */
+static const char *obstacle_of(const struct election *e)
+{
+    if (e->view.cannot_import)
+        return e->rehearsal.certain.text;
+    return e->rehearsal.estimated.text;
+}
+
 static void update_abstention(struct election *e)
 {
-    e->view.self.has_failed_check = e->obstacle.text[0] != '\0' || e->shortage.text[0] != '\0';
+    e->view.self.has_failed_check = obstacle_of(e)[0] != '\0' || e->shortage.text[0] != '\0';
     e->view.abstains = e->fence.is_used || takeover_rules_is_disqualified(&e->view);
 }
 
@@ -333,9 +341,9 @@ static struct why describe_wait(const struct election *e, struct takeover_decisi
         why_set(&wait, 0,
                 "this member was reset after a takeover, so etcd's files are outdated; replace it in the raftd "
                 "cluster, or abandon the takeover on all members");
-    else if (d.action == TAKEOVER_ABSTAIN && e->obstacle.text[0] != '\0')
+    else if (d.action == TAKEOVER_ABSTAIN && obstacle_of(e)[0] != '\0')
         why_set(&wait, 0, "this member cannot take over: %.250s; change it back to etcd, and correct that",
-                e->obstacle.text);
+                obstacle_of(e));
     else if (d.action == TAKEOVER_ABSTAIN)
         why_set(&wait, 0, "this member cannot take over: %s; %s", e->shortage.text, fence);
     else if (d.action == TAKEOVER_AWAIT_MAJORITY)
@@ -477,8 +485,7 @@ static int elect(void *election, struct node *node, struct why *why)
     check_own_link(e);
     update_abstention(e);
     if (e->view.self.has_failed_check && !e->view.abstains)
-        log_warn("the restored snapshot has failed a check, but this member tries to load it: check=\"%s\"",
-                 e->obstacle.text);
+        log_warn("the restored snapshot may not fit, but this member tries to load it: check=\"%s\"", obstacle_of(e));
     publish(e);
     while (err == 0 && !e->is_done) {
         poll_peers(e);
@@ -538,7 +545,8 @@ int takeover_election_run(struct options *o, const struct etcd_dir *etcd, struct
     }
     if (err == 0 && e->view.self.vote.member == 0) {
         takeover_draft_remove(o); /* its space counts as free */
-        e->obstacle = preflight_rehearse(o, etcd, &e->view.self.needed_mib);
+        e->rehearsal = preflight_rehearse(o, etcd, &e->view.self.needed_mib);
+        e->view.cannot_import = e->rehearsal.certain.text[0] != '\0';
     }
     if (err == 0)
         err = run_server_without_data(e, why);

@@ -123,6 +123,8 @@ bool takeover_rules_is_disqualified(const struct takeover_view *v)
         return false;
     if (v->self.vote.member != 0) /* it is already fenced */
         return false;
+    if (v->cannot_import)
+        return true;
     return has_etcd_served(v);
 }
 

@@ -12,8 +12,8 @@
  *     as a Raft snapshot.
  *
  * Preflight's checks protect a working etcd, and their estimates err on the high side. After
- * "etcdutl snapshot restore", there is no such etcd. A member that fails a check then still counts,
- * but leaves the import to one that has passed, if there is any.
+ * "etcdutl snapshot restore", there is no such etcd. A member that fails only an estimate then
+ * still counts, but leaves the import to one that has passed, if there is any.
  *
  * A "majority" is a majority of the voters in the candidate's own log. If the last membership
  * change in that log is not known to be committed, it must be a majority both before and after that
@@ -73,6 +73,7 @@ struct takeover_view {
      * ones. */
     struct takeover_voters voters, committed_voters;
     bool has_draft;
+    bool cannot_import;         /* true if it has failed a check that is not an estimate */
     bool have_voters_responded; /* true if each other voter's address has sent a report */
     bool abstains;              /* true if it is disqualified, or by V6; it can still join */
     /* True if this member has waited long enough for a member that should import in its place. That

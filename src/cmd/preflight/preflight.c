@@ -15,18 +15,29 @@
 #include "cmd/run.h"
 #include "cmd/subcommand.h"
 
+/* Returns NULL if such a finding is not a refusal. */
+static struct why *first_refusal_of(struct preflight *p, enum finding kind)
+{
+    if (kind == FINDING_REFUSED)
+        return &p->first_refusals.certain;
+    if (kind == FINDING_TOO_LARGE)
+        return &p->first_refusals.estimated;
+    return NULL;
+}
+
 void preflight_report(struct preflight *p, enum finding kind, const char *format, ...)
 {
-    static const char *const labels[] = {[FINDING_REFUSED] = "refused",
-                                         [FINDING_SKIPPED] = "skipped",
-                                         [FINDING_IGNORED] = "ignored",
-                                         [FINDING_DIFFERENT] = "different",
-                                         [FINDING_NOTE] = "note"};
+    static const char *const labels[] = {
+        [FINDING_REFUSED] = "refused", [FINDING_TOO_LARGE] = "refused",   [FINDING_SKIPPED] = "skipped",
+        [FINDING_IGNORED] = "ignored", [FINDING_DIFFERENT] = "different", [FINDING_NOTE] = "note"};
+    struct why *first = first_refusal_of(p, kind);
     va_list args;
 
-    if (kind == FINDING_REFUSED && p->refusals++ == 0) {
+    if (first != NULL)
+        p->refusals++;
+    if (first != NULL && first->text[0] == '\0') {
         va_start(args, format);
-        vsnprintf(p->first_refusal.text, sizeof p->first_refusal.text, format, args);
+        vsnprintf(first->text, sizeof first->text, format, args);
         va_end(args);
     }
     if (p->etcd == NULL)
@@ -160,7 +171,7 @@ static void check_machine(struct preflight *p)
         preflight_check_space(p);
 }
 
-struct why preflight_rehearse(const struct options *o, const struct etcd_dir *etcd, uint64_t *needed_mib)
+struct preflight_refusals preflight_rehearse(const struct options *o, const struct etcd_dir *etcd, uint64_t *needed_mib)
 {
     struct preflight *p = xcalloc(1, sizeof *p);
 
@@ -172,9 +183,9 @@ struct why preflight_rehearse(const struct options *o, const struct etcd_dir *et
     (void)bbolt_init(&p->snapshot, etcd->db_fd, etcd->db.size); /* its errors are sticky */
     check_machine(p);
     *needed_mib = p->needed_mib;
-    const struct why refusal = p->first_refusal;
+    const struct preflight_refusals refusals = p->first_refusals;
     free(p);
-    return refusal;
+    return refusals;
 }
 
 static void check_snapshot(struct preflight *p)

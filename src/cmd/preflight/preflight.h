@@ -12,6 +12,7 @@
 
 enum finding {
     FINDING_REFUSED,   /* the takeover would fail, or the member would accept no writes */
+    FINDING_TOO_LARGE, /* a refusal that rests only on an estimate of the data's size */
     FINDING_SKIPPED,   /* data that the import leaves out */
     FINDING_IGNORED,   /* settings without effect */
     FINDING_DIFFERENT, /* behaviour that differs from etcd's */
@@ -26,6 +27,12 @@ struct preflight_sizes {
     uint64_t temporary; /* the temporary files of the import */
 };
 
+/* The first refusal of each kind, or an empty text. */
+struct preflight_refusals {
+    struct why certain;   /* FINDING_REFUSED */
+    struct why estimated; /* FINDING_TOO_LARGE */
+};
+
 struct preflight {
     struct as_etcd *etcd; /* NULL in a rehearsal, which prints nothing */
     struct options options;
@@ -34,7 +41,7 @@ struct preflight {
     struct bbolt snapshot;
     struct path scratch; /* the prefix of temporary files */
     unsigned refusals;
-    struct why first_refusal;
+    struct preflight_refusals first_refusals;
 
     /* The number of etcd's members, or 0 if it is unknown. Set by preflight_check_members. */
     size_t members;
@@ -43,8 +50,9 @@ struct preflight {
 };
 
 /* Runs the checks of the data and the disk on a stopped etcd's database, as a member does before
- * it counts for a takeover. Returns the first refusal, or an empty text. */
-struct why preflight_rehearse(const struct options *o, const struct etcd_dir *etcd, uint64_t *needed_mib);
+ * it counts for a takeover. */
+struct preflight_refusals preflight_rehearse(const struct options *o, const struct etcd_dir *etcd,
+                                             uint64_t *needed_mib);
 
 /* Prints one finding as a line on stdout. */
 void preflight_report(struct preflight *p, enum finding kind, const char *format, ...)

@@ -26,7 +26,7 @@ static void check_quota(struct preflight *p)
     const uint64_t percent = 100 * p->sizes.store / quota;
 
     if (p->sizes.store + o->max_value_size > quota)
-        preflight_report(p, FINDING_REFUSED,
+        preflight_report(p, FINDING_TOO_LARGE,
                          "the data needs up to %" PRIu64 " MiB, and writes are rejected at %" PRIu64
                          " MiB; raise --quota-backend-bytes",
                          mib(p->sizes.store), quota / MIB);
@@ -65,7 +65,7 @@ static void check_disk(struct preflight *p)
     if (available == UINT64_MAX)
         preflight_report(p, FINDING_NOTE, "the free space of %s is unknown", p->options.etcd_dir);
     else if (available / MIB < needed)
-        preflight_report(p, FINDING_REFUSED, "%s has only %" PRIu64 " MiB free, and needs %" PRIu64 " MiB",
+        preflight_report(p, FINDING_TOO_LARGE, "%s has only %" PRIu64 " MiB free, and needs %" PRIu64 " MiB",
                          p->options.etcd_dir, available / MIB, needed);
     else
         preflight_report(p, FINDING_NOTE, "%s has %" PRIu64 " MiB free, which is enough", p->options.etcd_dir,

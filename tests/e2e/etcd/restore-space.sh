@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# After etcd's "snapshot restore" on every member, only a real lack of space stops the cluster.
+# After etcd's "snapshot restore" on every member, only a real obstacle stops the cluster.
 # takeover-status.sh shows that the estimate still protects an etcd that has served.
 . "$(dirname "$0")/servers.sh"
-need_programs etcdctl
+need_programs etcd etcdctl
 need_mounts
 begin 19
 use_memory
@@ -43,6 +43,8 @@ all_serve() { # WHEN
     eventually "the cluster accepts a write $1" 20 at 1 put new value
 }
 
+status_shows() { [[ $("${raftd%/*}/raftctl" -servers "$(url 1),$(url 2)" status 2>&1) == *"[$1]"* ]]; } # CONDITION
+
 etcd_checksums() { cksum disk?/etcd/member/snap/db disk?/etcd/member/wal/*.wal; }
 
 for n in 1 2 3; do small_disk "disk$n" 240; done
@@ -64,22 +66,32 @@ eventually "the importing member exits" 20 ended $importer
 check "the importing member names the cause" logs $importer 'cannot be written: no space left'
 equals "a failed import leaves the restored files unchanged" "$before" "$(etcd_checksums)"
 equals "a failed import fences no member" '' "$(compgen -G 'disk?/etcd/member/snap/.touch')"
+kill9 $((3 - importer)) # on a slow machine, it has begun an import too
 rm disk?/filler
-start_members $importer 3
+start_members 1 2 3
 all_serve "once there is space for the import"
 
-# With equal disks, the same member would import again.
-other=$((3 - importer))
-restore_with_free_mib 30 30 30
-rm "disk$other/filler"
+restore_with_free_mib 70 70 30
 start_members 1 2
-eventually "the only member with enough space imports" 20 logs $other "imported etcd's data"
-eventually "a member that cannot receive the data reports it" 20 reports_condition $importer no_space
-rm disk?/filler
+eventually "status shows that the snapshot for the other members does not fit" 20 status_shows snapshot_fails
+rm disk[12]/filler
+await 1 2
 start_members 3
+eventually "a member that cannot receive the data reports it" 20 reports_condition 3 no_space
+rm disk3/filler
 all_serve "once there is space to receive the data"
 
 restore_with_free_mib 130 130 130
 RAFTD_MAX_DB_SIZE=16M start_members 1 2 3
-eventually "data that exceeds the quota can be read" 20 has_all_keys 1
+for n in 1 2 3; do eventually "member $n serves data that exceeds the quota" 20 has_all_keys $n; done
+
+wipe 1 2 3
+real_etcd 1 "$(listing_of 1)"
+put_long_key() { at 1 put "long/$(printf %0100000d 0)" value; }
+eventually "etcd accepts a key that is too long for raftd" 20 put_long_key
+check "etcd saves a snapshot" at 1 snapshot save snapshot.db
+restore_with_free_mib 130 130 130
+start_members 1 2 3
+names_key() { [[ $(ctl "$1" status) == *'cannot take over: the key long/000'* ]]; }
+for n in 1 2 3; do eventually "member $n stays up, and names the key" 20 names_key $n; done
 finish
