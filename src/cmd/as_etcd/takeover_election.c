@@ -31,7 +31,11 @@ struct peer_list {
     char addresses[RAFT_MEMBERS_MAX][ADDRESS_MAX];
 };
 
+/* The status lists the peers in this order, because a long message is truncated. */
+enum peer_rank { PEER_HAS_PROBLEM, PEER_RUNS_ETCD, PEER_TAKES_PART, PEER_RANKS };
+
 struct peer_state {
+    enum peer_rank rank;
     struct why description; /* for the operator */
     bool has_reported;      /* true if the peer has sent a report since this member started */
     bool is_linked;         /* true if a peer link was opened since it last failed to report */
@@ -229,6 +233,19 @@ static void check_link(struct election *e, struct peer_state *state, struct addr
         why_set(&state->description, 0, "%s", describe_report(e, r));
 }
 
+static enum peer_rank rank_of(const struct election *e, int poll_err, const struct takeover_report *r)
+{
+    if (poll_err == ERR_NOT_FOUND)
+        return PEER_RUNS_ETCD;
+    if (poll_err != 0)
+        return PEER_HAS_PROBLEM;
+    if (r->lacks_link)
+        return PEER_HAS_PROBLEM;
+    if (r->etcd_cluster != e->view.self.etcd_cluster)
+        return PEER_HAS_PROBLEM;
+    return PEER_TAKES_PART;
+}
+
 static void poll_peer(struct election *e, unsigned i)
 {
     struct takeover_report *report = &e->reports[e->view.report_count];
@@ -252,6 +269,7 @@ static void poll_peer(struct election *e, unsigned i)
     } else {
         why_set(&state->description, 0, err == ERR_NOT_FOUND ? "runs etcd" : "does not respond as raftd");
     }
+    state->rank = rank_of(e, err, report);
     if (!state->has_reported && clock_now_ms() - began > TAKEOVER_SLOW_MS)
         state->poll_at = clock_now_ms() + TAKEOVER_SLOW_PAUSE_MS;
 }
@@ -357,13 +375,20 @@ static struct why describe_wait(const struct election *e, struct takeover_decisi
     return wait;
 }
 
+static void list_peers(const struct election *e, enum peer_rank rank, struct bytes *out)
+{
+    for (unsigned i = 0; i < e->peers.count; i++)
+        if (e->states[i].rank == rank)
+            bytes_printf(out, "; %s %s", e->peers.addresses[i], e->states[i].description.text);
+}
+
 static void report_wait(struct election *e, struct takeover_decision d)
 {
     struct bytes peers = {.limit = BYTES_NO_LIMIT};
     struct why status = {""};
 
-    for (unsigned i = 0; i < e->peers.count; i++)
-        bytes_printf(&peers, "; %s %s", e->peers.addresses[i], e->states[i].description.text);
+    for (enum peer_rank rank = PEER_HAS_PROBLEM; rank < PEER_RANKS; rank++)
+        list_peers(e, rank, &peers);
     why_set(&status, 0, "%s%s%.*s; " MANUAL, describe_wait(e, d).text, e->own_link.text, (int)peers.size,
             (const char *)peers.data);
     bytes_clear(&peers);

@@ -32,9 +32,14 @@ if may_mount; then
     for n in {1..8}; do eventually "etcd grows meanwhile" 20 put_value "large$n"; done
     check "and commits its database" at 2 defrag
 fi
+# A long message is truncated, so such a member comes first, whatever its ID.
+names_first() { says "127.0.0.1:$(peer_port "$1") \(m$1\) is down or unreachable; [0-9.:]+ runs etcd"; }
+kill9 3
+eventually "the condition first names a member whose peer port is unreachable" 20 names_first 3
+real_etcd 3 "$(listing_of 1 2 3)" --election-timeout=500
+eventually "etcd has a quorum again" 20 at 3 put a etcd
 kill9 2
-eventually "the condition names a member whose peer port is unreachable" 20 \
-    says "127.0.0.1:$(peer_port 2) \(m2\) is down or unreachable"
+eventually "also if that is the other member" 20 names_first 2
 as_etcd 2
 if may_mount; then
     eventually "the first member lacks space for the newer data" 20 says 'cannot take over: the data needs'
