@@ -252,9 +252,7 @@ static void admit(struct exchange *x, struct new_request request)
         break;
     case REFUSED_UNKNOWN_USERS:
         if (!access_inquire(x))
-            response_send_error(
-                x->request, 503, "not_ready",
-                "this member cannot check credentials until it has caught up with a leader: try another member");
+            access_refuse_until_caught_up(x);
         break;
     case REFUSED_OVERDUE:
     case REFUSED_NO_LEADER:

@@ -63,6 +63,13 @@ bool request_may_reject_credentials(const struct api_context *api)
     return service_auth_is_known(api->node);
 }
 
+bool request_is_admission_provisional(const struct api_context *api)
+{
+    if (users_auth_enabled(api->users))
+        return false;
+    return !service_auth_is_known(api->node);
+}
+
 static bool has_credentials(const struct user *user)
 {
     return user->has_token || user->is_certified;
@@ -99,7 +106,7 @@ enum admission request_begin(struct api_context *api, const struct new_request *
     if (!is_known)
         return refuse_unauthenticated(api, request->access, user);
     /* Others reach keys only through the service, which serves none then. */
-    if (request->access == FOR_ADMIN && !users_auth_enabled(api->users) && !service_auth_is_known(api->node))
+    if (request->access == FOR_ADMIN && request_is_admission_provisional(api))
         return REFUSED_UNKNOWN_USERS;
     return admit_by_user(api, request, user);
 }

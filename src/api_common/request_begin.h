@@ -76,5 +76,8 @@ struct inquiry *request_inquire(struct api_context *api, const struct new_reques
  * as wrong. If not, the member should report that it is unavailable. The distinction matters
  * because clients give up after "wrong credentials", but try another member after "unavailable". */
 bool request_may_reject_credentials(const struct api_context *api);
+/* Returns whether this member admits all clients only because it does not know yet whether its
+ * cluster has enabled authentication. */
+bool request_is_admission_provisional(const struct api_context *api);
 
 #endif

@@ -8,6 +8,7 @@ import {hasTimedToken, setToken, setUser, token} from './session.js';
 const CAUSES_OF_TOKENS = ['needs_token', 'needs_token_or_certificate'];
 const INVALID_ARGUMENT = 3; // the gRPC status of a failed login
 const RETRY_MS = 2000;
+const UNRESTRICTED = {name: null, admin: true, read: [''], write: ['']};
 
 /** @type {(label: string, field: HTMLInputElement) => HTMLElement} */
 const labelled = (label, field) => el('div', 'field', el('label', {for: field.id}, label), field);
@@ -76,6 +77,18 @@ const askForToken = (main, failure) => new Promise(resolve => {
   main.querySelector('input')?.focus();
 });
 
+// A server that has not joined knows no users, but may show its status to anybody. If its cluster
+// turns out to require credentials, a rejection ends that session.
+async function askForUser() {
+  try {
+    return await askJson(HOME + 'user');
+  } catch (error) {
+    if (asFailure(error).fields.error !== 'not_ready') throw error;
+    await askJson(HOME + 'status');
+    return UNRESTRICTED;
+  }
+}
+
 /**
  * Shows the forms, until the cluster has identified the user.
  * @param {HTMLElement} main
@@ -85,7 +98,7 @@ export async function signIn(main, rejection) {
   // HOME may still accept a token that has expired at another member.
   if (rejection && hasTimedToken()) setToken(await askForToken(main, rejection));
   for (;;) {
-    const failure = await askJson(HOME + 'user').then(setUser, asFailure);
+    const failure = await askForUser().then(setUser, asFailure);
     if (!failure) return;
     if (failure.status === UNAUTHORIZED) {
       setToken(await askForToken(main, failure));

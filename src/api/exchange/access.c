@@ -291,6 +291,13 @@ static bool find_mac(const struct exchange *x, struct view *mac)
     return text_skip(mac, "Raftd ");
 }
 
+void access_refuse_until_caught_up(struct exchange *x)
+{
+    response_send_error(
+        x->request, 503, "not_ready",
+        "this member cannot check credentials until it has caught up with a leader: try another member");
+}
+
 bool access_has_mac(const struct exchange *x)
 {
     struct view mac;

@@ -64,6 +64,8 @@ void access_forbid(struct exchange *x, enum permission_type permission, struct v
 /* Rejects the request without naming the affected keys, which the user may not be allowed to know.
  * The argument `keys` is a phrase that the message uses in their place. */
 void access_forbid_unnamed(struct exchange *x, enum permission_type permission, const char *keys);
+/* Rejects the request with status 503, because this member does not know the current users. */
+void access_refuse_until_caught_up(struct exchange *x);
 /* Replaces the hash of the store's content in *status with an HMAC of it, unless this client may
  * read all keys. The plain hash would let a client test guesses of values. If no HMAC can be
  * computed, the hash is reported as unknown. */

@@ -4,7 +4,9 @@
  * percent-encoded, and "" stands for all keys. Rights to other ranges, which etcd's calls can
  * grant, follow as "read_ranges" and "write_ranges":[{"key":KEY,"end":END},..], if there are
  * any. */
+#include "api/exchange/access.h"
 #include "api/handlers.h"
+#include "api_common/request_begin.h"
 #include "auth/users.h"
 #include "wire/key.h"
 
@@ -43,7 +45,7 @@ static void add_ranges(json_t *object, const struct exchange *x, enum permission
     bytes_clear(&list);
 }
 
-void api_user_get(struct exchange *x)
+static json_t *user_object(const struct exchange *x)
 {
     const struct user *u = &x->user;
     json_t *name = u->name[0] != '\0' ? json_string(u->name) : NULL;
@@ -52,5 +54,13 @@ void api_user_get(struct exchange *x)
 
     add_ranges(object, x, PERMISSION_READ, "read_ranges");
     add_ranges(object, x, PERMISSION_WRITE, "write_ranges");
-    response_send_json(x->request, 200, object, NULL);
+    return object;
+}
+
+void api_user_get(struct exchange *x)
+{
+    if (request_is_admission_provisional(x->api))
+        access_refuse_until_caught_up(x);
+    else
+        response_send_json(x->request, 200, user_object(x), NULL);
 }

@@ -208,6 +208,20 @@ def waiting_for_takeover():
     shows("#headline", r"waiting to take over from etcd.*a: waiting until X.*runs etcd.*takeover_waiting")
 
 
+def waiting_to_join():
+    """Such a server responds to /user with 503."""
+    command = [raftd, "-port", str(first_port), "-join", f"localhost:{first_port + 1}", "-join-timeout", "1h",
+               "-peer-port", str(first_port + 2), directory + "/joining"]
+    with open(directory + "/node.joining.log", "ab") as log, subprocess.Popen(command, stderr=log) as process:
+        try:
+            members.member = "a"
+            members.curl("/livez")
+            visit(members.urls["a"] + "/ui#/cluster")
+            shows("#headline", "waiting to join")
+        finally:
+            process.terminate()
+
+
 with browser():
     with dev() as prompt:
         first = healthy()
@@ -218,3 +232,4 @@ with browser():
         minority(prompt, first, election(prompt, first))
     shows("#state", "This browser cannot reach any member")
     waiting_for_takeover()
+    waiting_to_join()

@@ -20,6 +20,7 @@ eventually "the first member waits" 20 reports_condition 1 takeover_waiting
 waiting='^m1 at [0-9.:]+ has not joined.*critical: m1: waiting until .*\[takeover_waiting\].*not taken over from etcd'
 matches "status shows its condition" "$waiting" "$(ctl 1 status)"
 matches "also among servers that run etcd" "$waiting" "$(status_of "$(url 2),$(url 1),$(url 3)")"
+answers GET 1 /user 503 # etcd may have enabled authentication
 native 4 -join "127.0.0.1:$(port 5)" -join-timeout 1h
 eventually "another server waits to join" 20 curl -sf -m "$patience" "$(url 4)/livez"
 equals "-json has both" '[false,["m4"],["m1","takeover_waiting"]]' "$(status_of "$(url 4),$(url 1)" -json |
