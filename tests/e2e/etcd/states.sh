@@ -105,7 +105,8 @@ quarantined() {
     stop 3
     check "$setting: a store is corrupted" "$tools/corrupt_store" bit m3/kv kept/a 70
     set_link_speed 15000
-    native 3 -bind 127.0.0.3
+    # Responses to etcd's writes saturate the link. A forwarded large change would wait behind them.
+    RAFTD_FORWARD=0 native 3 -bind 127.0.0.3
     eventually "$setting: its server starts" 20 look 3 /livez
     request 3 '/db/kept/a?stale' -o /dev/null
     hold quarantined 3 quarantined
