@@ -98,6 +98,8 @@ static int exchange(struct transfer *c, const char *mac)
 
     if (err != 0)
         return err;
+    c->wait = socket_allow_for_distance(c->fd, c->wait);
+    c->asked->until_ms = c->wait.until_ms;
     if (c->uses_peer_tls)
         c->tls = peer_tls_connect(c->fd, c->asked->to.host);
     else

@@ -24,7 +24,8 @@ struct http_call {
     /* The cluster secret, or NULL. After a 401 response, it is used to authenticate a second
      * attempt (secret.h). */
     const struct secret *secret;
-    /* Deadline for the whole call, including redirects, on the monotonic clock. */
+    /* Deadline for the whole call, including redirects, on the monotonic clock. Each connection
+     * adds its round trips to this field (socket_allow_for_distance). */
     uint64_t until_ms;
 };
 /* Sends the request with a JSON body, which may be empty. Returns the HTTP status, and replaces

@@ -15,6 +15,12 @@
 /* Maximum time for which sent data may stay unacknowledged before the kernel closes the
  * connection. */
 #define SOCKET_UNACKED_MS 2000
+/* Number of round trips that are added to the timeout of a handshake or an HTTP request. A link
+ * needs the most: one each for TCP, the nonces, the hello and TLS. */
+#define SOCKET_HANDSHAKE_ROUND_TRIPS 4
+/* A longer round trip counts as this long, so that the other end cannot extend a timeout at
+ * will. */
+#define SOCKET_ROUND_TRIP_MAX_MS 500
 /* Idle time of a connection after which TCP sends the first keepalive probe. */
 #define SOCKET_KEEPALIVE_IDLE_S 10
 /* Interval between keepalive probes. */

@@ -26,6 +26,7 @@ struct link *link_new(void)
     struct link *l = xcalloc(1, sizeof *l);
 
     l->fd = -1;
+    l->late.fd = -1;
     l->wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     atomic_init(&l->interrupted, false);
     l->checksum = checksum_stream_new(0);
@@ -54,6 +55,7 @@ void link_free(struct link *l)
     if (l == NULL)
         return;
     link_close(l);
+    socket_clear_attempt(&l->late);
     socket_close(l->wake);
     checksum_stream_free(l->checksum);
     tls_context_free(l->context);
@@ -76,9 +78,9 @@ bool link_is_open(const struct link *l)
     return l->fd >= 0;
 }
 
-uint32_t link_round_trip_us(const struct link *l)
+struct round_trip link_round_trip(const struct link *l)
 {
-    return link_is_open(l) ? socket_round_trip_us(l->fd) : 0;
+    return link_is_open(l) ? socket_round_trip(l->fd) : (struct round_trip){0};
 }
 
 void link_interrupt(struct link *l)

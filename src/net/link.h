@@ -2,7 +2,8 @@
  *
  * In the handshake, the connecting end sends a "hello" frame. The accepting end responds with a
  * "welcome" or a "refusal". The link's "secret" is the cluster secret (secret.h), which may consist
- * of several keys.
+ * of several keys. Both ends add the handshake's round trips to its timeout, so that a timeout that
+ * suits the voters does not exclude a distant learner.
  *
  * A link belongs to one thread, and other threads may call only link_interrupt. The simulator
  * replaces link.c and link_handshake.c with its own implementation (tests/sim), so that it can run
@@ -49,9 +50,8 @@ int link_probe(const struct secret *secret, const struct address *to, const stru
                struct refusal *refusal);
 /* Returns the welcome from the last successful link_open, or all zeros if there has been none. */
 const struct welcome *link_welcomed(const struct link *l);
-/* Returns TCP's estimate of the link's round-trip time, or 0 if it is unknown or the link is
- * closed. */
-uint32_t link_round_trip_us(const struct link *l);
+/* Returns zeros if the link is closed. */
+struct round_trip link_round_trip(const struct link *l);
 /* Sends one frame, whose payload is in `parts`. It may have at most LINK_PARTS_MAX parts and
  * FRAME_PAYLOAD_MAX bytes. The time limit is timeout_ms, plus 1 ms for each LINK_RATE_MIN bytes in
  * the frame or already queued in the socket. Returns ERR_REFUSED and sets *refusal if the other end

@@ -173,7 +173,9 @@ int link_open(struct link *l, const struct address *to, const struct hello *hell
     int err = make_free(l);
 
     if (err == 0)
-        err = socket_connect(to, w, &l->fd);
+        err = socket_reconnect(to, w, &l->late, &l->fd);
+    if (err == 0)
+        w = socket_allow_for_distance(l->fd, w);
     if (err == 0 && dev_channel_is_attached())
         err = dev_channel_divert(&l->fd, to->port);
     if (err == 0 && l->secret.count > 0)
@@ -278,7 +280,7 @@ int link_accept_tls(struct link *l, int fd, struct tls *tls, int timeout_ms, str
 
 int link_welcome(struct link *l, const struct welcome *w, int timeout_ms)
 {
-    struct socket_wait wait = link_wait(l, timeout_ms);
+    struct socket_wait wait = socket_allow_for_distance(l->fd, link_wait(l, timeout_ms));
     struct bytes out = {.limit = FRAME_GREETING_MAX};
     int err;
 
@@ -300,7 +302,7 @@ static int send_refusal(struct link *l, const struct refusal *r, struct socket_w
 
 void link_refuse_cluster(struct link *l, const struct refusal *r, int timeout_ms, struct expectation *out)
 {
-    const struct socket_wait w = link_wait(l, timeout_ms);
+    const struct socket_wait w = socket_allow_for_distance(l->fd, link_wait(l, timeout_ms));
     struct view payload = {NULL, 0};
     struct frame_header h = {0};
     int err = send_refusal(l, r, w);

@@ -27,6 +27,8 @@ struct link {
     int wake; /* the descriptor that link_interrupt signals; -1 if none was available */
     atomic_bool interrupted;
 
+    struct socket_attempt late; /* of the last link_open; it outlasts link_close */
+
     uint8_t *data; /* the unconsumed input is data[begin] .. data[end - 1] */
     size_t capacity, begin, end;
     bool accepted; /* true once this end has sent its welcome, and so expects more frames */

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <strings.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -259,7 +260,7 @@ static int await_connection(int fd, struct socket_wait w)
     return error == 0 ? 0 : connect_error(error);
 }
 
-static int connect_one(const union ip_address *a, struct socket_wait w, int *out)
+static int connect_one(const union ip_address *a, struct socket_wait w, struct socket_attempt *late, int *out)
 {
     int fd = socket(a->any.sa_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     int err = 0;
@@ -274,6 +275,10 @@ static int connect_one(const union ip_address *a, struct socket_wait w, int *out
     }
     if (err == 0 && is_connected_to_itself(fd))
         err = ERR_UNREACHABLE;
+    if (err == ERR_TIMEOUT && late->fd < 0) {
+        late->fd = fd;
+        return err;
+    }
     if (err != 0) {
         socket_close(fd);
         return err;
@@ -294,7 +299,7 @@ static struct socket_wait share_of(struct socket_wait w, unsigned addresses_left
     return w;
 }
 
-int socket_connect(const struct address *to, struct socket_wait w, int *fd)
+static int connect_any(const struct address *to, struct socket_wait w, struct socket_attempt *late, int *fd)
 {
     struct ip_addresses list;
     int err = resolver_find(to, w, &list);
@@ -303,10 +308,40 @@ int socket_connect(const struct address *to, struct socket_wait w, int *fd)
         return err;
     err = ERR_RESOLVE;
     for (unsigned i = 0; i < list.count; i++) {
-        err = connect_one(&list.all[i], share_of(w, list.count - i), fd);
+        err = connect_one(&list.all[i], share_of(w, list.count - i), late, fd);
         if (err == 0 || err == ERR_CLOSED) /* another thread has ended the wait */
             break;
     }
+    return err;
+}
+
+void socket_clear_attempt(struct socket_attempt *a)
+{
+    socket_close(a->fd);
+    a->fd = -1;
+}
+
+int socket_connect(const struct address *to, struct socket_wait w, int *fd)
+{
+    struct socket_attempt late = {.fd = -1};
+    const int err = connect_any(to, w, &late, fd);
+
+    socket_clear_attempt(&late);
+    return err;
+}
+
+/* A longer timeout for every attempt would delay the reconnection after a partition, because TCP
+ * repeats a lost SYN only after a second. The late connection itself is not used, because the
+ * other end may have closed it, and the address may have changed. */
+int socket_reconnect(const struct address *to, struct socket_wait w, struct socket_attempt *late, int *fd)
+{
+    if (late->fd >= 0)
+        w = socket_allow_for_distance(late->fd, w);
+    socket_clear_attempt(late);
+    const int err = connect_any(to, w, late, fd);
+
+    if (err == 0)
+        socket_clear_attempt(late);
     return err;
 }
 
@@ -384,12 +419,25 @@ static void describe_ipv6(const struct in6_addr *ip, uint16_t port, struct socke
     snprintf(out->address, sizeof out->address, "[%s]:%u", out->ip, port);
 }
 
-uint32_t socket_round_trip_us(int fd)
+struct round_trip socket_round_trip(int fd)
 {
     struct tcp_info info = {0};
     socklen_t size = sizeof info;
 
-    return getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 ? info.tcpi_rtt : 0;
+    if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) != 0)
+        return (struct round_trip){0};
+    if (info.tcpi_min_rtt == UINT32_MAX) /* TCP has no sample yet */
+        return (struct round_trip){.smoothed_us = info.tcpi_rtt};
+    return (struct round_trip){.smoothed_us = info.tcpi_rtt, .min_us = info.tcpi_min_rtt};
+}
+
+struct socket_wait socket_allow_for_distance(int fd, struct socket_wait w)
+{
+    const uint64_t round_trip_ms = socket_round_trip(fd).min_us / 1000;
+
+    if (w.until_ms != SOCKET_FOREVER)
+        w.until_ms += SOCKET_HANDSHAKE_ROUND_TRIPS * MIN(round_trip_ms, SOCKET_ROUND_TRIP_MAX_MS);
+    return w;
 }
 
 uint32_t socket_segments_received(int fd)

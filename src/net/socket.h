@@ -55,6 +55,16 @@ int socket_accept(int listener, int *fd);
  * are ERR_RESOLVE, ERR_UNREACHABLE, ERR_TIMEOUT and ERR_NO_RESOURCES. */
 int socket_connect(const struct address *to, struct socket_wait w, int *fd);
 
+/* A connection attempt that has timed out, and that the kernel continues. */
+struct socket_attempt {
+    int fd; /* -1: none */
+};
+/* Like socket_connect, for a caller that retries. An attempt that times out is kept in *late. If it
+ * has succeeded by the next call, the host is only distant, and that call extends its deadline as
+ * socket_allow_for_distance does. */
+int socket_reconnect(const struct address *to, struct socket_wait w, struct socket_attempt *late, int *fd);
+void socket_clear_attempt(struct socket_attempt *a);
+
 /* Reads the available input, waiting for at least one byte. The errors are ERR_TIMEOUT, ERR_CLOSED
  * and ERR_IO. */
 int socket_read_some(int fd, void *data, size_t size, struct socket_wait w, size_t *got);
@@ -74,8 +84,14 @@ struct socket_peer {
     char address[ADDRESS_IP_MAX + sizeof "[]:65535"];
 };
 void socket_find_peer(int fd, struct socket_peer *out);
-/* Returns TCP's smoothed round-trip time, or 0 if it is unknown. */
-uint32_t socket_round_trip_us(int fd);
+/* TCP's measurements of a connection. An unknown value is 0. */
+struct round_trip {
+    uint32_t smoothed_us; /* includes queueing and delayed acknowledgements */
+    uint32_t min_us;      /* of the last five minutes (net.ipv4.tcp_min_rtt_wlen) */
+};
+struct round_trip socket_round_trip(int fd);
+/* Returns `w`, extended by the time that a handshake on this connection spends in transit. */
+struct socket_wait socket_allow_for_distance(int fd, struct socket_wait w);
 /* Returns the number of TCP data segments received, in order or not, or 0 if it is unknown. */
 uint32_t socket_segments_received(int fd);
 /* Returns the number of bytes written but not yet acknowledged, or 0 if it is unknown. */

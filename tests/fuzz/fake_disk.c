@@ -495,10 +495,10 @@ void link_close(struct link *l)
     l->open = false;
 }
 
-uint32_t link_round_trip_us(const struct link *l)
+struct round_trip link_round_trip(const struct link *l)
 {
     (void)l;
-    return 0;
+    return (struct round_trip){0};
 }
 
 bool link_is_open(const struct link *l)

@@ -9,6 +9,8 @@ net_test_libs = tests/net/libsupport.a libnet.a libwire.a libbase.a $(XXHASH_LIB
 
 check_PROGRAMS += tests/net/test_accept_queue
 tests_net_test_accept_queue_LDADD = $(net_test_libs)
+check_PROGRAMS += tests/net/test_distance
+tests_net_test_distance_LDADD = $(net_test_libs)
 check_PROGRAMS += tests/net/test_greeting
 tests_net_test_greeting_LDADD = $(net_test_libs)
 check_PROGRAMS += tests/net/test_http_call

@@ -41,10 +41,10 @@ bool link_is_open(const struct link *l)
     return l->conn != NULL;
 }
 
-uint32_t link_round_trip_us(const struct link *l)
+struct round_trip link_round_trip(const struct link *l)
 {
     (void)l;
-    return 0;
+    return (struct round_trip){0};
 }
 
 int link_open(struct link *l, const struct address *to, const struct hello *hello, int timeout_ms,

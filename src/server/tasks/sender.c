@@ -79,8 +79,8 @@ struct sender_job {
     uint64_t survey; /* the number of the one that the frame belongs to */
     raft_time began;
     raft_time round_trip_due;
-    uint32_t round_trip_us; /* that is still to be counted; 0: none */
-    int dump_err;           /* of the snapshot file, for which the peer is not to blame */
+    struct round_trip round_trip; /* that is still to be counted; zeros: none */
+    int dump_err;                 /* of the snapshot file, for which the peer is not to blame */
     int err;
 };
 
@@ -389,7 +389,7 @@ static void inspect_round_trip(struct sender_job *j)
     if (j->began < j->round_trip_due)
         return;
     j->round_trip_due = j->began + SENDER_ROUND_TRIP_MS;
-    j->round_trip_us = link_round_trip_us(j->link);
+    j->round_trip = link_round_trip(j->link);
 }
 
 /* Sends as much of the frame as the socket takes at once. */
@@ -587,11 +587,11 @@ static void count_sent(struct shared *s, struct peer *p, struct sender_job *j)
     s->counters.messages_sent++;
     s->counters.bytes_sent += j->frame.size + j->bytes;
     p->counters.bytes_sent += j->frame.size + j->bytes;
-    if (j->round_trip_us == 0)
+    if (j->round_trip.smoothed_us == 0)
         return;
-    histogram_count(&p->counters.round_trips, &histogram_network_scale, j->round_trip_us);
-    p->round_trip_us = j->round_trip_us;
-    j->round_trip_us = 0;
+    histogram_count(&p->counters.round_trips, &histogram_network_scale, j->round_trip.smoothed_us);
+    p->round_trip_us = j->round_trip.min_us;
+    j->round_trip = (struct round_trip){0};
 }
 
 static void note_sent(struct shared *s, raft_time now, struct peer *p, struct sender_job *j)

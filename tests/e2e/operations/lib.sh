@@ -132,6 +132,22 @@ end_load() {
     eventually "the cluster has all $(acked) acknowledged writes" 10 has_acked_keys
 }
 
+# ---- a second region ----
+
+# make_region MILLISECONDS: puts delta and epsilon behind the device "far", with this round trip.
+make_region() {
+    $python "$operations/delay.py" near far $(($1 / 2)) &
+    helpers+=($!)
+    wait_for "$patience" ip link show far >/dev/null 2>&1 || return
+    ip -batch - <<END
+link add name region up type bridge
+link set near master switch up
+link set far master region up
+link set to-delta master region
+link set to-epsilon master region
+END
+}
+
 # ---- containers ----
 
 # begin_containers: in place of `begin`, in the namespaces of machines.sh. It changes to $dir, which
