@@ -206,6 +206,11 @@ START_TEST(the_window_follows_the_link)
         now = burst(1500);
     ck_assert_uint_le(now, 8u << 10);
     ck_assert_uint_gt(now, 0);
+    /* The same delay does not limit the window if it is only the distance. */
+    peer(3)->round_trip_us = 1500 * 1000;
+    for (unsigned i = 0; i < 20; i++)
+        now = burst(1500);
+    ck_assert_uint_ge(now, 1u << 20);
     member_destroy(&m);
 }
 END_TEST

@@ -196,6 +196,8 @@ _Static_assert(SPACE_SETS_RESERVED >= 2, "the history is gone before a member is
 #define SNAPSHOT_WINDOW_FIRST (64u << 10)
 /* Maximum window of a snapshot transfer, in bytes. */
 #define SNAPSHOT_WINDOW_MAX (1u << 20)
+/* Number of round trips that are added to the timeout after which a chunk is sent again. */
+#define SNAPSHOT_CHUNK_ROUND_TRIPS 4
 /* After sending a chunk of a snapshot, the leader pauses for this multiple of the time that the
  * sending took, plus 1 ms. */
 #define SNAPSHOT_REST_FACTOR 2u

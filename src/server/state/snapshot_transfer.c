@@ -159,6 +159,18 @@ static void fit_window(const struct shared *s, struct snapshot_out *t, raft_time
         t->window *= 2;
 }
 
+/* The part of a response time that a smaller window would shorten. */
+static raft_time queueing_ms(const struct peer *p, raft_time took)
+{
+    return took - MIN(took, p->round_trip_us / 1000);
+}
+
+/* TCP's slow start spreads a chunk over several round trips. */
+static raft_time response_timeout_ms(const struct shared *s, const struct peer *p)
+{
+    return s->snapshot.response_ms + (raft_time)SNAPSHOT_CHUNK_ROUND_TRIPS * (p->round_trip_us / 1000);
+}
+
 bool snapshot_next(struct shared *s, raft_time now, struct peer *p, struct chunk *c, size_t *size)
 {
     struct snapshot_out *t = &p->out;
@@ -182,7 +194,7 @@ bool snapshot_next(struct shared *s, raft_time now, struct peer *p, struct chunk
             fit_window(s, t, s->snapshot.response_ms);
         t->known = false;
         go_back(t);
-        t->query_at = now + s->snapshot.response_ms;
+        t->query_at = now + response_timeout_ms(s, p);
     }
     /* A chunk without bytes asks the peer how many it has. */
     *size = t->known ? (size_t)MIN(MIN(t->id.size - t->sent, t->window / 2), s->snapshot.chunk_size) : 0;
@@ -228,13 +240,13 @@ int snapshot_handle_response(struct shared *s, raft_time now, const struct hello
     else if (a->offset == t->acked && a->offset >= t->again)
         go_back(t);
     if (!t->known || a->offset != t->acked)
-        t->query_at = now + s->snapshot.response_ms;
+        t->query_at = now + response_timeout_ms(s, p);
     if (a->offset == t->id.size && t->acked != a->offset)
         s->counters.snapshots_sent++;
     t->known = true;
     t->acked = a->offset;
     if (t->mark != 0 && t->acked >= t->mark) {
-        fit_window(s, t, now - t->marked_at);
+        fit_window(s, t, queueing_ms(p, now - t->marked_at));
         t->mark = 0;
     }
     return 0;
