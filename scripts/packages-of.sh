@@ -23,6 +23,7 @@ install  has_release|build_release               git
 install  tzdata|zoneinfo                         tzdata
 install  /machines[.]sh                          iproute2 systemd
 install  NEED(ip|docker-compose|kubectl)\>       iproute2
+install  NEEDnft                                 nftables
 install  NEEDhaproxy                             haproxy
 unpack   NEEDetcd($|[^c])                        etcd-server
 unpack   NEEDetcdctl                             etcd-client

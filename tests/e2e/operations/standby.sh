@@ -3,24 +3,12 @@
 # away from the other machines and the administrator.
 . "$(dirname "$0")/machines.sh"
 . "$(dirname "$0")/lib.sh"
-need_tools $python
+need_tools $python nft
 [ -w /dev/net/tun ] || skip "this machine has no TAP devices"
+nft list tables >/dev/null || skip "this kernel has no nftables"
 begin_machines
 open_terminal
 site=(alpha beta gamma)
-
-make_region() {
-    $python "$operations/delay.py" near far 50 &
-    helpers+=($!)
-    wait_for "$patience" ip link show far >/dev/null 2>&1 || return
-    ip -batch - <<END
-link add name region up type bridge
-link set near master switch up
-link set far master region up
-link set to-delta master region
-link set to-epsilon master region
-END
-}
 
 roles() {
     raftctl members list | cut -f 2 | sed -E 's/leader|follower/voter/' | xargs
@@ -46,6 +34,19 @@ reports_old_cluster() {
 
 as_app() {
     env -u RAFTCTL_CERT raftctl -token-file app.token "$@"
+}
+
+# as_unfenced_app ARGUMENT...: a client on a machine of the first site.
+as_unfenced_app() {
+    nsenter --net=/run/netns/alpha env -u RAFTCTL_CERT raftctl -token-file app.token "$@"
+}
+
+cannot_write_to_site() { # CLIENT
+    local host
+    for host in "${site[@]}"; do
+        "$1" -timeout 1s -servers "$host" put app/split yes
+        [ $? = 3 ] || return
+    done
 }
 
 lose_site() {
@@ -76,7 +77,7 @@ all_are_in_cluster() { # ID
 
 # ---- set-up ----
 
-make_region || abort "the second region is connected"
+make_region 100 || abort "the second region is connected"
 set_up_cluster
 type_example roll
 type_example timeouts
@@ -120,6 +121,7 @@ matches "the status shows the lag" 'delta:4001[ -]+[1-9]' "$typed"
 lose_site
 ip link set far up
 
+type_example standby-fence
 type_example standby-failover
 new_cluster=$(cluster_of delta)
 check "the standby has a new cluster ID" [ "$new_cluster" != "$first_cluster" ]
@@ -132,13 +134,20 @@ equals "a client without credentials is still rejected" 2 \
 # ---- the site returns with its data, and its services start ----
 
 boot_site
-eventually "the old cluster serves again, as the manual warns" 30 prints acknowledged as_app -servers alpha get app/missing
+eventually "the old cluster serves a client without the fence, as the manual warns" 30 \
+    prints acknowledged as_unfenced_app -servers alpha get app/missing
+check "a fenced client cannot write to the old cluster" cannot_write_to_site as_app
+check "a fenced client that still lists the old site writes" as_app -servers alpha,beta,gamma,delta put app/listed yes
+eventually "its write is in the new cluster" 10 prints yes as_app -servers delta get app/listed
 check "delta restarts while the old cluster runs" roll 'systemctl restart raftd' delta
 eventually "delta reports the old cluster" 30 reports_old_cluster
 check "delta still accepts writes" as_app put app/meanwhile yes
 type_example standby-stop-old
+check "now no client can write to the old cluster" cannot_write_to_site as_unfenced_app
 type_example standby-compare
 matches "the comparison shows the missing write" 'app/missing.*acknowledged' "$typed"
+equals "the old cluster has accepted no write since its return" "" "$(grep app/split <<<"$typed")"
+type_example standby-unfence
 type_example standby-rejoin
 all_are_in_cluster "$new_cluster"
 type_example standby-switch-back
