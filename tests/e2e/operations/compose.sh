@@ -4,7 +4,7 @@
 . "$(dirname "$0")/machines.sh"
 . "$(dirname "$0")/lib.sh"
 PATH=$programs/conda/docker-compose/bin:$PATH
-need_tools docker-compose
+need_tools docker-compose nft
 unset "${!COMPOSE_@}" "${!DOCKER_@}"
 begin_containers
 
@@ -25,6 +25,15 @@ fails_in() { # MEMBER STATUS COMMAND...
 
 has_own_copy() { # MEMBER KEY VALUE
     eventually "$1 has the key $2" 10 prints "$3" raftctl -servers "$1" get -stale "$2"
+}
+
+# mute MEMBER: it cannot send to the other members, but hears the leader, and so stays ready.
+mute() {
+    local network
+    network=$(grep -oP '"link": "\K\w+' "/run/engine/containers/$1/description")
+    nsenter --net="/run/netns/$network" nft 'add table inet mute;
+        add chain inet mute out { type filter hook output priority 0; };
+        add rule inet mute out tcp dport 14001 drop'
 }
 
 # A heartbeat interval is valid up to half of the election timeout.
@@ -48,6 +57,13 @@ alpha=$(wait_for "$patience" id_of alpha)
 type_example compose-restart
 equals "the rolling restart has stopped three containers" 3 "$(wc -l </run/engine/exits)"
 await_cluster "all are ready after it"
+eventually "alpha becomes the leader" 20 raftctl members lead -yes alpha
+if mute gamma; then
+    type_example compose-restart 's/ ls / -timeout 5s ls /'
+    equals "while gamma cannot send, the rolling restart stops no container" 3 "$(wc -l </run/engine/exits)"
+else
+    skip_part "this kernel has no nftables"
+fi
 docker compose down gamma
 type_example compose-restart
 equals "with gamma down, the rolling restart stops no other container" 4 "$(wc -l </run/engine/exits)"

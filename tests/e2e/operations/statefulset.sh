@@ -133,6 +133,10 @@ touch held/raftd-1
 type_example kubernetes-volume
 eventually "the budget refuses the eviction of a second member" 20 prints 429 eviction raftd-0
 eventually "the Service has the two others" 20 prints "raftd-0 raftd-2" clients_reach
+generation=$(kubectl get statefulset raftd -o 'jsonpath={.metadata.generation}')
+type_line "$(example kubernetes-restart | sed 's/rollout status/& --timeout 10s/')"
+equals "with raftd-1 down, the rolling restart does not begin" "$generation" \
+    "$(kubectl get statefulset raftd -o 'jsonpath={.metadata.generation}')"
 eventually "which take a write" 10 raftctl put second 2
 rm held/raftd-1
 eventually "the new pod gets ready" 60 has_come_to ready raftd-1
