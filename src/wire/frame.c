@@ -132,6 +132,7 @@ static void walk_about(struct codec *c, struct about *a)
     codec_u8(c, &a->leader_priority);
     codec_bool(c, &a->wants_to_lead);
     codec_u64(c, &a->chosen_term);
+    codec_u64(c, &a->resigned_term);
     for (size_t i = 0; i < RAFT_MEMBERS_MAX; i++)
         codec_u64(c, &a->unreachable[i]);
     c->in.size = 0; /* fields of later versions */

@@ -135,6 +135,9 @@ struct about {
     bool wants_to_lead;
     /* The term for which an operator has chosen the receiver as the leader, or 0. */
     raft_term chosen_term;
+    /* The last term that the sender has ended by a planned transfer, or 0. It is set only if the
+     * receiver has a lower priority. */
+    raft_term resigned_term;
     /* The voters to which the sender cannot connect. Any item may be 0, for none. */
     raft_id unreachable[RAFT_MEMBERS_MAX];
 };

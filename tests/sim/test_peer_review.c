@@ -18,7 +18,7 @@ static void pass_seconds(unsigned seconds)
     ck_assert_msg(!w->failed, "%s", w->failure);
 }
 
-static void begin(int seed, unsigned voters)
+static struct sim_config usual_config(int seed, unsigned voters)
 {
     struct sim_config c;
 
@@ -28,9 +28,19 @@ static void begin(int seed, unsigned voters)
     c.think_max = SECOND;
     c.election_ms = 300;
     c.heartbeat_ms = 100;
+    return c;
+}
+
+static void begin_with(struct sim_config c)
+{
     w = world_new(&c);
     pass_seconds(2);
     ck_assert_ptr_nonnull(machine_leader(w));
+}
+
+static void begin(int seed, unsigned voters)
+{
+    begin_with(usual_config(seed, voters));
 }
 
 static void end(void)
@@ -157,6 +167,86 @@ START_TEST(a_restart_between_two_reviews_restarts_the_wait)
 }
 END_TEST
 
+START_TEST(only_an_unplanned_transfer_lengthens_the_wait)
+{
+    static const struct {
+        enum timeline_cause cause;
+        unsigned turns;
+    } cases[SEEDS] = {{TIMELINE_STOPPING, 4}, {TIMELINE_REQUESTED, 4}, {TIMELINE_STALLED, 2}, {TIMELINE_NO_SPACE, 2}};
+    unsigned turns = 0;
+
+    begin(_i, 3);
+    struct machine *preferred = restart_with_priority(follower(1), 1);
+    pass_seconds(8);
+    for (; turns < 4 && machine_leader(w) == preferred; turns++) {
+        struct machine *third = follower(2);
+
+        transfer(follower(1), cases[_i - 1].cause);
+        transfer(third, TIMELINE_STOPPING);
+        pass_seconds(8);
+    }
+    ck_assert_uint_eq(turns, cases[_i - 1].turns);
+}
+END_TEST
+
+START_TEST(a_stopping_leader_avoids_a_flapping_member)
+{
+    begin(_i, 3);
+    struct machine *flapping = restart_with_priority(follower(1), 1);
+
+    for (unsigned round = 0; round < 2; round++) {
+        pass_seconds(8);
+        ck_assert_ptr_eq(machine_leader(w), flapping);
+        machine_stop(flapping, 0);
+        pass_seconds(2);
+        machine_start(flapping);
+    }
+    pass_seconds(8);
+    const struct machine *stopping = machine_leader(w);
+    ck_assert_uint_ne(successor_best(&stopping->shared, machine_ms(stopping)), flapping->id);
+    transfer(NULL, TIMELINE_STOPPING);
+    ck_assert_ptr_ne(machine_leader(w), stopping);
+    ck_assert_ptr_ne(machine_leader(w), flapping);
+}
+END_TEST
+
+START_TEST(a_successful_transfer_does_not_count_against_its_target)
+{
+    begin(_i, 3);
+    struct machine *first = machine_leader(w);
+    struct machine *preferred = restart_with_priority(follower(1), 1);
+
+    pass_seconds(8);
+    transfer(first, TIMELINE_REQUESTED);
+    ck_assert_uint_eq(successor_best(&first->shared, machine_ms(first)), preferred->id);
+}
+END_TEST
+
+/* A new leader would send its own snapshot, from the beginning. */
+START_TEST(a_snapshot_is_completed_before_the_transfer)
+{
+    struct sim_config c = usual_config(_i, 5);
+
+    c.log_max = 20;
+    c.chunk = 4;
+    begin_with(c);
+    struct machine *first = machine_leader(w), *behind = follower(2);
+    machine_stop(behind, 0);
+    pass_seconds(120);
+    behind->loses_chunks = true;
+    machine_start(behind);
+    struct machine *preferred = restart_with_priority(follower(1), 1);
+    pass_seconds(12);
+    ck_assert_ptr_eq(machine_leader(w), first);
+    ck_assert(snapshot_is_needed(&first->shared, machine_ms(first), behind->id));
+    ck_assert_uint_gt(
+        priority_remaining_ms(&first->shared, machine_ms(first), peer_find(&first->shared, preferred->id)), 60000);
+    behind->loses_chunks = false;
+    pass_seconds(10);
+    ck_assert_ptr_eq(machine_leader(w), preferred);
+}
+END_TEST
+
 /* ---- links ---- */
 
 static struct why link_condition(void)
@@ -272,6 +362,10 @@ int main(void)
                                   the_choice_of_an_operator_holds_until_the_next_election,
                                   a_flapping_member_soon_stops_causing_outages,
                                   a_restart_between_two_reviews_restarts_the_wait,
+                                  only_an_unplanned_transfer_lengthens_the_wait,
+                                  a_stopping_leader_avoids_a_flapping_member,
+                                  a_successful_transfer_does_not_count_against_its_target,
+                                  a_snapshot_is_completed_before_the_transfer,
                                   a_stopped_member_is_no_broken_link,
                                   a_member_that_reaches_only_the_leader_is_reported_and_not_preferred,
                                   the_leader_is_not_removed_if_the_others_need_a_broken_link,

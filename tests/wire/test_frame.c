@@ -201,7 +201,7 @@ START_TEST(an_about_comes_back_and_may_have_more_fields)
 
     bytes_init(&b, FRAME_GREETING_MAX);
     about_encode(&a, &b);
-    const size_t size_in_0_7 = b.size - 10 - sizeof a.unreachable;
+    const size_t size_in_0_7 = b.size - 18 - sizeof a.unreachable;
     for (size_t size = 0; size < b.size; size++)
         ck_assert_int_eq(about_decode(view_of(b.data, size), &back), size == size_in_0_7 ? 0 : ERR_MALFORMED);
     ck_assert_uint_eq(back.leader_priority, 50);

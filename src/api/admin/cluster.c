@@ -57,6 +57,8 @@ static json_t *member_object(const struct service_member *m)
         json_object_set_new(object, "needs_snapshot", json_true());
     if (m->has_broken_link)
         json_object_set_new(object, "link_broken", json_true());
+    if (m->leads_in_ms != 0)
+        json_add_number(object, "leads_in_ms", m->leads_in_ms);
     if (m->round_trip_us != 0)
         json_add_number(object, "round_trip_us", m->round_trip_us);
     return object;

@@ -181,6 +181,8 @@ static void print_priorities(const json_t *members)
         if (!field_exists(member, "leader_priority"))
             continue;
         printf("%s%s %ld", separator, field_text(member, "name"), field_number(member, "leader_priority"));
+        if (field_exists(member, "leads_in_ms"))
+            printf(" (leads in %ld s)", howmany(field_number(member, "leads_in_ms"), 1000));
         separator = ", ";
     }
     putchar('\n');

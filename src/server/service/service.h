@@ -472,6 +472,8 @@ struct service_member {
     bool needs_snapshot;
     /* True if a broken link keeps the member from adding fault tolerance (state/voter_links.h). */
     bool has_broken_link;
+    /* The time until this leader hands over to the member (state/priority.h), or 0. */
+    uint64_t leads_in_ms;
     uint32_t round_trip_us;   /* from this leader to the member, or 0 if unknown */
     unsigned leader_priority; /* valid only if `version` is known */
     bool delays_format;       /* true if the format upgrade is waiting for this member */

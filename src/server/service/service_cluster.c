@@ -97,8 +97,10 @@ static void fill_progress(const struct shared *s, raft_time now, raft_time elect
     out->is_quarantined = p != NULL ? integrity_needs_snapshot(s, p) : s->integrity.quarantined;
     out->needs_snapshot = snapshot_is_needed(s, now, out->id);
     out->has_broken_link = voter_links_discount(s, now, &s->membership.latest, out->id);
-    if (p != NULL && out->active)
+    if (p != NULL && out->active) {
         out->round_trip_us = p->round_trip_us;
+        out->leads_in_ms = priority_remaining_ms(s, now, p);
+    }
     out->last_contact_ms = ms_since(progress.heard, now);
 }
 

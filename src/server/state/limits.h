@@ -318,7 +318,10 @@ _Static_assert(SNAPSHOT_WINDOW_MIN <= SNAPSHOT_WINDOW_FIRST && SNAPSHOT_WINDOW_F
 
 /* Time for which a voter of higher priority must be fit before it gets leadership (priority.h). */
 #define PRIORITY_WAIT_MS 5000
-/* Factor by which that time grows with each further turn of the voter. */
+/* That time while the leader sends a snapshot, which the next leader would begin again. It is
+ * limited because a snapshot may keep failing. */
+#define PRIORITY_SNAPSHOT_WAIT_MS 300000
+/* Factor by which PRIORITY_WAIT_MS grows with each further turn of the voter. */
 #define PRIORITY_WAIT_FACTOR 4
 /* The longest wait. A voter's turns are forgotten when it has been steady for as long. */
 #define PRIORITY_WAIT_MAX_MS 3600000

@@ -63,13 +63,14 @@ struct peer {
     raft_time heard_at;
     /* When this member last began to transfer leadership to the peer, or 0 (successor.h). */
     raft_time transfer_began_at;
+    raft_term transfer_term; /* in which that transfer began */
     /* True if the seeker task (join/seeker.c) has found `address` by querying the servers in -join
      * or -cluster. The flag is cleared when the peer does not respond at that address. */
     bool found;
     /* When to send the peer a hello with this member's new address. Written by the sender. */
     raft_time greet_at;
-    /* True if the sender is to send this member's description, after a start or as a probe
-     * (voter_links.h). The sender clears this flag. */
+    /* True if the sender is to send this member's description, after a start, as a probe
+     * (voter_links.h) or before a transfer (priority.h). The sender clears this flag. */
     bool announcement_owed;
     /* The peer's last hello. For a non-member, only last_hello.peer is set. If the addresses in the
      * hello differ from the configuration, `moved` is true. The new addresses are then used

@@ -6,7 +6,8 @@
  *
  * Each failure of a leader is an outage, and so is a failed transfer. A voter's wait therefore
  * grows with each further "turn" at leading, until it exceeds the time for which a flapping member
- * stays up. Followers count the turns too, because any of them may be the next leader.
+ * stays up. Followers count the turns too, because any of them may be the next leader. A turn that
+ * ends with a planned transfer, as in a restart, has caused no outage and does not count.
  *
  * A leader that an operator has chosen ignores priorities for that term. The previous leader tells
  * it so in its description (struct about), which precedes TimeoutNow on the link. */
@@ -14,6 +15,7 @@
 #define SERVER_STATE_PRIORITY_H
 
 #include "raft/raft.h"
+#include "server/state/timeline.h"
 #include "wire/frame.h"
 
 struct shared;
@@ -21,6 +23,7 @@ struct peer;
 
 struct priority {
     raft_term chosen_term;      /* the term for which an operator has chosen this member, or 0 */
+    raft_term resigned_term;    /* the last term in which it has begun a planned transfer, or 0 */
     raft_index reviewed_commit; /* the commit index at the last review */
     /* The commit index at the review before. A voter that has it counts as up to date. */
     raft_index required_match;
@@ -39,9 +42,18 @@ void priority_review(struct shared *s, raft_time now);
 void priority_record_hello(struct peer *p);
 /* Records that an operator has chosen this member, which already leads. */
 void priority_keep_leadership(struct shared *s);
+/* Records that this leader has begun a transfer. */
+void priority_record_transfer(struct shared *s, enum timeline_cause cause);
+
+/* Returns the rest of a fit peer's wait on this leader, or 0 if the peer is not waiting. */
+raft_time priority_remaining_ms(const struct shared *s, raft_time now, const struct peer *p);
+/* Returns whether a peer of higher priority should lead only as a last resort, because it is not
+ * ready, or has failed repeatedly and is still waiting. */
+bool priority_is_suspended(const struct shared *s, raft_time now, const struct peer *p);
 
 /* Sets the fields of this member's description that concern only the peer `to`. */
 void priority_describe(const struct shared *s, raft_time now, const struct peer *to, struct about *about);
+/* Call it before `about` replaces the peer's previous description. */
 void priority_record_about(struct shared *s, raft_id from, const struct about *about);
 
 #endif

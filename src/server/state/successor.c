@@ -1,5 +1,6 @@
 #include "server/state/successor.h"
 
+#include <limits.h>
 #include <sys/param.h>
 
 #include "base/err.h"
@@ -28,27 +29,38 @@ static bool may_succeed(const struct shared *s, const struct member *m)
     return !is_being_replaced(s, m->id);
 }
 
+/* Returns a number that grows with the peer's priority, or 0 if the peer is a last resort. */
+static unsigned rank_of(const struct shared *s, raft_time now, const struct peer *p)
+{
+    if (p->transfer_term == raft_current_term(s->raft)) /* that transfer has failed */
+        return 0;
+    if (priority_is_suspended(s, now, p))
+        return 0;
+    if (voter_links_discount(s, now, &s->membership.latest, p->id))
+        return 0;
+    return 1u + p->about.leader_priority;
+}
+
 struct successor {
     raft_id id; /* 0: none */
     bool is_full;
+    unsigned rank;
     raft_time asked_at;
-    unsigned priority;
     raft_index match;
 };
 
-/* A member with a full disk would hand over again. Of the others the one that was asked longest ago
- * is next, and of those that were never asked the one with the highest priority, and then the
- * longest log. */
+/* A member with a full disk would hand over again. Of the others with the highest rank, the one
+ * that was asked longest ago is next, and then the one with the longest log. */
 static bool is_better(struct successor a, struct successor b)
 {
     if (b.id == 0)
         return true;
     if (a.is_full != b.is_full)
         return b.is_full;
+    if (a.rank != b.rank)
+        return a.rank > b.rank;
     if (a.asked_at != b.asked_at)
         return a.asked_at < b.asked_at;
-    if (a.priority != b.priority)
-        return a.priority > b.priority;
     return a.match > b.match;
 }
 
@@ -68,8 +80,8 @@ raft_id successor_best(const struct shared *s, raft_time now)
             continue;
         next = (struct successor){.id = m->id,
                                   .is_full = progress.full,
+                                  .rank = rank_of(s, now, p),
                                   .asked_at = p->transfer_began_at,
-                                  .priority = p->about.leader_priority,
                                   .match = progress.match};
         if (is_better(next, best))
             best = next;
@@ -90,27 +102,25 @@ bool successor_is_sound(const struct shared *s, raft_time now, const struct peer
         return false;
     if (progress.match < s->priority.required_match)
         return false;
-    if (integrity_needs_snapshot(s, p))
-        return false;
-    return !voter_links_discount(s, now, &s->membership.latest, p->id);
+    return !integrity_needs_snapshot(s, p);
 }
 
-/* Returns the sound voter of the highest priority, or 0 if it outranks no other sound voter. */
+/* Returns the sound voter of the highest rank, or 0 if it outranks no other sound voter. */
 static raft_id preferred_successor(const struct shared *s, raft_time now)
 {
-    const struct peer *best = NULL;
-    unsigned lowest = OPTIONS_PRIORITY_MAX;
+    raft_id best = 0;
+    unsigned highest = 0, lowest = UINT_MAX;
 
     for (const struct peer *p = s->peers; p < s->peers + RAFT_MEMBERS_MAX; p++) {
         if (!successor_is_sound(s, now, p))
             continue;
-        lowest = MIN(lowest, p->about.leader_priority);
-        if (best == NULL || p->about.leader_priority > best->about.leader_priority)
-            best = p;
+        const unsigned rank = rank_of(s, now, p);
+        if (rank > highest)
+            best = p->id;
+        highest = MAX(highest, rank);
+        lowest = MIN(lowest, rank);
     }
-    if (best == NULL || best->about.leader_priority == lowest)
-        return 0;
-    return best->id;
+    return highest > lowest ? best : 0;
 }
 
 /* The free disk space that the member's last report implies, without its reserves. */
@@ -159,11 +169,14 @@ void successor_transfer(struct shared *s, raft_time now, raft_id voter, enum tim
     if (!raft_is_transferring(s->raft))
         return;
     timeline_record_transfer(s, now, cause);
+    priority_record_transfer(s, cause);
     s->leader.transfer_term = raft_current_term(s->raft);
     s->leader.transfer_cause = cause;
     asked = peer_slot(s, raft_transfer_target(s->raft));
-    if (asked != NULL)
-        asked->transfer_began_at = now;
+    if (asked == NULL)
+        return;
+    asked->transfer_began_at = now;
+    asked->transfer_term = raft_current_term(s->raft);
 }
 
 void successor_transfer_any(struct shared *s, raft_time now, enum timeline_cause cause)

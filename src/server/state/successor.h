@@ -16,8 +16,8 @@ struct peer;
 /* Returns the responding voter to which the leader should try to transfer leadership next, or 0 if
  * no voter is eligible. */
 raft_id successor_best(const struct shared *s, raft_time now);
-/* Returns whether this leader knows nothing against the peer as its successor: it is a responding
- * voter that is up to date, with free space, a usable store, and links to the other voters. */
+/* Returns whether the peer could take over from this leader at once: it is a responding voter that
+ * is up to date, with free space and a usable store. */
 bool successor_is_sound(const struct shared *s, raft_time now, const struct peer *p);
 /* Chooses a successor for a leader that lacks the disk space to write a snapshot file. Returns a
  * voter that has enough space for the file. Returns 0 if there is no such voter, or if no member is
@@ -26,9 +26,9 @@ raft_id successor_for_snapshot(const struct shared *s);
 
 /* Begins a leadership transfer to `voter`. If `voter` is 0, the core chooses one. */
 void successor_transfer(struct shared *s, raft_time now, raft_id voter, enum timeline_cause cause);
-/* Begins a leadership transfer to the sound voter of the highest priority. With equal priorities,
- * the Raft core chooses the voter that can take over soonest. If a transfer has already failed in
- * this term, successor_best chooses the voter instead. */
+/* Begins a leadership transfer to the sound voter of the highest priority, avoiding one that
+ * flaps or has a broken link. If all are equal, the Raft core chooses the voter that can take over
+ * soonest. If a transfer has already failed in this term, successor_best chooses instead. */
 void successor_transfer_any(struct shared *s, raft_time now, enum timeline_cause cause);
 
 #endif

@@ -344,6 +344,8 @@ static bool about_differs(const struct about *a, const struct about *b)
         return true;
     if (a->keeps_peer != b->keeps_peer)
         return true;
+    if (a->resigned_term != b->resigned_term)
+        return true;
     return a->wants_to_lead != b->wants_to_lead || a->chosen_term != b->chosen_term;
 }
 

@@ -30,6 +30,17 @@ sleep 8
 check "a leader that the operator has chosen stays" leads_now 1
 kill9 1
 eventually "priorities apply again after the next election" 20 leads_now 3
+
+start 1 -leader-priority 0
+eventually "member 1 is back" 10 ready 1
+shows_wait() {
+    if leads_now 3; then
+        stop 3
+        start 3 -leader-priority 100
+    fi
+    [[ $("$build/raftctl" -servers "localhost:$(port 2)" status) = *" 100 (leads in "[1-5]" s)"* ]]
+}
+eventually "status shows the wait of the preferred member after its restart" 30 shows_wait
 stop_writers
 every_acked_is_found_everywhere
 finish
