@@ -14,6 +14,7 @@
 #include "etcd/message/messages.h"
 #include "etcd/rpc/rpc.h"
 #include "etcd_test.h"
+#include "net/link.h"
 #include "wire/base64.h"
 #include "wire/protobuf.h"
 
@@ -506,6 +507,24 @@ START_TEST(a_large_change_times_out_if_its_response_may_have_been_lost_with_a_li
 }
 END_TEST
 
+/* The member opens a new link at once, so no send fails. */
+START_TEST(a_large_change_times_out_if_its_request_may_have_been_lost_with_a_link)
+{
+    start_follower();
+    age_ms = FORWARD_DEADLINE_MS;
+    const int fd = send_http("POST /undo?revision=1");
+    const struct etcd_envelope request = take_request();
+    struct shared *s = node_lock(leader->node);
+    for (unsigned i = 0; i < NODE_RECEIVERS; i++)
+        if (leader->node->receivers[i].peer == (raft_id)request.from)
+            link_interrupt(leader->node->receivers[i].link);
+    node_unlock(leader->node, &s);
+    expect_http(fd, "HTTP/1.1 504");
+    age_ms = 0;
+    stop();
+}
+END_TEST
+
 START_TEST(an_http_write_waits_no_longer_for_a_leader_than_without_forwarding)
 {
     const uint64_t until = clock_now_ms() + TIMEOUT_MS;
@@ -606,6 +625,7 @@ TEST_MAIN("etcd forward", alarms_are_listed_although_the_leader_fails_the_reques
           the_status_and_not_the_text_decides_whether_an_http_write_may_have_been_applied,
           a_serializable_read_waits_for_a_forwarded_http_write, a_large_change_outlasts_the_deadline_of_a_small_write,
           a_large_change_times_out_if_its_response_may_have_been_lost_with_a_link,
+          a_large_change_times_out_if_its_request_may_have_been_lost_with_a_link,
           an_http_write_waits_no_longer_for_a_leader_than_without_forwarding,
           renewals_do_not_wait_for_each_other_and_are_answered_in_order,
           a_renewal_that_fails_ends_its_stream_after_the_earlier_responses)

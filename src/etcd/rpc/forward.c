@@ -195,7 +195,7 @@ static uint64_t count_link_changes(const struct rpc *r, uint64_t member)
 
     for (unsigned i = 0; i < count; i++)
         if (peers[i].id == member)
-            return peers[i].counters.sends_failed + peers[i].counters.links_accepted;
+            return peers[i].counters.sends_failed + peers[i].counters.links_opened + peers[i].counters.links_accepted;
     return 0;
 }
 

@@ -616,6 +616,7 @@ struct counters {
 /* Counts of events on the links to and from another member, since that member became known. */
 struct peer_counters {
     uint64_t bytes_sent, bytes_received, sends_failed;
+    uint64_t links_opened;   /* attempts to connect to the member */
     uint64_t links_accepted; /* connections from the member; each replaces the previous one */
     /* The round-trip times to the member, with the buckets of histogram_network_scale. */
     struct histogram round_trips;

@@ -57,6 +57,7 @@ struct sender_job {
     struct task_context c;
     enum sender_step step;
     struct link *link;
+    unsigned links_opened; /* attempts that are still to be counted */
     char address[ADDRESS_MAX];
     struct hello hello;
     struct expectation expectation;
@@ -426,6 +427,7 @@ static int open_link(struct sender_job *j)
         if (j->forwarded > 0) /* the first pieces of the outbox went with the old link */
             bytes_clear(&j->outbox);
         j->pieces.bytes = 0;
+        j->links_opened++;
         err = link_open(j->link, &address, &j->hello, timeout_ms, &j->refusal);
     }
     if (err != 0)
@@ -619,6 +621,8 @@ static void sender_done(struct shared *s, raft_time now, void *job)
     struct sender_job *j = job;
     struct peer *p = &s->peers[j->c.which];
 
+    p->counters.links_opened += j->links_opened;
+    j->links_opened = 0;
     switch (j->step) {
     case SENDER_NOTHING:
         break;
