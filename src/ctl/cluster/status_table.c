@@ -148,7 +148,7 @@ static void print_round_trips(const json_t *members)
         if (!field_exists(member, "round_trip_us"))
             continue;
         fputs(printed == 0 ? "round trips: " : ", ", stdout);
-        printf("%s %.1f ms", field_text(member, "name"), (double)field_number(member, "round_trip_us") / 1000);
+        printf("%s %.2f ms", field_text(member, "name"), (double)field_number(member, "round_trip_us") / 1000);
         printed++;
     }
     if (printed > 0)

@@ -99,7 +99,7 @@ struct peer {
     struct peer_links links;
     struct peer_priority priority;
     struct peer_counters counters;
-    uint32_t round_trip_us; /* the latest sample, or 0. Written by the sender. */
+    uint32_t round_trip_us; /* TCP's recent minimum, or 0. Written by the sender. */
 };
 
 /* These functions return the slot of the server `id`, or NULL if it has none. */
