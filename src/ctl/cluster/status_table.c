@@ -151,8 +151,9 @@ static void print_round_trips(const json_t *members)
         printf("%s %.2f ms", field_text(member, "name"), (double)field_number(member, "round_trip_us") / 1000);
         printed++;
     }
-    if (printed > 0)
-        putchar('\n');
+    if (printed == 0)
+        fputs("round trips: unknown; they need a leader of 0.8.0 or later, and a follower that responds", stdout);
+    putchar('\n');
 }
 
 static bool do_priorities_differ(const json_t *members)
