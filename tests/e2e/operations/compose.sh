@@ -54,7 +54,7 @@ eventually "a client without a certificate is kept out" 10 fails_in alpha 2 raft
 alpha=$(wait_for "$patience" id_of alpha)
 
 # Each new container has a new address.
-type_example compose-restart
+type_example compose-restart /sleep/d
 equals "the rolling restart has stopped three containers" 3 "$(wc -l </run/engine/exits)"
 await_cluster "all are ready after it"
 eventually "alpha becomes the leader" 20 raftctl members lead -yes alpha

@@ -68,7 +68,7 @@ matches "the old secret cannot be read any more" 'has been compacted' \
 
 # ---- options ----
 
-type_example roll
+type_example roll /sleep/d
 type_example rejoin
 before=$(processes)
 type_example timeouts

@@ -5,9 +5,11 @@
 . "$(dirname "$0")/lib.sh"
 has_release "$last_release" || skip "the git history has no release $last_release"
 build_release "$last_release" || abort "release $last_release is built"
+need_tools nft
+nft list tables >/dev/null || skip "this kernel has no nftables"
 begin_machines
 raftd=$build/released/$last_release/raftd set_up_cluster
-type_example roll
+type_example roll /sleep/d
 
 processes() { # HOST...
     local host
@@ -70,16 +72,23 @@ is_stopped_by_beta restart
 for n in 1 3; do ip -netns beta route delete blackhole 192.0.2.$n; done
 await_cluster "beta is connected again"
 
-# beta and gamma reach only the leader, so they could not elect its successor.
+# A firewall on beta rejects only new connections, so gamma loses its link by restarting. The two
+# could then not elect a leader. Only this case needs the pause in roll.
 has_broken_link() { pause 0.5 && [[ $(raftctl status) = *link_broken* ]]; }
+has_both_links() { [ "$(ss -N beta -Htn state established 'sport = 14001' | wc -l)" = 2 ]; }
 eventually "alpha leads again" 20 raftctl members lead -yes alpha
-ip -netns beta route add blackhole 192.0.2.3
-eventually "status reports the broken link" 60 has_broken_link
+eventually "both other voters are connected to beta" 20 has_both_links
+check "beta gets a firewall" ip netns exec beta nft 'add table inet test;
+    add chain inet test input { type filter hook input priority 0; };
+    add rule inet test input tcp dport 14001 tcp flags syn drop'
 before=$(processes alpha)
-roll 'systemctl restart raftd' alpha
-equals "roll fails while a link is broken" 3 $?
+type_example roll
+roll 'systemctl restart raftd' gamma alpha
+equals "roll fails after a restart has broken a link" 3 $?
+check "status reports the link" has_broken_link
 equals "the leader keeps running" "$before" "$(processes alpha)"
-ip -netns beta route delete blackhole 192.0.2.3
+type_example roll /sleep/d
+ip netns exec beta nft delete table inet test
 eventually "the link works again" 30 eval '! has_broken_link'
 
 before=$(processes alpha beta)

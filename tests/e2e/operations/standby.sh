@@ -79,7 +79,7 @@ all_are_in_cluster() { # ID
 
 make_region 100 || abort "the second region is connected"
 set_up_cluster
-type_example roll
+type_example roll /sleep/d
 type_example timeouts
 type_example client-token
 type_example standby-add
