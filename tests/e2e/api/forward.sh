@@ -156,7 +156,7 @@ matches "a forwarded 504 has Raftd-Reason" 'of 3 voters can be reached' "$(heade
 kill9 1
 kill9 3
 eventually "member 2 has no leader" 10 eval '! ready 2'
-misses_both() { http PUT 2 /db/refused; [[ $(header Raftd-Reason) = "1 of 3 "* ]]; }
+misses_both() { http PUT 2 /db/refused -u ":$token"; [[ $(header Raftd-Reason) = "1 of 3 "* ]]; }
 eventually "member 2 misses both other voters" 10 misses_both
 forwarded PUT /db/refused 503 -H 'Accept: application/json'
 matches "a forwarded 503 has Raftd-Reason" 'of 3 voters can be reached' "$(header Raftd-Reason)"
