@@ -3,15 +3,36 @@
 // @ts-ignore: tsc may lack the type declarations of Node.js
 import {Buffer} from 'node:buffer';
 // @ts-ignore
-import {randomUUID} from 'node:crypto';
+import {randomBytes, randomUUID} from 'node:crypto';
+// @ts-ignore
+import dns from 'node:dns';
+// @ts-ignore
+import {readFileSync} from 'node:fs';
 // @ts-ignore
 import * as http from 'node:http';
 // @ts-ignore
 import * as https from 'node:https';
+// @ts-ignore
+import {isIP} from 'node:net';
+// @ts-ignore
+import {setImmediate as nextIteration} from 'node:timers/promises';
+// @ts-ignore
+import {createSecureContext} from 'node:tls';
+// @ts-ignore
+import {urlToHttpOptions} from 'node:url';
+// @ts-ignore
+import {inspect, promisify, types} from 'node:util';
 
 const CONNECT_MS = 3000;
 const REQUEST_MS = 9000; // a member responds within 5 seconds, or 7 if it forwards the request
 const SILENCE_MS = 15000; // an idle watch receives a line every 10 seconds
+const POLL_MS = 5000; // the longest wait for a change in one request; below REQUEST_MS
+const IDLE_MS = 4000; // some proxies close an idle connection after 5 seconds
+const MAX_CALLS = 64; // further calls of a client wait; locks, watches and request() are exempt
+const SLOW_LOOKUP_MS = 100; // after this time, the previous addresses of a host are used
+const CLEAN_UP_MS = 2000; // for a request that deletes a key which would expire anyway
+const MAX_TIMER_MS = 2 ** 31 - 1;
+const MAX_TTL_SECONDS = 9e9;
 const MARKER_SECONDS = 600; // how long the marker of an interrupted increment remains
 
 /** A temporary failure: one of the next two. */
@@ -26,6 +47,12 @@ export class Rejected extends Error {}
 export class Conflict extends Error {}
 /** The lock was not acquired in time. */
 export class LockTimeout extends Error {}
+/** No member has answered, so the lock may be free. */
+export class LockUnavailable extends LockTimeout {}
+/** One side of a TLS connection does not accept the certificate of the other. */
+export class Untrusted extends NotApplied {}
+/** No connection could be made. */
+class Unreachable extends NotApplied {}
 for (const Kind of [NotApplied, UnknownOutcome, Rejected, Conflict, LockTimeout]) Kind.prototype.name = Kind.name;
 
 export class Entry {
@@ -53,7 +80,8 @@ export class Entry {
  */
 
 /**
- * @typedef {{headers?: Record<string, string>, body?: string, timeoutMs?: number}} Options
+ * @typedef {string | number | ArrayBuffer | ArrayBufferView | object | null} Body as in fetch
+ * @typedef {{headers?: Record<string, string>, body?: Body, timeoutMs?: number}} Options
  * @typedef {object} Update
  * @property {number} revision
  * @property {boolean} reset `changes` contains all keys: discard any others
@@ -70,38 +98,283 @@ async function backOff(error) {
   await sleep(100 + 400 * Math.random());
 }
 
-// ---- HTTP ----
+// ---- arguments ----
+
+/** @param {string} name @param {string} expected @param {unknown} value */
+function wrongType(name, expected, value) {
+  return new TypeError(`${name} must be ${expected}, not ${inspect(value, {depth: 0}).slice(0, 60)}`);
+}
+
+/** @template T @param {T} value @returns {T} */
+function toObject(value, name = 'the options') {
+  if (value === null) return /** @type {T} */ ({});
+  if (typeof value !== 'object' || Symbol.iterator in Object(value)) throw wrongType(name, 'an object', value);
+  return value;
+}
 
 /**
- * Resolves to an http.IncomingMessage. Each request has a new connection, because a write that
- * fails on a reused one has an unknown outcome.
- * @param {string} origin @param {string} method @param {string} path @param {Options} options
- * @returns {Promise<any>}
+ * Also accepts a BigInt, or a numeric string such as an environment variable.
+ * @param {unknown} value @param {string} name
  */
-function send(origin, method, path, {headers, body, timeoutMs = REQUEST_MS}) {
-  return new Promise((resolve, reject) => {
-    const hasTls = origin.startsWith('https:');
-    const request = (hasTls ? https : http).request(origin, {method, path, headers, agent: false});
-    const timeOut = () => request.destroy(new Error('timed out'));
-    const connecting = setTimeout(timeOut, Math.min(timeoutMs, CONNECT_MS));
-    let isSent = false;
-    request.on('socket', (/** @type {any} */ socket) => socket.once(hasTls ? 'secureConnect' : 'connect', () => {
-      clearTimeout(connecting);
-      isSent = true;
-      request.setTimeout(timeoutMs, timeOut).end(body);
-    }));
-    request.on('response', resolve).on('error', (/** @type {any} */ error) => {
-      clearTimeout(connecting);
-      reject(isSent ? error : new NotApplied(error.message || error.code));
-    });
+function toNumber(value, name, min = -Infinity, max = Infinity) {
+  const isConvertible = ['number', 'bigint', 'string'].includes(typeof value) && value !== '';
+  const number = isConvertible ? Number(value) : NaN;
+  if (Number.isNaN(number)) throw wrongType(name, 'a number', value);
+  if (number < min || number > max) throw new RangeError(`${name} must be from ${min} to ${max}, not ${value}`);
+  return number;
+}
+
+/** @param {unknown} value @param {string} name */
+function toInteger(value, name, min = 0, max = Number.MAX_SAFE_INTEGER) {
+  const number = toNumber(value, name, min, max);
+  if (!Number.isInteger(number)) throw new RangeError(`${name} must be an integer, not ${value}`);
+  return number;
+}
+
+/** @param {unknown} ttl @returns {number | undefined} undefined: the key is permanent */
+const toTtl = ttl => (ttl ?? Infinity) === Infinity ? undefined : toInteger(ttl, 'ttl', 1, MAX_TTL_SECONDS);
+
+/**
+ * Accepts whatever has a meaningful text form, such as a number or a URL.
+ * @param {unknown} value @param {string} name
+ */
+function toText(value, name) {
+  const meaningless = [undefined, Object.prototype.toString, Array.prototype.toString, Function.prototype.toString];
+  if (meaningless.includes(Object(value).toString)) throw wrongType(name, 'a string', value);
+  return String(value);
+}
+
+/**
+ * Buffer.from alone would silently turn each element of any array into one byte.
+ * @param {any} value
+ */
+function toBytes(value) {
+  if (typeof value === 'string' || types.isStringObject(value)) return Buffer.from(value);
+  if (types.isAnyArrayBuffer(value) || value?.BYTES_PER_ELEMENT === 1) return Buffer.from(value);
+  const elements = value?.type === 'Buffer' ? value.data : value; // the JSON form of a Buffer
+  if (Array.isArray(elements) && elements.every(byte => byte === (byte & 255))) return Buffer.from(elements);
+  throw wrongType('a value', 'a string or a Uint8Array', value);
+}
+
+/** @param {Body | undefined} body @returns {Promise<{bytes?: Uint8Array, type?: string | null}>} */
+async function encodeBody(body) {
+  if (body === undefined || body === null) return {};
+  if (types.isAnyArrayBuffer(body)) return {bytes: Buffer.from(body)};
+  if (ArrayBuffer.isView(body)) return {bytes: Buffer.from(body.buffer, body.byteOffset, body.byteLength)};
+  if (['Blob', 'File', 'FormData', 'URLSearchParams'].includes(Object(body)[Symbol.toStringTag])) {
+    const encoded = new Response(/** @type {any} */ (body));
+    return {bytes: Buffer.from(await encoded.arrayBuffer()), type: encoded.headers.get('Content-Type')};
+  }
+  return {bytes: Buffer.from(toText(body, 'the body'))};
+}
+
+/**
+ * Checks the options of a request, and encodes its body.
+ * @param {Options} options @returns {Promise<Options>}
+ */
+async function prepare({headers = {}, body, timeoutMs}) {
+  const {bytes, type} = await encodeBody(body);
+  const all = {...type && {'Content-Type': type}, ...toObject(headers, 'the headers')};
+  for (const [name, value] of Object.entries(all)) {
+    http.validateHeaderName(name);
+    http.validateHeaderValue(name, value);
+  }
+  // Node.js omits the length in a GET or DELETE, whose body would then be read as the next request.
+  if (bytes) Object.assign(all, {'Content-Length': String(bytes.length)});
+  return {headers: all, body: bytes, timeoutMs: toNumber(timeoutMs ?? REQUEST_MS, 'timeoutMs', 0, MAX_TIMER_MS)};
+}
+
+/** @param {string | Uint8Array | undefined} source a file name, or PEM @param {string} name */
+function readPem(source, name) {
+  if (!source) return undefined;
+  const text = types.isUint8Array(source) ? Buffer.from(source).toString() : toText(source, name);
+  if (text.includes('-----BEGIN ')) return text;
+  const contents = readFileSync(source, 'utf8');
+  if (!contents.includes('-----BEGIN ')) throw new TypeError(`${name}: ${text} is not a PEM file`);
+  return contents;
+}
+
+/** @param {ClientOptions} options */
+function secureContextOf({ca, cert, key}) {
+  if (key && !cert) throw new TypeError('the option key needs the option cert');
+  const pem = {ca: readPem(ca, 'ca'), cert: readPem(cert, 'cert'), key: readPem(key || cert, 'key')};
+  if (cert && !pem.key.includes('PRIVATE KEY')) throw new TypeError('pass the private key of cert as the option key');
+  return ca || cert ? createSecureContext(pem) : undefined;
+}
+
+// ---- connections ----
+
+/** @type {Map<string, Promise<{address: string, family: number}[]>>} */
+const runningLookups = new Map();
+/** @type {Map<string, {address: string, family: number}[]>} */
+const knownAddresses = new Map();
+
+/**
+ * A dead name server delays each look-up by 5 seconds, which is too long for renewing a lock.
+ * @param {string} host
+ */
+async function addressesOf(host) {
+  async function lookUp() {
+    /** @type {{address: string, family: number}[]} */
+    const addresses = await promisify(dns.lookup)(host, {all: true});
+    knownAddresses.set(host, addresses);
+    return addresses;
+  }
+  const running = runningLookups.get(host) ?? lookUp().finally(() => runningLookups.delete(host));
+  runningLookups.set(host, running);
+  const known = knownAddresses.get(host);
+  return known ? Promise.race([running, sleep(SLOW_LOOKUP_MS).then(() => known)]) : running;
+}
+
+/**
+ * Replaces dns.lookup for a socket.
+ * @param {string} host @param {{all?: boolean}} options @param {Function} done
+ */
+function lookup(host, {all}, done) {
+  addressesOf(host).then(addresses => {
+    if (all) return done(null, addresses);
+    // Before 18.13, Node.js tries only one address, and raftd listens on IPv4 by default.
+    const {address, family} = addresses.find(({family}) => family === 4) ?? addresses[0];
+    done(null, address, family);
+  }, error => done(error));
+}
+
+/**
+ * Resolves when a new socket has connected. The look-up of a name has its own time limit.
+ * @param {any} socket @param {number} timeoutMs @param {boolean} needsLookup
+ */
+function connected(socket, timeoutMs, needsLookup) {
+  const failAfter = (/** @type {number} */ ms, /** @type {string} */ what) =>
+    setTimeout(() => socket.destroy(new Error(`${what} timed out`)), ms);
+  const limitConnecting = () => failAfter(Math.min(timeoutMs, CONNECT_MS), 'connecting');
+  let timer = needsLookup ? failAfter(timeoutMs, 'the DNS look-up') : limitConnecting();
+  socket.once('lookup', () => {
+    clearTimeout(timer);
+    if (!socket.destroyed) timer = limitConnecting();
+  });
+  socket.once('close', () => clearTimeout(timer));
+  return new Promise(resolve => {
+    socket.once(socket.encrypted ? 'secureConnect' : 'connect', () => resolve(clearTimeout(timer)));
   });
 }
 
-/** @param {any} response */
-async function readAll(response) {
-  const pieces = [];
-  for await (const piece of response) pieces.push(piece);
-  return Buffer.concat(pieces);
+/** @param {any} error @param {any} socket @returns {Untrusted | undefined} */
+function certificateError(error, socket) {
+  if (error.code === 'ERR_TLS_CERT_ALTNAME_INVALID')
+    return new Untrusted(`the server's certificate is not trusted (${error.reason}): use a name that it lists`);
+  if (socket?.authorizationError === error.code && error.code) {
+    const advice = /EXPIRED|NOT_YET_VALID/.test(error.code) ? 'check the clock, or renew it'
+      : "pass the cluster's ca.pem as the option ca";
+    return new Untrusted(`the server's certificate is not trusted (${error.message}): ${advice}`);
+  }
+  if (/_ALERT_.*(CERTIFICATE|UNKNOWN_CA)/.test(error.code))
+    return new Untrusted(`the server refuses the client certificate (${error.reason}): check the option cert`);
+}
+
+/** A semaphore. Without it, each call of a burst would make its own TLS handshake. */
+class Slots {
+  constructor() {
+    this.free = MAX_CALLS;
+    /** @type {Function[]} */
+    this.waiting = [];
+  }
+
+  /** @param {number} deadline */
+  async acquire(deadline) {
+    if (this.free > 0) {
+      this.free--;
+      return;
+    }
+    const limit = Math.max(deadline, performance.now() + REQUEST_MS); // the timeout may be 0
+    await new Promise(resolve => this.waiting.push(resolve));
+    if (performance.now() < limit) return;
+    this.release();
+    throw new NotApplied('timed out behind the earlier calls of this client');
+  }
+
+  release() {
+    const next = this.waiting.shift();
+    if (next) next();
+    else this.free++;
+  }
+}
+
+/** The connections to one address. Idle ones do not keep the program alive. */
+class Pool {
+  /** @param {string} origin @param {object | undefined} secureContext */
+  constructor(origin, secureContext) {
+    const {protocol, hostname, port} = urlToHttpOptions(new URL(origin));
+    this.transport = protocol === 'https:' ? https : http;
+    this.address = {hostname, port};
+    this.agent = new this.transport.Agent({
+      keepAlive: true, timeout: IDLE_MS, maxFreeSockets: MAX_CALLS,
+      lookup, autoSelectFamily: true, secureContext, maxCachedSessions: 0,
+    });
+    /** @type {WeakMap<object, number>} */
+    this.idleSince = new WeakMap();
+    this.agent.on('free', (/** @type {object} */ socket) => this.idleSince.set(socket, performance.now()));
+  }
+
+  closeIdle() {
+    for (const socket of Object.values(this.agent.freeSockets).flat()) socket.destroy();
+  }
+
+  /**
+   * Resolves to an http.IncomingMessage. NotApplied means that the request was not sent.
+   * @param {string} method @param {string} path @param {Options} options @returns {Promise<any>}
+   */
+  send(method, path, options) {
+    const {headers, body, timeoutMs = REQUEST_MS} = options;
+    return new Promise((resolve, reject) => {
+      const request = this.transport.request({...this.address, agent: this.agent, method, path, headers});
+      /** @type {'unsent' | 'sent' | 'timed out' | 'answered'} */
+      let state = 'unsent';
+      request.on('socket', async (/** @type {any} */ socket) => {
+        if (!request.reusedSocket) await connected(socket, timeoutMs, !isIP(this.address.hostname));
+        else if (method !== 'GET') await this.closeIfStale(socket);
+        if (socket.destroyed) return;
+        state = 'sent';
+        request.end(body).setTimeout(timeoutMs, () => {
+          state = 'timed out';
+          request.destroy(new Error('timed out'));
+        });
+      });
+      request.on('response', (/** @type {any} */ response) => {
+        state = 'answered';
+        resolve(response);
+      });
+      request.on('error', (/** @type {any} */ error) => {
+        if (state === 'answered') return; // the reader of the response gets the error
+        this.closeIdle(); // the other connections have probably failed, too
+        const canRepeat = state === 'unsent' || (state === 'sent' && method === 'GET');
+        if (request.reusedSocket && canRepeat) return resolve(this.send(method, path, options));
+        const failure = state === 'unsent' ? new Unreachable(error.message || error.code) : error;
+        reject(certificateError(error, request.socket) ?? failure);
+      });
+    });
+  }
+
+  /**
+   * While a program blocks its event loop, the agent notices neither a timeout nor a close.
+   * @param {any} socket
+   */
+  async closeIfStale(socket) {
+    await nextIteration();
+    await nextIteration(); // the loop polls its sockets between the two
+    if (performance.now() - (this.idleSince.get(socket) ?? 0) > IDLE_MS) socket.destroy();
+  }
+}
+
+// ---- responses ----
+
+/** @param {any} response @returns {Promise<any>} a Buffer */
+function readAll(response) {
+  return new Promise((resolve, reject) => {
+    /** @type {Uint8Array[]} */
+    const pieces = [];
+    response.on('data', (/** @type {Uint8Array} */ piece) => pieces.push(piece));
+    response.on('end', () => resolve(Buffer.concat(pieces))).on('error', reject);
+  });
 }
 
 /** @param {any} response */
@@ -109,9 +382,16 @@ async function checkStatus(response) {
   const status = response.statusCode;
   if (status < 300 || [304, 404, 410, 412].includes(status)) return response;
   const message = `${status} ${await readAll(response)}`.trim();
-  if ([408, 429, 503].includes(status)) throw new NotApplied(message);
-  throw [500, 502, 504].includes(status) ? new UnknownOutcome(message) : new Rejected(message);
+  // A proxy can send any of these statuses after it has passed the request on.
+  const isFromRaftd = 'raftd-error' in response.headers || 'raftd-term' in response.headers;
+  if ([408, 429, 503].includes(status)) throw isFromRaftd ? new NotApplied(message) : new UnknownOutcome(message);
+  if ([500, 502, 504].includes(status)) throw new UnknownOutcome(message);
+  if (status >= 500 && !isFromRaftd) throw new UnknownOutcome(message);
+  throw new Rejected(message);
 }
+
+/** @param {unknown} error */
+const isForbidden = error => error instanceof Rejected && error.message.startsWith('403');
 
 // ---- encoding ----
 
@@ -143,10 +423,29 @@ function encodeKey(key) {
   return encodeURIComponent(key);
 }
 
+/** @param {Step} step */
+function lineOf(step) {
+  const {key, value, etag, ttl, ...others} = toObject(step, 'a step');
+  if (typeof (others.delete ?? false) !== 'boolean') throw wrongType('delete', 'true or false', others.delete);
+  return JSON.stringify({
+    ...others,
+    key: encodeKey(key),
+    value_base64: value === undefined ? undefined : toBytes(value).toString('base64'),
+    etag: etag === undefined ? undefined : toInteger(etag, 'etag'),
+    ttl: toTtl(ttl),
+  });
+}
+
 /** @param {Step[]} steps */
-const linesOf = steps => steps.map(({key, value, ...others}) => JSON.stringify({
-  ...others, key: encodeKey(key), value_base64: value === undefined ? value : Buffer.from(value).toString('base64'),
-})).join('\n');
+function linesOf(steps) {
+  if (!Array.isArray(steps)) throw wrongType('the steps', 'an array', steps);
+  return steps.map(lineOf).join('\n');
+}
+
+const LISTING = {headers: {Accept: 'application/x-ndjson'}};
+
+/** @param {{status: number, body: string}} got */
+const parseListing = got => bodyOf(got).split('\n').slice(0, -1).map(line => JSON.parse(line));
 
 /**
  * Unlike decodeURIComponent, it accepts invalid UTF-8.
@@ -162,22 +461,84 @@ function valueOf(line) {
   return new Uint8Array(Buffer.from(line.value_base64, 'base64'));
 }
 
-export class Client {
+/** @param {{key: string, etag: number}} line */
+const entryOf = line => new Entry(keyOf(line), valueOf(Object(line)), line.etag);
+
+/** A call of Client.increment that waits for its number. */
+class Increment {
+  /** @param {number} by @param {number | undefined} ttl @param {number} deadline */
+  constructor(by, ttl, deadline) {
+    this.by = by;
+    this.ttl = ttl;
+    this.deadline = deadline;
+    /** @type {(result: number | Error) => void} */
+    this.settle = () => {};
+    /** @type {Promise<number>} */
+    this.result = new Promise((resolve, reject) => {
+      this.settle = result => typeof result === 'number' ? resolve(result) : reject(result);
+    });
+  }
+
   /**
-   * A call retries for `timeout` seconds, but only if that is safe.
-   * @param {string[]} members @param {string} [token] @param {{timeout?: number}} options
+   * Returns whether the call can be retried after the error, and otherwise rejects it.
+   * @param {Error} error
    */
-  constructor(members, token, {timeout = 30} = {}) {
-    if (members.length === 0 || !members.every(url => /^https?:\/\//i.test(url)))
-      throw new TypeError('members must be URLs such as https://alpha:4001');
+  survives(error) {
+    const isTemporary = error instanceof NotApplied && !(error instanceof Untrusted);
+    if (isTemporary && performance.now() < this.deadline) return true;
+    this.settle(error);
+    return false;
+  }
+}
+
+/**
+ * Exponential back-off with jitter, in units of one attempt. It starts again after five conflicts,
+ * because the client that has waited longest would otherwise have the fewest chances.
+ * @param {number} conflicts @param {number} attemptMs
+ */
+const conflictPauseMs = (conflicts, attemptMs) => Math.random() * Math.min(1000, attemptMs * 2 ** (1 + conflicts % 5));
+
+/**
+ * Each of `ca`, `cert` and `key` is the name or the contents of a PEM file.
+ * @typedef {object} ClientOptions
+ * @property {number} [timeout] a call retries for this many seconds, but only if that is safe
+ * @property {string | Uint8Array} [ca] replaces the CAs that Node.js trusts
+ * @property {string | Uint8Array} [cert] the client certificate
+ * @property {string | Uint8Array} [key] its private key, unless `cert` contains it
+ */
+
+/** Any number of concurrent tasks can share a client. */
+export class Client {
+  /** @param {string[]} members @param {string} [token] @param {ClientOptions} options */
+  constructor(members, token, options = {}) {
+    const {timeout = 30, ...certificates} = toObject(options);
+    if (!Array.isArray(members) || members.length === 0 || !members.every(url => /^https?:\/\//i.test(url)))
+      throw new TypeError('members must be an array of URLs such as https://alpha:4001');
+    if (token && typeof token !== 'string') throw new TypeError('the token must be a string');
+    if (token) http.validateHeaderValue('Authorization', token.trim());
     this.members = members.map(url => new URL(url).origin);
     /** @type {Record<string, string>} */
     this.headers = token ? {Authorization: `Bearer ${token.trim()}`} : {};
-    this.timeout = timeout;
+    this.timeout = toNumber(timeout ?? 0, 'timeout');
     /** @private where the last redirect has led */
     this.leader = '';
     /** @private a leader for which the followers must forward */
     this.unreachable = '';
+    /** @private */
+    this.secureContext = secureContextOf(certificates);
+    /** @private @type {Map<string, Pool>} by origin */
+    this.pools = new Map();
+    /** @private */
+    this.slots = new Slots();
+    /** @private @type {Map<string, {error: unknown, time: number}>} the last one of each member */
+    this.failures = new Map();
+    /** @private @type {Map<string, Increment[]>} by key: the calls for the next swap */
+    this.increments = new Map();
+  }
+
+  /** Closes the idle connections. Running calls continue, and later calls connect again. */
+  close() {
+    for (const pool of this.pools.values()) pool.closeIdle();
   }
 
   // ---- keys ----
@@ -192,12 +553,11 @@ export class Client {
    * Returns a consistent snapshot, sorted by key.
    * @param {string} prefix @param {{after?: string, limit?: number}} options
    */
-  async list(prefix = '', {after = '', limit} = {}) {
-    const query = new URLSearchParams({prefix, after}), entries = [];
-    if (limit !== undefined) query.set('limit', String(limit));
-    const got = await this.retry('GET', `/db/?${query}`, {headers: {Accept: 'application/x-ndjson'}});
-    for await (const line of jsonLines([bodyOf(got)])) entries.push(new Entry(keyOf(line), valueOf(line), line.etag));
-    return entries;
+  async list(prefix = '', options = {}) {
+    const {after = '', limit} = toObject(options);
+    const query = new URLSearchParams({prefix: toText(prefix, 'the prefix'), after: toText(after, 'after')});
+    if (limit !== undefined) query.set('limit', String(toInteger(limit, 'limit')));
+    return parseListing(await this.retry('GET', `/db/?${query}`, LISTING)).map(entryOf);
   }
 
   /**
@@ -205,15 +565,16 @@ export class Client {
    * @param {string} key @param {string | Uint8Array} value @param {{etag?: number, ttl?: number}} options
    */
   async put(key, value, options = {}) {
-    return this.transaction([{...options, key, value: Buffer.from(value)}]);
+    return this.transaction([{...toObject(options), key, value: toBytes(value)}]);
   }
 
   /**
    * Returns whether the key existed.
    * @param {string} key @param {{etag?: number}} options
    */
-  async delete(key, {etag} = {}) {
-    const headers = etag === undefined ? undefined : {'If-Match': `"${etag}"`};
+  async delete(key, options = {}) {
+    const {etag} = toObject(options);
+    const headers = etag === undefined ? undefined : {'If-Match': `"${toInteger(etag, 'etag')}"`};
     return (await this.retry('DELETE', `/db/${encodeKey(key)}`, {headers})).status === 204;
   }
 
@@ -225,34 +586,107 @@ export class Client {
     return JSON.parse(bodyOf(await this.retry('POST', '/txn', {body: linesOf(steps)}))).revision;
   }
 
+  // ---- counters ----
+
   /**
    * Adds to a decimal counter exactly once, and returns its new value. A missing key is 0.
-   * @param {string} key
+   * A counter keeps its remaining TTL, rounded up to a second. If it has none, it gets `ttl`.
+   * @param {string} key @param {number} by @param {{ttl?: number}} options
    */
-  async increment(key, by = 1) {
-    const deadline = performance.now() + 1000 * this.timeout, marker = `${key}.pending-${randomUUID()}`;
-    for (;;) {
-      const {text, etag} = await this.get(key) ?? {text: '0', etag: 0};
-      const next = /^\s*[-+]?\d+\s*$/.test(text) ? Number(BigInt(text) + BigInt(by)) : NaN;
-      if (!Number.isSafeInteger(next)) throw new RangeError(`${key} is not an integer that fits in a number`);
-      if (await this.swap({key, value: String(next), etag}, marker)) {
-        await this.retry('DELETE', `/db/${encodeKey(marker)}`, {}, Unavailable).catch(() => {}); // it also expires
-        return next;
+  async increment(key, by = 1, options = {}) {
+    encodeKey(key);
+    const amount = toInteger(typeof by === 'boolean' ? Number(by) : by, 'the increment', Number.MIN_SAFE_INTEGER);
+    const call = new Increment(amount, toTtl(toObject(options).ttl), this.newDeadline());
+    const queue = this.increments.get(key);
+    if (queue) queue.push(call);
+    else this.serveIncrements(key, [call]);
+    return call.result;
+  }
+
+  /**
+   * Combines the waiting calls in one swap at a time, so that they do not conflict with each other.
+   * @private @param {string} key @param {Increment[]} queue
+   */
+  async serveIncrements(key, queue) {
+    this.increments.set(key, queue);
+    /** @type {Increment[]} */
+    let batch = [];
+    let conflicts = 0;
+    while (batch.length + queue.length > 0) {
+      await nextIteration(); // the rest of a burst arrives
+      batch = batch.concat(queue.splice(0));
+      const start = performance.now();
+      try {
+        const results = await this.addAll(key, batch);
+        batch.splice(0).forEach((call, i) => call.settle(results[i]));
+        conflicts = 0;
+      } catch (error) {
+        batch = batch.filter(call => call.survives(/** @type {Error} */ (error)));
+        if (batch.length > 0) await sleep(conflictPauseMs(conflicts++, performance.now() - start));
       }
-      if (performance.now() >= deadline) throw new NotApplied(`other clients keep changing ${key}`);
-      await sleep(50 * Math.random());
     }
+    this.increments.delete(key);
+  }
+
+  /**
+   * Makes one compare-and-swap, and returns the result of each call.
+   * @private @param {string} key @param {Increment[]} calls
+   */
+  async addAll(key, calls) {
+    const [{deadline}] = calls, marker = `${key}.pending-${randomUUID()}`;
+    const counter = await this.readCounter(key, deadline);
+    if (!/^\s*[-+]?\d+\s*$/.test(counter.text)) throw new RangeError(`${key} is not an integer`);
+    let sum = BigInt(counter.text), {ttl} = counter;
+    const results = calls.map(call => {
+      const next = sum + BigInt(call.by);
+      if (!Number.isSafeInteger(Number(next))) return new RangeError(`${key} would not fit in a number`);
+      sum = next;
+      ttl = ttl ?? call.ttl;
+      return Number(next);
+    });
+    if (results.every(result => result instanceof RangeError)) return results;
+    if (!await this.swap({key, value: String(sum), etag: counter.etag, ttl}, marker, deadline))
+      throw new NotApplied(`other clients keep changing ${key}`);
+    // If this fails, the marker expires.
+    await this.retry('DELETE', `/db/${encodeKey(marker)}`, {}, {retried: Unavailable}).catch(() => {});
+    return results;
+  }
+
+  /**
+   * If the counter changes between two of these requests, the swap fails.
+   * @private @param {string} key @param {number} deadline
+   * @returns {Promise<{text: string, etag: number, ttl?: number}>}
+   */
+  async readCounter(key, deadline) {
+    const name = encodeKey(key), missing = {text: '0', etag: 0};
+    let entry;
+    try {
+      // Unlike a plain read, a listing shows whether the key expires.
+      const [line] = parseListing(await this.retry('GET', `/db/?prefix=${name}&limit=1`, LISTING, {deadline}));
+      if (!line || keyOf(line) !== key) return missing;
+      entry = entryOf(line);
+      if (!line.ttl && !line.lease_ttl) return entry;
+    } catch (error) {
+      if (!isForbidden(error)) throw error;
+      entry = await this.get(key); // the user's permission may be for this key only
+      if (!entry) return missing;
+    }
+    const got = await this.retry('GET', `/ttl/${name}`, {}, {deadline});
+    if (got.status === 404) return missing;
+    const leftMs = JSON.parse(bodyOf(got)).left_ms;
+    if (leftMs === null) return entry;
+    return {text: entry.text, etag: entry.etag, ttl: Math.max(1, Math.ceil(leftMs / 1000))};
   }
 
   /**
    * Returns whether the conditional step was applied. The marker tells if a response is lost.
-   * @private @param {Step} step @param {string} marker
+   * @private @param {Step} step @param {string} marker @param {number} deadline
    */
-  async swap(step, marker) {
+  async swap(step, marker, deadline) {
     const steps = [step, {key: marker, value: '', etag: 0, ttl: MARKER_SECONDS}];
     const expiry = performance.now() + 1000 * MARKER_SECONDS;
     try {
-      await this.transaction(steps);
+      bodyOf(await this.retry('POST', '/txn', {body: linesOf(steps)}, {deadline}));
       return true;
     } catch (error) {
       if (error instanceof Conflict) return false;
@@ -261,7 +695,7 @@ export class Client {
     }
     try {
       // Once a repetition has a response, the first attempt can no longer be applied.
-      await this.retry('POST', '/txn', {body: linesOf(steps)}, Unavailable).catch(error => {
+      await this.retry('POST', '/txn', {body: linesOf(steps)}, {retried: Unavailable}).catch(error => {
         if (!(error instanceof Conflict)) throw error;
       });
       const isApplied = await this.get(marker) !== null;
@@ -274,19 +708,41 @@ export class Client {
 
   // ---- requests ----
 
+  /** @private */
+  newDeadline() {
+    return performance.now() + 1000 * this.timeout;
+  }
+
   /** @private @param {string} method @param {string} path @param {Options} options */
-  async retry(method, path, options, retried = NotApplied) {
-    const deadline = performance.now() + 1000 * this.timeout;
+  async retry(method, path, options, {retried = NotApplied, deadline = this.newDeadline()} = {}) {
+    const start = performance.now();
     for (;;) {
+      await this.slots.acquire(deadline);
       try {
-        const got = await this.request(method, path, options);
+        const got = await this.request(method, path, options).finally(() => this.slots.release());
         if (got.status === 412) throw new Conflict('a key does not have the expected ETag');
         return got;
       } catch (error) {
         if (!(error instanceof retried) || performance.now() >= deadline) throw error;
+        this.checkTrust(start);
         await backOff(error);
       }
     }
+  }
+
+  /**
+   * Reports a wrong certificate once no member is left to try, because waiting will not help.
+   * @private @param {number} since earlier failures do not count
+   */
+  checkTrust(since) {
+    let untrusted;
+    for (const member of this.members) {
+      const failure = this.failures.get(member);
+      if (!failure || failure.time < since) return;
+      if (failure.error instanceof Untrusted) untrusted = new Untrusted(`${member}: ${failure.error.message}`);
+      else if (!(failure.error instanceof Unreachable)) return;
+    }
+    if (untrusted) throw untrusted;
   }
 
   /**
@@ -297,6 +753,13 @@ export class Client {
     return (await this.request('GET', '/readyz/linearizable_read', {timeoutMs})).status === 200;
   }
 
+  /** @private @param {string} origin */
+  poolOf(origin) {
+    const pool = this.pools.get(origin) ?? new Pool(origin, this.secureContext);
+    this.pools.set(origin, pool);
+    return pool;
+  }
+
   /** @private @param {string} member @param {string} method @param {string} path @param {Options} options */
   async open(member, method, path, options) {
     const headers = {...this.headers, ...options.headers};
@@ -304,7 +767,7 @@ export class Client {
     for (let i = 0; i < 5; i++) {
       let got;
       try {
-        got = await send(origin, method, path, {...options, headers});
+        got = await this.poolOf(origin).send(method, path, {...options, headers});
       } catch (error) {
         if (!(error instanceof NotApplied) || origin === member || !await this.hasLeader(options)) throw error;
         this.leader = '';
@@ -313,7 +776,7 @@ export class Client {
         continue;
       }
       if (got.statusCode !== 307 && got.headers['raftd-cause'] !== 'loopback_leader') return checkStatus(got);
-      got.destroy();
+      await readAll(got).catch(() => {}); // this frees the connection
       const leader = new URL(got.headers.location ?? origin).origin;
       if (leader === origin || leader === this.unreachable) headers['Raftd-Forward'] = '1';
       else if (origin.startsWith('http:') || leader.startsWith('https:')) this.leader = origin = leader;
@@ -330,7 +793,9 @@ export class Client {
     if (error instanceof Rejected) return error;
     this.members = [...this.members.filter(other => other !== member), member];
     this.leader = '';
-    const Kind = method === 'GET' || error instanceof NotApplied ? NotApplied : UnknownOutcome;
+    this.failures.set(member, {error, time: performance.now()});
+    const Otherwise = method === 'GET' ? NotApplied : UnknownOutcome;
+    const Kind = [Untrusted, Unreachable, NotApplied].find(kind => error instanceof kind) ?? Otherwise;
     return new Kind(`${member}: ${error.message}`);
   }
 
@@ -340,9 +805,12 @@ export class Client {
    * @returns {Promise<{status: number, etag: string, body: string, bytes: Uint8Array}>}
    */
   async request(method, path, options = {}) {
+    if (typeof method !== 'string' || !/^[a-z]+$/i.test(method)) throw wrongType('the method', 'a word', method);
+    if (typeof path !== 'string') throw wrongType('the path', 'a string', path);
     const [member] = this.members, verb = method.toUpperCase();
+    const target = path.replace(/[^!-~]+/g, encodeURIComponent), prepared = await prepare(toObject(options));
     try {
-      const got = await this.open(member, verb, path.replace(/[^!-~]+/g, encodeURIComponent), options);
+      const got = await this.open(member, verb, target, prepared);
       const bytes = await readAll(got);
       return {status: got.statusCode, etag: got.headers.etag ?? '"0"', body: bytes.toString(), bytes};
     } catch (error) {
@@ -355,6 +823,8 @@ export class Client {
    * @param {string} prefix @param {number | null} since @returns {AsyncGenerator<Update>}
    */
   async* watch(prefix, since = null) {
+    prefix = toText(prefix, 'the prefix');
+    if (since !== null) since = toInteger(since, 'since');
     for (;;) {
       const [member] = this.members;
       const path = `/db/?watch&prefix=${encodeURIComponent(prefix)}${since === null ? '' : `&since=${since}`}`;
@@ -384,70 +854,232 @@ export class Client {
   }
 }
 
-/**
- * Holds the lock while `work` runs, which must check held() before each step. `fence` is the
- * fencing token, which increases with each holder.
- * @template T @param {Client} client @param {string} key @param {number} ttl in seconds
- * @param {(lock: {key: string, fence: number, held: () => boolean}) => Promise<T>} work
- * @param {{timeout?: number}} options the seconds after which it throws LockTimeout
- */
-export async function withLock(client, key, ttl, work, {timeout = Infinity} = {}) {
-  const until = performance.now() + 1000 * timeout;
-  const path = `/db/${encodeKey(key)}`, me = randomUUID(), intervalMs = ttl * 1000 / 6;
-  let fence = 0, deadline = 0, done = false, wake = () => {};
-  const held = () => performance.now() < deadline;
+// ---- locks ----
 
-  async function tryAcquire() {
-    // Only the value identifies the holder: after a 504, a 412 may be due to our own write.
-    await client.request('PUT', `${path}?ttl=${ttl}`, {headers: {'If-None-Match': '*'}, body: me});
-    let got = await client.request('GET', path);
-    while (got.status !== 404 && got.body !== me) {
-      const waitMs = Math.ceil(Math.min(5000, until - performance.now()));
-      if (waitMs <= 0) return;
-      got = await client.request('GET', `${path}?wait=${waitMs}ms`, {headers: {'If-None-Match': got.etag}});
+/** @type {Set<Claim>} the locks that this program holds */
+const heldHere = new Set();
+
+/** A key with a TTL that one call of withLock tries to own: the lock, or a waiter's ticket. */
+class Claim {
+  /** @param {Client} client @param {string} key @param {number} ttl @param {string} owner the value */
+  constructor(client, key, ttl, owner) {
+    this.client = client;
+    this.key = key;
+    this.path = `/db/${encodeKey(key)}`;
+    this.ttl = ttl;
+    this.intervalMs = Math.min(ttl * 1000 / 6, MAX_TIMER_MS);
+    this.owner = owner;
+    this.mayExist = false;
+    this.etag = 0;
+    this.heldUntil = 0;
+  }
+
+  held() {
+    return performance.now() < this.heldUntil;
+  }
+
+  /** Only the value tells who has the key: after a 504, a 412 may be due to our own write. */
+  async create() {
+    const options = {headers: {'If-None-Match': '*'}, body: this.owner};
+    try {
+      const got = await this.client.request('PUT', `${this.path}?ttl=${this.ttl}`, options);
+      if (got.status !== 412) this.mayExist = true;
+    } catch (error) {
+      if (error instanceof UnknownOutcome) this.mayExist = true;
+      throw error;
     }
-    if (got.status !== 200) return;
-    fence = revisionOf(got);
-    await renew();
   }
 
   /** @param {string} method */
-  async function ifMine(method) {
-    const got = await client.request(method, path, {headers: {'If-Match': `"${fence}"`}, timeoutMs: intervalMs});
-    return got.status === 204;
+  async ifMine(method) {
+    const options = {headers: {'If-Match': `"${this.etag}"`}, timeoutMs: Math.min(this.intervalMs, REQUEST_MS)};
+    return (await this.client.request(method, this.path, options)).status === 204;
   }
 
-  async function renew() {
+  async renew() {
     // The TTL counts from before the request. A tenth of it is left for the work to stop.
-    const next = performance.now() + 0.9 * ttl * 1000;
-    deadline = await ifMine('PATCH') ? next : 0;
+    const next = performance.now() + 0.9 * this.ttl * 1000;
+    this.heldUntil = await this.ifMine('PATCH') ? next : 0;
+    return this.held();
   }
 
-  async function keepAlive() {
-    while (held()) {
+  /** Renews the key in the background, and returns a function that releases it. */
+  keepAlive() {
+    let done = false, wake = () => {};
+    const run = async () => {
+      while (this.held()) {
+        try {
+          if (done) return await this.ifMine('DELETE');
+          await this.renew();
+          await new Promise(resolve => {
+            const timer = setTimeout(resolve, done ? 0 : this.intervalMs);
+            wake = () => resolve(clearTimeout(timer));
+          });
+        } catch (error) {
+          await backOff(error);
+        }
+      }
+    };
+    const running = run().catch(error => console.error(`raftd: ${error.message}`)).finally(() => {
+      this.heldUntil = 0;
+    });
+    return () => {
+      done = true;
+      wake();
+      return running;
+    };
+  }
+
+  /** Deletes the key if it is ours. If no member answers, the key expires instead. */
+  async abandon() {
+    for (let i = 0; this.mayExist && i <= this.client.members.length; i++) {
       try {
-        if (done) return await ifMine('DELETE');
-        await renew();
-        await new Promise(resolve => {
-          const timer = setTimeout(resolve, done ? 0 : intervalMs);
-          wake = () => resolve(clearTimeout(timer));
-        });
+        const got = await this.client.request('GET', this.path, {timeoutMs: CLEAN_UP_MS});
+        if (got.body === this.owner)
+          await this.client.request('DELETE', this.path, {headers: {'If-Match': got.etag}, timeoutMs: CLEAN_UP_MS});
+        this.mayExist = false;
       } catch (error) {
-        await backOff(error);
+        if (!(error instanceof Unavailable)) return;
       }
     }
   }
+}
 
-  while (!held()) {
-    await tryAcquire().catch(backOff);
-    if (!held() && performance.now() >= until) throw new LockTimeout(`timed out waiting for ${key}`);
+/** Acquires a lock. Tickets only order the fair waiters: the lock's key decides who holds it. */
+class Waiter {
+  /** @param {Claim} lock @param {{timeout: number, fair: boolean}} options */
+  constructor(lock, {timeout, fair}) {
+    this.client = lock.client;
+    this.lock = lock;
+    this.deadline = performance.now() + 1000 * timeout;
+    this.prefix = `${lock.key}.waiting-`;
+    const id = randomBytes(8).toString('hex');
+    this.ticket = fair ? new Claim(lock.client, this.prefix + id, lock.ttl, lock.owner) : null;
+    this.warnsOfNesting = timeout === Infinity;
   }
-  const renewer = keepAlive().catch(error => console.error(`raftd: ${error.message}`)).finally(() => { deadline = 0; });
+
+  isLate() {
+    return performance.now() >= this.deadline;
+  }
+
+  /** The deadline limits the wait for a holder. Every member is tried, even after it. */
+  async acquire() {
+    let failures = 0;
+    for (;;) {
+      try {
+        if (await this.isFirst()) await this.take();
+      } catch (error) {
+        if (!(error instanceof Unavailable)) throw error;
+        failures++;
+        if (this.isLate() && failures > this.client.members.length)
+          throw new LockUnavailable(`${this.lock.key} may be free, but the cluster is unavailable: ${error.message}`);
+        await backOff(error);
+        continue;
+      }
+      if (this.lock.held()) return;
+      if (this.isLate()) throw new LockTimeout(`timed out waiting for ${this.lock.key}`);
+      failures = 0;
+    }
+  }
+
+  /** Returns true if no waiter is ahead, or else false after waiting for the nearest one. */
+  async isFirst() {
+    if (!this.ticket) return true;
+    const tickets = await this.enqueue(this.ticket);
+    const place = tickets.map(({key}) => key).indexOf(this.ticket.key);
+    this.ticket.etag = tickets[place]?.etag ?? 0;
+    if (place < 0) return false;
+    if (place === 0) return true;
+    const ahead = tickets[place - 1];
+    await this.waitForChange(`/db/${encodeKey(ahead.key)}`, ahead.etag);
+    return false;
+  }
+
+  /**
+   * Creates the ticket unless it was in the last listing. Returns all tickets, the oldest first.
+   * @param {Claim} ticket
+   */
+  async enqueue(ticket) {
+    try {
+      if (ticket.etag === 0) await ticket.create();
+      const lines = parseListing(await this.client.request('GET', `/db/?prefix=${encodeKey(this.prefix)}`, LISTING));
+      return lines.filter(line => line.ttl).map(entryOf)
+        .filter(({key}) => /^[0-9a-f]{16}$/.test(key.slice(this.prefix.length)))
+        .sort((a, b) => a.etag - b.etag);
+    } catch (error) {
+      if (!isForbidden(error)) throw error;
+      throw new Rejected(`403: a fair lock needs the permission write:${this.prefix}`);
+    }
+  }
+
+  /** Takes the lock if it is free, or else waits until it is. */
+  async take() {
+    const {lock} = this;
+    await lock.create();
+    let got = await this.client.request('GET', lock.path);
+    while (got.status === 200 && got.body !== lock.owner) {
+      const changed = await this.waitForChange(lock.path, revisionOf(got));
+      if (!changed) return;
+      got = changed;
+    }
+    if (got.status !== 200) return;
+    lock.etag = revisionOf(got);
+    await lock.renew();
+  }
+
+  /**
+   * Renews the ticket while it waits. Returns null at the deadline, or if the ticket is lost.
+   * @param {string} path @param {number} etag
+   */
+  async waitForChange(path, etag) {
+    while (!this.isLate()) {
+      if (this.ticket && !await this.ticket.renew()) return null;
+      const limitMs = Math.min(POLL_MS, this.ticket?.intervalMs ?? POLL_MS, this.deadline - performance.now());
+      const waitMs = Math.max(1, Math.ceil(limitMs));
+      const got = await this.client.request('GET', `${path}?wait=${waitMs}ms`,
+        {headers: {'If-None-Match': `"${etag}"`}, timeoutMs: waitMs + REQUEST_MS - POLL_MS});
+      if (got.status !== 304) return got;
+      this.warnOfNesting();
+    }
+    return null;
+  }
+
+  /** It is no error, because the holder may be an unrelated task. */
+  warnOfNesting() {
+    if (!this.warnsOfNesting) return;
+    if (![...heldHere].some(({key}) => key === this.lock.key)) return;
+    console.warn(`raftd: waiting for ${this.lock.key}, which this program holds; a nested withLock waits forever`);
+    this.warnsOfNesting = false;
+  }
+}
+
+/**
+ * Holds the lock while `work` runs, which must check held() before each step. `fence` is the
+ * fencing token, which increases with each holder. The lock is not reentrant.
+ * @template T @param {Client} client @param {string} key @param {number} ttl in seconds
+ * @param {(lock: {key: string, fence: number, held: () => boolean}) => Promise<T>} work
+ * @param {{timeout?: number, fair?: boolean}} options `timeout`: the seconds after which it throws
+ *   LockTimeout; `fair`: wait in the order of arrival
+ */
+export async function withLock(client, key, ttl, work, options = {}) {
+  const {timeout = Infinity, fair = false} = toObject(options);
+  if (typeof work !== 'function') throw wrongType('the work', 'a function', work);
+  if (typeof fair !== 'boolean') throw wrongType('fair', 'true or false', fair);
+  const lock = new Claim(client, key, toNumber(ttl, 'ttl', 1, MAX_TTL_SECONDS), randomUUID());
+  const waiter = new Waiter(lock, {timeout: toNumber(timeout ?? 0, 'timeout'), fair});
   try {
-    return await work({key, fence, held});
+    await waiter.acquire();
+  } catch (error) {
+    await Promise.all([lock.abandon(), waiter.ticket?.abandon()]);
+    throw error;
+  }
+  const release = lock.keepAlive();
+  heldHere.add(lock);
+  try {
+    await waiter.ticket?.abandon();
+    return await work({key, fence: lock.etag, held: () => lock.held()});
   } finally {
-    done = true;
-    wake();
-    await renewer;
+    heldHere.delete(lock);
+    await release();
   }
 }

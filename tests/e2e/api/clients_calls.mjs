@@ -1,12 +1,45 @@
-// For clients.sh: calls of the JavaScript module. Arguments: keys, lost, or count.
+// For clients.sh: scenarios for the JavaScript module. The argument names one.
 // @ts-nocheck
 import assert from 'node:assert/strict';
 import {Buffer} from 'node:buffer';
-import {existsSync} from 'node:fs';
-import {argv, env} from 'node:process';
+import {spawn} from 'node:child_process';
+import {channel} from 'node:diagnostics_channel';
+import dns from 'node:dns';
+import {once} from 'node:events';
+import {existsSync, readFileSync} from 'node:fs';
+import * as http from 'node:http';
+import * as https from 'node:https';
+import process, {argv, env, execPath} from 'node:process';
+import {setTimeout as sleep} from 'node:timers/promises';
 import * as raftd from './raftd_client.mjs';
 
-const client = new raftd.Client(env.MEMBERS.split(' '), undefined, {timeout: 300});
+const MEMBERS = env.MEMBERS.split(' ');
+const connect = (members, options) => new raftd.Client(members, env.API_TOKEN, {ca: env.CA, timeout: 300, ...options});
+const client = connect(MEMBERS);
+
+const sent = [], requestStarts = channel('http.client.request.start');
+requestStarts.subscribe(({request}) => sent.push({line: `${request.method} ${request.path}`, socket: request.socket}));
+const countConnections = () => new Set(sent.map(({socket}) => socket)).size;
+
+const times = (length, make) => Array.from({length}, (_, i) => make(i));
+const sorted = numbers => [...numbers].sort((a, b) => a - b);
+const fenceOf = (key, options, by = client) => raftd.withLock(by, key, 900, lock => lock.fence, options);
+const expiryOf = async key => JSON.parse((await client.request('GET', `/ttl/${key}`)).body);
+
+async function waitUntil(condition) {
+  const deadline = performance.now() + 120000;
+  while (!await condition()) {
+    assert(performance.now() < deadline, String(condition));
+    await sleep(10);
+  }
+}
+
+/** Starts a mock server, and returns its URL. */
+async function serve(handler, tlsOptions) {
+  const server = (tlsOptions ? https : http).createServer(tlsOptions ?? {}, handler);
+  await once(server.on('connection', socket => socket.unref()).listen(0, '127.0.0.1'), 'listening');
+  return `${tlsOptions ? 'https' : 'http'}://127.0.0.1:${server.unref().address().port}`;
+}
 
 async function keys() {
   for (const key of ['..', 'js/é +%2F?#&/../x']) {
@@ -38,4 +71,202 @@ async function count() {
   while (!existsSync('stop')) console.log(await client.increment('counter'));
 }
 
-({keys, lost, count})[argv[2]]();
+async function proxy503() {
+  assert.equal(await client.increment('js/503/counter', 1, {ttl: 900}), 1);
+  assert.equal(await client.increment('js/503/counter'), 2);
+  assert((await expiryOf('js/503/counter')).ttl);
+  await assert.rejects(client.put('js/503/put', '1'), /UnknownOutcome.*503/);
+  assert(await fenceOf('js/503/lock', {timeout: 0}));
+  assert(await fenceOf('js/503/lock-fair', {fair: true}));
+  assert.deepEqual(await client.list('js/503/lock'), []);
+}
+
+async function shared() {
+  const inside = new Set();
+  await Promise.all(times(12, i => raftd.withLock(client, 'js/shared', 900, async lock => {
+    assert.equal(inside.add(lock).size, 1);
+    assert.equal((await client.get(lock.key)).etag, lock.fence);
+    inside.delete(lock);
+  }, {fair: i % 2 === 0})));
+}
+
+async function tryLock() {
+  for (const fair of [false, true])
+    assert(await fenceOf('js/try', {timeout: 0, fair}, connect([env.CLOSED, ...MEMBERS])));
+  await assert.rejects(fenceOf('js/try', {timeout: 0}, connect([env.CLOSED])), /LockTimeout.*unavailable/);
+
+  // A caller that gives up deletes the key that it has created.
+  class CannotRenew extends raftd.Client {
+    async request(method, ...rest) {
+      if (method === 'PATCH') throw new raftd.NotApplied('injected');
+      return super.request(method, ...rest);
+    }
+  }
+  const failing = new CannotRenew([MEMBERS[0]], env.API_TOKEN, {ca: env.CA});
+  await assert.rejects(fenceOf('js/try', {timeout: 0}, failing), raftd.LockTimeout);
+  assert.equal(await client.get('js/try'), null);
+}
+
+async function fair() {
+  const key = 'js/fair', prefix = `${key}.waiting-`, waiters = [], warnings = [];
+  const tickets = async () => (await client.list(prefix)).sort((a, b) => a.etag - b.etag);
+  console.warn = text => warnings.push(text);
+  await raftd.withLock(client, key, 900, async () => {
+    await assert.rejects(fenceOf(key, {fair: true, timeout: 0.1}), raftd.LockTimeout);
+    assert.deepEqual(await tickets(), []);
+    while (waiters.length < 6) {
+      waiters.push(fenceOf(key, {fair: true}));
+      await waitUntil(async () => (await tickets()).length === waiters.length);
+    }
+    await client.delete((await tickets()).pop().key); // a waiter that loses its ticket queues again
+  });
+  const fences = await Promise.all(waiters);
+  assert.deepEqual(fences, sorted(fences));
+  assert.deepEqual(await tickets(), []);
+
+  await raftd.withLock(client, key, 900, async () => {
+    sent.length = 0;
+    waiters.push(raftd.withLock(client, key, 2, () => {}, {fair: true}));
+    await waitUntil(() => sent.filter(({line}) => /^PATCH .*waiting-/.test(line)).length >= 2);
+    await waitUntil(() => warnings.some(text => text.includes('nested')));
+  });
+  await waiters.pop();
+
+  const dead = prefix + 'd'.repeat(16);
+  await client.put(dead, '', {ttl: 1});
+  await client.put(prefix + '0'.repeat(16), 'no ticket, because it has no TTL');
+  await client.put(`${prefix}room`, 'no ticket, because of its name', {ttl: 900});
+  await raftd.withLock(client, key, 900, async () => {
+    assert.equal(await client.get(dead), null);
+    assert.equal((await tickets()).length, 2);
+  }, {fair: true});
+}
+
+async function connections() {
+  for (let i = 0; i < 250; i++) {
+    const etag = await client.put('js/kept', '1');
+    assert.equal((await client.get('js/kept')).etag, etag);
+    assert(await client.delete('js/kept'));
+    assert.deepEqual(await client.list('js/kept'), []);
+  }
+  const opened = countConnections();
+  assert(opened <= 3, `${opened} connections`);
+  client.close();
+  await client.get('js/kept');
+  assert.equal(countConnections(), opened + 1);
+
+  const answered = new Set();
+  const dropped = connect([await serve(({socket}, response) => {
+    if (answered.has(socket)) return socket.destroy();
+    answered.add(socket);
+    response.writeHead(204).end();
+  })]);
+  for (let i = 0; i < 2; i++) assert.equal((await dropped.request('GET', '/')).status, 204);
+  await assert.rejects(dropped.delete('key'), raftd.UnknownOutcome);
+
+  // The client's event loop has not yet seen this close.
+  await dropped.request('GET', '/');
+  for (const socket of answered) socket.destroy();
+  assert.equal((await dropped.request('DELETE', '/')).status, 204);
+}
+
+async function burst() {
+  const calls = times(100, () => client.increment('js/burst', 2));
+  await assert.rejects(client.increment('js/burst', Number.MAX_SAFE_INTEGER), RangeError);
+  assert.deepEqual(sorted(await Promise.all(calls)), times(100, i => 2 * i + 2));
+  assert(sent.length <= 30, `${sent.length} requests`);
+  assert.equal((await client.get('js/burst')).text, '200');
+
+  await client.put('js/burst', 'no number');
+  await Promise.all(times(10, () => assert.rejects(client.increment('js/burst'), RangeError)));
+}
+
+async function counterTtl() {
+  await client.put('js/ttl-neighbour', '7', {ttl: 900});
+  assert.equal(await client.increment('js/ttl'), 1);
+  assert.equal((await expiryOf('js/ttl')).ttl, null);
+  assert.equal(await client.increment('js/ttl', 1, {ttl: 900}), 2);
+  assert.equal((await expiryOf('js/ttl')).ttl, 900);
+  await waitUntil(async () => (await expiryOf('js/ttl')).left_ms < 898900);
+  for (const options of [{}, {ttl: 5000}]) {
+    await client.increment('js/ttl', 1, options);
+    const {ttl} = await expiryOf('js/ttl');
+    assert(ttl > 500 && ttl < 900, `a TTL of ${ttl}`);
+  }
+}
+
+async function types() {
+  for (const call of [
+    ...[['a', 'b'], [256], new Uint16Array(1), 2, {}, null, undefined].map(value => () => client.put('k', value)),
+    ...[1, '1', [1], {etag: true}, {etag: NaN}].map(options => () => client.delete('k', options)),
+    ...[60, {ttl: NaN}, {ttl: 1.5}].map(options => () => client.put('k', '', options)),
+    ...[{body: {a: 1}}, {headers: {a: '\n'}}, {timeoutMs: -1}].map(bad => () => client.request('PUT', '/db/k', bad)),
+    () => client.get(1), () => client.list({limit: 1}), () => client.watch('k', 'now').next(),
+    () => client.transaction({key: 'k'}), () => client.transaction([{key: 'k', delete: 'no'}]),
+    () => client.increment('k', 0.5), () => client.increment('k', {ttl: 1}), () => client.increment('k', 1, {ttl: 0}),
+    () => raftd.withLock(client, 'k', 30), () => fenceOf('k', 5), () => fenceOf('k', {timeout: NaN}),
+    async () => connect(MEMBERS[0]), async () => connect(MEMBERS, {key: env.CA}),
+    async () => connect(MEMBERS, {cert: env.CA}), async () => connect(MEMBERS, {ca: argv[1]}),
+  ]) await assert.rejects(call, /^(TypeError|RangeError)/, String(call));
+  assert.equal(sent.length, 0);
+
+  const {buffer} = new TextEncoder().encode('ab');
+  for (const value of [buffer, [97, 98]]) {
+    const etag = await client.put('js/types', value, {ttl: null});
+    assert.equal((await client.get('js/types')).text, 'ab');
+    assert(await client.delete('js/types', {etag: String(etag)}));
+  }
+  for (const body of ['é', 42, null, buffer, new DataView(buffer, 1), new Blob(['ab']), new URLSearchParams('a=b')]) {
+    await client.request('PUT', '/db/js/types', {body});
+    assert.equal((await client.get('js/types')).text, await new Response(body).text());
+  }
+}
+
+async function tls() {
+  const withoutToken = options => new raftd.Client(MEMBERS, undefined, {ca: env.CA, timeout: 9000, ...options});
+  assert(await withoutToken({cert: env.CERT}).put('js/tls', '1'));
+  assert(await withoutToken({cert: readFileSync(env.CERT), key: env.CERT}).get('js/tls'));
+  const wrongCa = connect([...MEMBERS, env.CLOSED], {ca: env.OTHER_CA, timeout: 9000});
+  await Promise.all([wrongCa.put('js/tls', '2'), wrongCa.increment('js/tls')]
+    .map(call => assert.rejects(call, /NotApplied.*not trusted.*option ca/)));
+  await assert.rejects(withoutToken({cert: env.OTHER_CERT}).put('js/tls', '2'), /client certificate/);
+
+  const pem = readFileSync(env.OTHER_CERT), untrusted = await serve(assert.fail, {cert: pem, key: pem});
+  assert.equal((await connect([untrusted, ...MEMBERS]).get('js/tls')).text, '1');
+}
+
+/** The name has an IPv6 address first, on which nothing listens, as localhost often does. */
+async function survivesSlowNameServer(url) {
+  const addresses = [{address: '::1', family: 6}, {address: '127.0.0.1', family: 4}];
+  const delaysMs = [3200]; // longer than a connection may take; later look-ups never end
+  dns.lookup = (host, {all}, done) => {
+    if (delaysMs.length > 0) setTimeout(done, delaysMs.pop(), null, all ? addresses : '::1', 6);
+  };
+  const named = connect([url.replace('127.0.0.1', 'localhost')]);
+  for (let i = 0; i < 2; i++) {
+    await named.request('GET', '/', {timeoutMs: 100000});
+    named.close();
+  }
+}
+
+/** Runs in its own process, which must end while its connection is open. */
+async function idle() {
+  await client.get('js/idle');
+  process.on('exit', () => assert(!sent.pop().socket.destroyed));
+}
+
+async function own() {
+  const url = await serve((request, response) => response.end()), mocked = connect([url]);
+  await Promise.all(times(300, () => mocked.get('key')));
+  assert(countConnections() < 200, 'a burst shares its connections');
+  const child = spawn(execPath, [argv[1], 'idle'], {stdio: 'inherit'});
+  await Promise.all([once(child, 'exit'), survivesSlowNameServer(url)]);
+  assert.equal(child.exitCode, 0);
+}
+
+const scenarios = {
+  keys, lost, count, shared, fair, connections, burst, types, tls, idle, own,
+  proxy_503: proxy503, try_lock: tryLock, counter_ttl: counterTtl,
+};
+process.exitCode = 1; // Node.js also exits if a promise can never settle
+scenarios[argv[2]]().then(() => { process.exitCode = 0; });

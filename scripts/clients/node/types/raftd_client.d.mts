@@ -2,8 +2,9 @@ export function withLock<T>(client: Client, key: string, ttl: number, work: (loc
     key: string;
     fence: number;
     held: () => boolean;
-}) => Promise<T>, { timeout }?: {
-    timeout?: number;
+}) => Promise<T>, options?: {
+    timeout?: number | undefined;
+    fair?: boolean | undefined;
 }): Promise<T>;
 export class Unavailable extends Error {
 }
@@ -17,6 +18,10 @@ export class Conflict extends Error {
 }
 export class LockTimeout extends Error {
 }
+export class LockUnavailable extends LockTimeout {
+}
+export class Untrusted extends NotApplied {
+}
 export class Entry {
     constructor(key: string, value: Uint8Array, etag: number);
     key: string;
@@ -25,31 +30,43 @@ export class Entry {
     get text(): string;
 }
 export class Client {
-    constructor(members: string[], token?: string | undefined, { timeout }?: {
-        timeout?: number;
-    });
+    constructor(members: string[], token?: string | undefined, options?: ClientOptions);
     members: string[];
     headers: Record<string, string>;
     timeout: number;
     private leader;
     private unreachable;
+    private secureContext;
+    private pools;
+    private slots;
+    private failures;
+    private increments;
+    close(): void;
     get(key: string): Promise<Entry | null>;
-    list(prefix?: string, { after, limit }?: {
-        after?: string;
-        limit?: number;
+    list(prefix?: string, options?: {
+        after?: string | undefined;
+        limit?: number | undefined;
     }): Promise<Entry[]>;
     put(key: string, value: string | Uint8Array, options?: {
         etag?: number;
         ttl?: number;
     }): Promise<number>;
-    delete(key: string, { etag }?: {
-        etag?: number;
+    delete(key: string, options?: {
+        etag?: number | undefined;
     }): Promise<boolean>;
     transaction(steps: Step[]): Promise<number>;
-    increment(key: string, by?: number): Promise<number>;
+    increment(key: string, by?: number, options?: {
+        ttl?: number;
+    }): Promise<number>;
+    private serveIncrements;
+    private addAll;
+    private readCounter;
     private swap;
+    private newDeadline;
     private retry;
+    private checkTrust;
     private hasLeader;
+    private poolOf;
     private open;
     private failOver;
     request(method: string, path: string, options?: Options): Promise<{
@@ -67,13 +84,20 @@ export type Step = {
     ttl?: number | undefined;
     delete?: boolean | undefined;
 };
+export type Body = string | number | ArrayBuffer | ArrayBufferView | object | null;
 export type Options = {
     headers?: Record<string, string>;
-    body?: string;
+    body?: Body;
     timeoutMs?: number;
 };
 export type Update = {
     revision: number;
     reset: boolean;
     changes: Map<string, Uint8Array | null>;
+};
+export type ClientOptions = {
+    timeout?: number | undefined;
+    ca?: string | Uint8Array | undefined;
+    cert?: string | Uint8Array | undefined;
+    key?: string | Uint8Array | undefined;
 };
