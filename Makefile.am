@@ -98,6 +98,8 @@ EXTRA_DIST += \
 	scripts/check/eslint.json \
 	scripts/check/flake8.cfg \
 	scripts/check/wording.sh \
+	scripts/clients/node/LICENSE \
+	scripts/clients/node/README.md \
 	scripts/clients/node/job_queue.mjs \
 	scripts/clients/node/package.json \
 	scripts/clients/node/raftd_client.mjs \

@@ -1,7 +1,8 @@
-// A job queue that survives a dying worker. See raftd-recipes(7).
+// A job queue that survives failing commands and dying workers. See raftd-recipes(7).
 //
 //     job_queue.mjs add NAME TEXT
 //     job_queue.mjs work COMMAND...     runs COMMAND... TEXT for each job, until none is left
+//     job_queue.mjs failed              lists the jobs that have used up their attempts
 
 // @ts-ignore: tsc may lack the type declarations of Node.js
 import {spawn} from 'node:child_process';
@@ -11,32 +12,47 @@ import {Client, Conflict, LockTimeout, Unavailable, withLock} from './raftd_clie
 
 const CLAIM_SECONDS = Number(env.CLAIM_SECONDS ?? 30); // how long a dead worker delays its job
 const RESULT_SECONDS = 86400;
-const client = new Client(env.MEMBERS.trim().split(/\s+/), env.API_TOKEN);
+const MAX_ATTEMPTS = 3;
+const client = new Client(env.MEMBERS.trim().split(/\s+/), env.API_TOKEN, {ca: env.CA, cert: env.CERT});
 
 /**
- * The conditions make it safe to repeat this after an error.
+ * The conditions make it safe to repeat this after an error. A failed job is queued again.
  * @param {string} name @param {string} text
  */
 async function add(name, text) {
   try {
-    await client.transaction([{key: `queue/todo/${name}`, value: text, etag: 0}, {key: `queue/done/${name}`, etag: 0}]);
+    await client.transaction([
+      {key: `queue/todo/${name}`, value: text, etag: 0},
+      {key: `queue/done/${name}`, etag: 0},
+      {key: `queue/failed/${name}`, delete: true}]);
   } catch (error) {
     if (!(error instanceof Conflict)) throw error;
     console.log(`the job ${name} was added before`);
   }
 }
 
+/** @param {string[]} command @returns {Promise<boolean>} */
+function succeeds([program, ...args]) {
+  const child = spawn(program, args, {stdio: 'inherit'});
+  return new Promise((resolve, reject) => child.on('close', () => resolve(child.exitCode === 0)).on('error', reject));
+}
+
 /** @param {import('./raftd_client.mjs').Entry} job @param {string[]} command */
-function tryJob(job, [program, ...args]) {
-  const name = job.key.slice('queue/todo/'.length);
+function tryJob(job, command) {
+  const name = job.key.slice('queue/todo/'.length), attemptsKey = `queue/attempts/${name}`;
   return withLock(client, `queue/claim/${name}`, CLAIM_SECONDS, async claim => {
-    if ((await client.get(job.key))?.etag !== job.etag) return; // another worker has finished it
-    const child = spawn(program, [...args, job.text], {stdio: 'inherit'});
-    await new Promise((resolve, reject) => child.on('close', resolve).on('error', reject));
-    await client.transaction([
-      {key: claim.key, etag: claim.fence},
-      {key: job.key, etag: job.etag, delete: true},
-      {key: `queue/done/${name}`, value: String(child.exitCode ?? child.signalCode), ttl: RESULT_SECONDS}]);
+    const claimed = {key: claim.key, etag: claim.fence}, queued = {key: job.key, etag: job.etag};
+    const removal = [claimed, {...queued, delete: true}, {key: attemptsKey, delete: true}];
+    const attempts = Number((await client.get(attemptsKey))?.text ?? 0);
+    if (attempts >= MAX_ATTEMPTS) {
+      await client.transaction([...removal, {key: `queue/failed/${name}`, value: job.value}]);
+      return;
+    }
+    // The attempt is counted first, so that a job which kills its worker also ends.
+    await client.transaction([claimed, queued, {key: attemptsKey, value: String(attempts + 1)}]);
+    if (await succeeds([...command, job.text]))
+      await client.transaction([...removal, {key: `queue/done/${name}`, value: '0', ttl: RESULT_SECONDS}]);
+    else console.error(`attempt ${attempts + 1} of the job ${name} failed`);
   }, {timeout: 0});
 }
 
@@ -55,7 +71,13 @@ async function work(command) {
   }
 }
 
+async function printFailed() {
+  const prefix = 'queue/failed/';
+  for (const job of await client.list(prefix)) console.log(`${job.key.slice(prefix.length)}\t${job.text}`);
+}
+
 const [verb, ...operands] = argv.slice(2);
 if (verb === 'add' && operands.length === 2) add(operands[0], operands[1]);
 else if (verb === 'work' && operands.length > 0) work(operands);
-else throw new Error('usage: job_queue.mjs add NAME TEXT | work COMMAND...');
+else if (verb === 'failed' && operands.length === 0) printFailed();
+else throw new Error('usage: job_queue.mjs add NAME TEXT | work COMMAND... | failed');
