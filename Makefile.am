@@ -104,9 +104,12 @@ EXTRA_DIST += \
 	scripts/clients/node/package.json \
 	scripts/clients/node/raftd_client.mjs \
 	scripts/clients/node/types/raftd_client.d.mts \
+	scripts/clients/python/LICENSE \
+	scripts/clients/python/README.md \
 	scripts/clients/python/job_queue.py \
 	scripts/clients/python/pyproject.toml \
 	scripts/clients/python/raftd_client/__init__.py \
+	scripts/clients/python/raftd_client/job_queue.py \
 	scripts/clients/python/raftd_client/py.typed \
 	scripts/cluster.sh \
 	scripts/containers \

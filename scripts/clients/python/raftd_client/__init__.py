@@ -2,32 +2,56 @@
 import base64
 import builtins
 import contextlib
+import dataclasses
 import http.client
 import json
 import logging
 import math
+import numbers
+import operator
+import os
 import random
+import re
+import select
 import ssl
 import threading
 import time
 import uuid
-from collections.abc import Iterable, Iterator
-from typing import NamedTuple
-from urllib.parse import SplitResult, quote, unquote, urlsplit
+from collections import deque
+from collections.abc import Callable, Iterable, Iterator
+from typing import IO, Any, Generic, NamedTuple, TypeVar
+from urllib.parse import SplitResult, quote, unquote, unquote_to_bytes, urlsplit
 
 CONNECT_SECONDS = 3
 REQUEST_SECONDS = 9  # a member responds within 5 seconds, or 7 if it forwards the request
 MARKER_SECONDS = 600  # how long the marker of an interrupted increment remains
 SILENCE_SECONDS = 15  # an idle watch receives a line every 10 seconds
+POLL_SECONDS = 5  # the duration of one long poll; less than REQUEST_SECONDS
+CLEAN_UP_SECONDS = 2  # for each request of a waiter that removes its keys; they also expire
+WRITE_IDLE_SECONDS = 4  # some proxies close an idle connection after 5 seconds
+READ_IDLE_SECONDS = 60  # raftd closes it after 75 seconds, and a read can be repeated
+MAX_IDLE_CONNECTIONS = 16  # for each address; further ones are closed after use
+MIN_CONFLICT_SECONDS = 0.01  # the back-off of an increment doubles from here
+MAX_CONFLICT_SECONDS = 0.2  # a low limit, so that a client that has lost often does not starve
+MAX_TTL_SECONDS = 9_000_000_000  # raftd's limit
 log = logging.getLogger("raftd")
+
+_JSON_LINES = {"Accept": "application/x-ndjson"}
+_T = TypeVar("_T")
+_Body = str | bytes | bytearray | memoryview | IO[bytes] | Iterable[bytes] | None
 
 
 class Unavailable(Exception):
-    """A temporary failure: one of the next two."""
+    """A temporary failure: NotApplied, UnknownOutcome or LockUnavailable."""
 
 
 class NotApplied(Unavailable):
     """The request has changed nothing, and can be retried."""
+    _unusable: SplitResult | None = None  # the server, if no connection could be established
+
+
+class Untrusted(NotApplied):
+    """The TLS handshake failed because of the server's or the client's certificate."""
 
 
 class UnknownOutcome(Unavailable):
@@ -36,6 +60,7 @@ class UnknownOutcome(Unavailable):
 
 class Rejected(Exception):
     """Retrying will not help, for example because the token is invalid."""
+    status = 0  # the HTTP status of the refusal, if there was one
 
 
 class Conflict(Exception):
@@ -44,6 +69,10 @@ class Conflict(Exception):
 
 class LockTimeout(TimeoutError):
     """The lock was not acquired in time."""
+
+
+class LockUnavailable(LockTimeout, Unavailable):
+    """The lock may be free, but the cluster did not respond in time."""
 
 
 class Entry(NamedTuple):
@@ -82,19 +111,177 @@ def back_off(error: Exception) -> None:
     time.sleep(random.uniform(0.1, 0.5))
 
 
+class _PerProcess(Generic[_T]):
+    """State that the child of a fork must not inherit, such as connections and queues of threads."""
+
+    def __init__(self, create: Callable[[], _T]) -> None:
+        self._create = create
+        self._by_pid: dict[int, _T] = {}
+
+    def get(self) -> _T:
+        pid = os.getpid()
+        if pid not in self._by_pid:
+            state = self._by_pid.setdefault(pid, self._create())  # racing threads get the same one
+            self._by_pid = {pid: state}
+        return self._by_pid[pid]
+
+
+# ---- connections ----
+
+class _Request(NamedTuple):
+    method: str
+    path: str
+    headers: dict[str, str]
+    body: bytes | None
+    timeout: float
+
+    @property
+    def is_read(self) -> bool:
+        return self.method == "GET"
+
+
+class _Exchange(NamedTuple):
+    """A connection, and a response on it whose body has not been read."""
+    link: http.client.HTTPConnection
+    response: http.client.HTTPResponse
+
+    def close(self) -> None:
+        self.response.close()
+        self.link.close()
+
+
+class _Pool:
+    """The idle connections to one address. It needs no mutex, because a deque is thread-safe."""
+
+    def __init__(self) -> None:
+        self._idle: deque[tuple[http.client.HTTPConnection, float]] = deque()
+
+    def take(self, max_idle_seconds: float) -> http.client.HTTPConnection | None:
+        for link, since in self._drain():
+            if time.monotonic() - since < max_idle_seconds and _is_quiet(link):
+                return link
+            link.close()
+        return None
+
+    @contextlib.contextmanager
+    def recycling(self, exchange: _Exchange) -> Iterator[http.client.HTTPResponse]:
+        """Keeps the connection if the block ends normally, having read the whole response."""
+        try:
+            yield exchange.response
+        except BaseException:
+            exchange.close()
+            raise
+        is_reusable = exchange.response.isclosed() and exchange.link.sock is not None
+        if is_reusable and len(self._idle) < MAX_IDLE_CONNECTIONS:
+            self._idle.append((exchange.link, time.monotonic()))
+        else:
+            exchange.close()
+
+    def close(self) -> None:
+        for link, _ in self._drain():
+            link.close()  # this sends no TLS alert, so a parent process can go on using it
+
+    __del__ = close
+
+    def _drain(self) -> Iterator[tuple[http.client.HTTPConnection, float]]:
+        while True:
+            try:
+                yield self._idle.pop()
+            except IndexError:
+                return
+
+
+def _is_quiet(link: http.client.HTTPConnection) -> bool:
+    """An idle connection becomes readable only when the server ends it."""
+    if not hasattr(select, "poll"):  # Windows; elsewhere, select() fails for high descriptors
+        return not select.select([link.sock], [], [], 0)[0]
+    poll = select.poll()
+    poll.register(link.sock, select.POLLIN)
+    return not poll.poll(0)
+
+
+def _send(link: http.client.HTTPConnection, request: _Request) -> _Exchange:
+    try:
+        if link.sock.gettimeout() != request.timeout:
+            link.sock.settimeout(request.timeout)
+        link.request(request.method, request.path, request.body, request.headers)
+        return _Exchange(link, link.getresponse())
+    except BaseException:
+        link.close()
+        raise
+
+
+class _ConnectError(NotApplied):
+    """No connection was established. Its cause tells why."""
+
+
+def _advice_for(error: BaseException | None) -> str | None:
+    """Returns the next step if a certificate has caused the error."""
+    if isinstance(error, ssl.SSLCertVerificationError):
+        return (f"the server's certificate is not trusted ({error.verify_message}); "
+                "pass the cluster's ca.pem as ca=, and use a host name that is in the certificate")
+    if isinstance(error, ssl.SSLError) and re.search(r"ALERT_\w*(CERTIFICATE|UNKNOWN_CA)", str(error)):
+        return (f"the server refused the client certificate ({error.reason}); "
+                "pass a cert.pem from raftctl init client as cert=")
+    return None
+
+
+def _failure_of(error: Exception, request: _Request, url: SplitResult) -> Unavailable:
+    """Decides whether a failed request may have been applied."""
+    message = f"{url.netloc}: {error}"
+    failure: NotApplied
+    # With TLS 1.3, the refusal of a client certificate arrives in place of the response.
+    if advice := _advice_for(error.__cause__ or error):
+        failure = Untrusted(f"{url.netloc}: {advice}")
+    elif isinstance(error, _ConnectError):
+        failure = NotApplied(message)
+    elif request.is_read or isinstance(error, NotApplied):
+        return NotApplied(message)
+    else:
+        return UnknownOutcome(message)
+    failure._unusable = url
+    return failure
+
+
+# ---- the client ----
+
 class Client:
-    """Threads may share a client. A call retries for `timeout` seconds, but only if that is safe."""
+    """Threads may share a client. A call retries for `timeout` seconds, but only if that is safe.
+
+    `ca`, `cert` and `key` are paths of PEM files. Omit `key` if it is in the file `cert`.
+    """
 
     def __init__(self, members: builtins.list[str], token: str | None = None, ca: str | None = None,
-                 timeout: float = 30) -> None:
-        self.members = [urlsplit(member) for member in members]
-        if not members or any(url.scheme not in ("http", "https") for url in self.members):
-            raise ValueError("members must be URLs such as https://alpha:4001")
+                 timeout: float = 30, *, cert: str | None = None, key: str | None = None) -> None:
+        self.members = [_url_of(member) for member in members]
+        if not self.members:
+            raise ValueError("the list of members is empty")
+        if token and not isinstance(token, str):
+            raise TypeError("token must be a string")
+        if key and not cert:
+            raise ValueError("key needs cert")
+        _check_seconds("timeout", timeout)
         self.headers = {"Authorization": "Bearer " + token.strip()} if token else {}
         self.tls = ssl.create_default_context(cafile=ca)
+        if cert:
+            self.tls.load_cert_chain(cert, key)
         self.timeout = timeout
         self._leader: SplitResult | None = None  # where the last redirect has led
         self._unreachable = ""  # a leader for which the followers must forward
+        self._pools: _PerProcess[dict[tuple[str, str], _Pool]] = _PerProcess(dict)
+        self._increments = _PerProcess(_IncrementQueues)
+        self._may_list_counters = True
+
+    def close(self) -> None:
+        """Closes the idle connections. A later call opens a new one."""
+        for pool in self._pools.get().copy().values():
+            pool.close()
+
+    def __enter__(self) -> "Client":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
 
     # ---- keys ----
 
@@ -104,10 +291,10 @@ class Client:
 
     def list(self, prefix: str = "", *, after: str = "", limit: int | None = None) -> builtins.list[Entry]:
         """Returns a consistent snapshot, sorted by key."""
-        query = f"prefix={quote(prefix)}&after={quote(after)}" + ("" if limit is None else f"&limit={limit}")
-        got = self._retry("GET", "/db/?" + query, {"Accept": "application/x-ndjson"})
-        lines = map(json.loads, _body_of(got).splitlines())
-        return [Entry(unquote(line["key"]), value_of(line) or b"", line["etag"]) for line in lines]
+        query = f"prefix={_quoted('prefix', prefix)}&after={_quoted('after', after)}"
+        if limit is not None:
+            query += f"&limit={_integer('limit', limit)}"
+        return [_entry_of(line) for line in _lines_of(self._retry("GET", "/db/?" + query, _JSON_LINES))]
 
     def put(self, key: str, value: str | bytes, *, etag: int | None = None, ttl: int | None = None) -> int:
         """Returns the new ETag. See Step for the options."""
@@ -115,6 +302,7 @@ class Client:
 
     def delete(self, key: str, *, etag: int | None = None) -> bool:
         """Returns whether the key existed."""
+        etag = _integer("etag", etag)
         headers = {} if etag is None else {"If-Match": f'"{etag}"'}
         return self._retry("DELETE", _path_of(key), headers).status == 204
 
@@ -123,20 +311,90 @@ class Client:
         got = self._retry("POST", "/txn", body="\n".join(map(_line_of, steps)).encode())
         return int(json.loads(_body_of(got))["revision"])
 
-    def increment(self, key: str, by: int = 1) -> int:
-        """Adds to a decimal counter exactly once, and returns its new value. A missing key is 0."""
-        deadline = time.monotonic() + self.timeout
+    # ---- counters ----
+
+    def increment(self, key: str, by: int = 1, *, ttl: int | None = None) -> int:
+        """Adds to a decimal counter exactly once, and returns its new value. A missing key is 0.
+
+        `ttl` applies if the counter has none. Otherwise it keeps its remaining time, rounded up to
+        a second, so it does not expire as long as it changes more than once a second.
+        """
+        _path_of(key)
+        ttl = _integer("ttl", ttl)
+        if ttl is not None and not 1 <= ttl <= MAX_TTL_SECONDS:
+            raise ValueError(f"ttl must be from 1 to {MAX_TTL_SECONDS} seconds")
+        call = _Increment(operator.index(by), ttl, time.monotonic() + self.timeout)
+        with self._increments.get().turn(key, call) as queue:
+            if call.outcome is None:
+                self._serve_increments(key, queue)
+        if isinstance(call.outcome, Unavailable):
+            raise call.outcome
+        assert call.outcome is not None
+        return call.outcome
+
+    def _serve_increments(self, key: str, queue: builtins.list["_Increment"]) -> None:
+        """Runs in the thread of the first call. A call that gets no outcome has its own turn later."""
         marker = f"{key}.pending-{uuid.uuid4()}"
-        while True:
-            old = self.get(key) or Entry(key, b"0", 0)
-            new = int(old.value) + by
-            if self._swap(Step(key, f"{new:d}", old.etag), marker):
-                with contextlib.suppress(Unavailable, Rejected):  # the marker also expires
-                    self._retry("DELETE", _path_of(marker), retried=Unavailable)
-                return new
-            if time.monotonic() >= deadline:
-                raise NotApplied(f"other clients keep changing {key}")
-            time.sleep(random.uniform(0, 0.05))
+        pause = MIN_CONFLICT_SECONDS
+        try:
+            while not self._try_increments(key, queue, marker):
+                if time.monotonic() >= queue[0].deadline:
+                    raise NotApplied(f"other clients keep changing {key}")
+                time.sleep(random.uniform(0, pause))
+                pause = min(2 * pause, MAX_CONFLICT_SECONDS)
+        except NotApplied as error:
+            for call in queue.copy():
+                if isinstance(error, Untrusted) or time.monotonic() >= call.deadline:
+                    call.outcome = type(error)(str(error))
+            raise
+        with contextlib.suppress(Unavailable, Rejected):  # the marker also expires
+            self._retry("DELETE", _path_of(marker), retried=Unavailable)
+
+    def _try_increments(self, key: str, queue: builtins.list["_Increment"], marker: str) -> bool:
+        """Applies all queued calls in one swap. Returns False if another client was faster."""
+        old, ttl = self._read_counter(key)
+        number = int(old.value)
+        results: dict[_Increment, int] = {}
+        for call in queue.copy():
+            number += call.by
+            results[call] = number
+            ttl = ttl or call.ttl
+        step = Step(key, f"{number:d}", old.etag, ttl)
+        try:
+            if not self._swap(step, marker):
+                return False
+            for call, result in results.items():
+                call.outcome = result
+        except (NotApplied, Rejected):
+            raise
+        except BaseException as error:  # even after KeyboardInterrupt, no call may be repeated
+            for call in results:
+                call.outcome = UnknownOutcome(f"the increment of {key} ended with {error!r}")
+            raise
+        return True
+
+    def _read_counter(self, key: str) -> tuple[Entry, int | None]:
+        """Returns the counter and its remaining seconds. Only a listing shows both value and TTL."""
+        missing = Entry(key, b"0", 0)
+        if not self._may_list_counters:
+            return self.get(key) or missing, self._seconds_left(key)
+        try:
+            lines = _lines_of(self._retry("GET", f"/db/?prefix={quote(key)}&limit=1", _JSON_LINES))
+        except Rejected as error:
+            if error.status != 403:
+                raise
+            self._may_list_counters = False  # the user may have permission for the exact key
+            return self._read_counter(key)
+        if not lines or quote(unquote_to_bytes(lines[0]["key"])) != quote(key):
+            return missing, None
+        return _entry_of(lines[0]), self._seconds_left(key) if _expires(lines[0]) else None
+
+    def _seconds_left(self, key: str) -> int | None:
+        got = self._retry("GET", "/ttl/" + quote(key, safe=""))
+        if got.status == 404:
+            return None
+        left_ms: int | None = json.loads(got.body)["left_ms"]
+        return None if left_ms is None else max(1, math.ceil(left_ms / 1000))
 
     def _swap(self, step: Step, marker: str) -> bool:
         """Returns whether the conditional step was applied. The marker tells if a response is lost."""
@@ -165,10 +423,16 @@ class Client:
     def _retry(self, method: str, path: str, headers: dict[str, str] | None = None, body: bytes | None = None,
                retried: type[Unavailable] = NotApplied) -> Response:
         deadline = time.monotonic() + self.timeout
+        unusable: dict[SplitResult, NotApplied] = {}
         while True:
             try:
                 got = self.request(method, path, headers, body)
             except retried as error:
+                if isinstance(error, NotApplied) and error._unusable:
+                    unusable[error._unusable] = error
+                    self._check_trust(unusable)
+                else:
+                    unusable.clear()
                 if time.monotonic() >= deadline:
                     raise
                 back_off(error)
@@ -177,6 +441,18 @@ class Client:
                 raise Conflict("a key does not have the expected ETag")
             return got
 
+    def _check_trust(self, unusable: dict[SplitResult, NotApplied]) -> None:
+        """Reports a wrong certificate once no member is left to try, because waiting will not help."""
+        if any(member not in unusable for member in self.members):
+            return
+        for error in unusable.values():
+            if isinstance(error, Untrusted):
+                raise error
+
+    def _pool_of(self, url: SplitResult) -> _Pool:
+        pools, address = self._pools.get(), (url.scheme, url.netloc)
+        return pools.get(address) or pools.setdefault(address, _Pool())
+
     def _connect(self, url: SplitResult, timeout: float) -> http.client.HTTPConnection:
         seconds = min(timeout, CONNECT_SECONDS)
         link = (http.client.HTTPSConnection(url.netloc, timeout=seconds, context=self.tls)
@@ -184,17 +460,29 @@ class Client:
         try:
             link.connect()
         except OSError as error:
-            raise NotApplied(str(error)) from error
-        link.sock.settimeout(timeout)
+            raise _ConnectError(str(error)) from error
         return link
 
-    def _connect_to_leader(self, url: SplitResult, timeout: float) -> http.client.HTTPConnection | None:
+    def _exchange(self, url: SplitResult, request: _Request) -> _Exchange:
+        """Sends the request on a kept connection, or else on a new one."""
+        link = self._pool_of(url).take(READ_IDLE_SECONDS if request.is_read else WRITE_IDLE_SECONDS)
+        if link is not None:
+            try:
+                return _send(link, request)
+            except TimeoutError:
+                raise  # the member is silent, so another one is the better choice
+            except (OSError, http.client.HTTPException):
+                if not request.is_read:
+                    raise
+        return _send(self._connect(url, request.timeout), request)
+
+    def _exchange_with_leader(self, url: SplitResult, request: _Request) -> _Exchange | None:
         """Returns None if only the members reach a leader."""
         try:
-            return self._connect(url, timeout)
-        except NotApplied:
+            return self._exchange(url, request)
+        except _ConnectError:
             # A write that is forwarded to a dead leader would have an unknown outcome.
-            if self.request("GET", "/readyz/linearizable_read", timeout=timeout).status != 200:
+            if self.request("GET", "/readyz/linearizable_read", timeout=request.timeout).status != 200:
                 raise
             self._leader, self._unreachable = None, url.netloc
             return None
@@ -202,24 +490,24 @@ class Client:
     @contextlib.contextmanager
     def _open(self, method: str, path: str, headers: dict[str, str], body: bytes | None,
               timeout: float) -> Iterator[http.client.HTTPResponse]:
+        request = _Request(method, path, self.headers | headers, body, timeout)
         first = self.members[0]
-        url = first if method == "GET" else self._leader or first
+        url = first if request.is_read else self._leader or first
         try:
             for _ in range(5):
-                link = self._connect(url, timeout) if url == first else self._connect_to_leader(url, timeout)
-                if link is None:
+                exchange = self._exchange(url, request) if url == first else self._exchange_with_leader(url, request)
+                if exchange is None:
                     url = first
                     continue
-                with contextlib.closing(link):
-                    link.request(method, path, body, self.headers | headers)
-                    got = link.getresponse()
+                with self._pool_of(url).recycling(exchange) as got:
                     if got.status != 307 and got.getheader("Raftd-Cause") != "loopback_leader":
                         _check_status(got)
                         yield got
                         return
+                    got.read()
                 leader = urlsplit(got.getheader("Location", ""))
                 if leader.netloc in ("", url.netloc, self._unreachable):
-                    headers = headers | {"Raftd-Forward": "1"}
+                    request.headers["Raftd-Forward"] = "1"
                 elif url.scheme == "https" and leader.scheme != "https":
                     raise NotApplied("the leader does not use TLS")
                 else:
@@ -228,19 +516,20 @@ class Client:
         except (OSError, http.client.HTTPException, Unavailable) as error:
             self.members = [member for member in self.members if member != first] + [first]
             self._leader = None
-            kind = NotApplied if method == "GET" or isinstance(error, NotApplied) else UnknownOutcome
-            raise kind(f"{url.netloc}: {error}") from error
+            self._pool_of(url).close()
+            raise _failure_of(error, request, url) from error
 
-    def request(self, method: str, path: str, headers: dict[str, str] | None = None, body: bytes | None = None,
+    def request(self, method: str, path: str, headers: dict[str, str] | None = None, body: _Body = None,
                 timeout: float = REQUEST_SECONDS) -> Response:
         """Makes one attempt. After Unavailable, the next request goes to another member."""
-        with self._open(method, path, headers or {}, body, timeout) as got:
+        with self._open(method, path, headers or {}, _content_of(body), timeout) as got:
             return Response(got.status, got.getheader("ETag", '"0"'), got.read())
 
     def watch(self, prefix: str, since: int | None = None) -> Iterator[Update]:
         """Yields all keys, unless `since` is given, and then each revision exactly once."""
+        since = _integer("since", since)
         while True:
-            path = f"/db/?watch&prefix={quote(prefix)}" + ("" if since is None else f"&since={since}")
+            path = f"/db/?watch&prefix={_quoted('prefix', prefix)}" + ("" if since is None else f"&since={since}")
             changes: dict[str, bytes | None] = {}  # an incomplete revision is sent again
             try:
                 with self._open("GET", path, {}, None, SILENCE_SECONDS) as got:
@@ -261,13 +550,65 @@ class Client:
                 back_off(error)
 
 
+@dataclasses.dataclass(eq=False)
+class _Increment:
+    """One call of Client.increment."""
+    by: int
+    ttl: int | None
+    deadline: float
+    outcome: int | Unavailable | None = None
+
+
+class _IncrementQueues:
+    """Group commit: the first call in a key's queue does the work of those behind it."""
+
+    def __init__(self) -> None:
+        self._changed = threading.Condition()
+        self._queues: dict[str, list[_Increment]] = {}
+
+    @contextlib.contextmanager
+    def turn(self, key: str, call: _Increment) -> Iterator[list[_Increment]]:
+        """Waits until the call is first in its queue, or has left it with an outcome."""
+        try:
+            with self._changed:
+                queue = self._queues.setdefault(key, [])
+                queue.append(call)
+                self._changed.wait_for(lambda: call not in queue or queue[0] is call)
+            yield queue
+        finally:
+            with self._changed:
+                self._leave(key, call)
+
+    def _leave(self, key: str, call: _Increment) -> None:
+        queue = self._queues.get(key, [])
+        if call not in queue:
+            return
+        if queue[0] is not call:  # it was interrupted while waiting
+            queue.remove(call)
+            return
+        queue[:] = [other for other in queue[1:] if other.outcome is None]
+        if not queue:
+            del self._queues[key]
+        self._changed.notify_all()
+
+
+# ---- responses ----
+
 def _check_status(got: http.client.HTTPResponse) -> None:
     if got.status < 300 or got.status in (304, 404, 410, 412):
         return
     message = f"{got.status} {got.read().decode(errors='replace').strip()}"
+    is_from_raftd = "Raftd-Error" in got.headers or "Raftd-Term" in got.headers
     if got.status in (408, 429, 503):
-        raise NotApplied(message)
-    raise UnknownOutcome(message) if got.status in (500, 502, 504) else Rejected(message)
+        # A proxy may send these after it has passed the request on.
+        raise NotApplied(message) if is_from_raftd else UnknownOutcome(message)
+    if got.status in (500, 502, 504):
+        raise UnknownOutcome(message)
+    if got.status >= 500 and not is_from_raftd:
+        raise UnknownOutcome(message)
+    error = Rejected(message)
+    error.status = got.status
+    raise error
 
 
 def _body_of(got: Response) -> bytes:
@@ -280,21 +621,16 @@ def _revision_of(got: Response) -> int:
     return int(got.etag.strip('W/"'))
 
 
-def _path_of(key: str) -> str:
-    if not key:
-        raise ValueError("the key is empty")
-    return "/db/" + quote(key, safe="")
+def _lines_of(got: Response) -> list[dict[str, Any]]:
+    return [json.loads(line) for line in _body_of(got).splitlines()]
 
 
-def _bytes_of(value: str | bytes) -> bytes:
-    return value.encode() if isinstance(value, str) else bytes(memoryview(value))
+def _entry_of(line: dict[str, Any]) -> Entry:
+    return Entry(unquote(line["key"]), value_of(line) or b"", line["etag"])
 
 
-def _line_of(step: Step) -> str:
-    value = None if step.value is None else base64.b64encode(_bytes_of(step.value)).decode()
-    line = {"key": quote(step.key), "value_base64": value, "etag": step.etag, "ttl": step.ttl,
-            "delete": step.delete or None}
-    return json.dumps({name: field for name, field in line.items() if field is not None})
+def _expires(line: dict[str, Any]) -> bool:
+    return "ttl" in line or "lease_ttl" in line
 
 
 def value_of(line: dict[str, str]) -> bytes | None:
@@ -303,73 +639,329 @@ def value_of(line: dict[str, str]) -> bytes | None:
     return line["value"].encode() if "value" in line else base64.b64decode(line["value_base64"])
 
 
-class Lock:
-    """Held for the duration of one `with` statement. The TTL and the timeout are in seconds."""
+# ---- arguments ----
 
-    def __init__(self, client: Client, key: str, ttl: int = 30, timeout: float = math.inf) -> None:
+def _url_of(member: str) -> SplitResult:
+    url = urlsplit(str(member))
+    if url.scheme not in ("http", "https") or not url.hostname or url.port == 0:
+        raise ValueError("members must be a list of URLs such as https://alpha:4001")
+    return url
+
+
+def _check_seconds(name: str, seconds: object) -> None:
+    if not isinstance(seconds, numbers.Real):
+        raise TypeError(f"{name} must be a number of seconds, not {seconds!r}")
+    if math.isnan(seconds):
+        raise ValueError(f"{name} is NaN")
+
+
+def _integer(name: str, value: object) -> int | None:
+    """Also accepts decimal text, such as a revision that was saved in a file."""
+    if value is None:
+        return None
+    if not re.fullmatch(r"-?[0-9]+", str(value)):
+        raise TypeError(f"{name} must be an integer, not {value!r}")
+    return int(str(value))
+
+
+def _quoted(name: str, text: str) -> str:
+    if not isinstance(text, (str, bytes, bytearray)):
+        raise TypeError(f"{name} must be a string, not {type(text).__name__}")
+    return quote(text)
+
+
+def _path_of(key: str) -> str:
+    if not key:
+        raise ValueError("the key is empty")
+    return "/db/" + _quoted("key", key).replace("/", "%2F")
+
+
+def _bytes_of(value: str | bytes) -> bytes:
+    if isinstance(value, str):
+        return value.encode()
+    try:
+        return bytes(memoryview(value))
+    except TypeError:
+        raise TypeError(f"a value must be a string or bytes, not {type(value).__name__}") from None
+
+
+def _content_of(body: Any) -> bytes | None:
+    """Reads any body that http.client accepts, so that it can be sent again after a redirect."""
+    if hasattr(body, "read"):
+        body = body.read()
+    if body is None or isinstance(body, bytes):
+        return body
+    if isinstance(body, str):
+        return body.encode("latin-1")
+    try:
+        return bytes(memoryview(body))
+    except TypeError:
+        return b"".join(body)
+
+
+def _line_of(step: Step) -> str:
+    if not all(hasattr(step, field) for field in Step._fields):
+        raise TypeError(f"a transaction consists of Step objects, not {type(step).__name__}")
+    if step.delete and step.delete is not True:
+        raise TypeError(f"delete must be True or False, not {step.delete!r}")
+    value = None if step.value is None else base64.b64encode(_bytes_of(step.value)).decode()
+    line = {"key": _quoted("key", step.key), "value_base64": value, "etag": _integer("etag", step.etag),
+            "ttl": _integer("ttl", step.ttl), "delete": step.delete or None}
+    return json.dumps({name: field for name, field in line.items() if field is not None})
+
+
+# ---- locks ----
+
+def _fail_over(client: Client, until: float, action: Callable[[], object]) -> None:
+    """Retries an idempotent action until the time is up and every member has been tried."""
+    retries = len(client.members)
+    while True:
+        try:
+            action()
+            return
+        except Unavailable as error:
+            if retries <= 0 and time.monotonic() >= until:
+                raise
+            retries -= 1
+            back_off(error)
+
+
+class _Claim:
+    """A key with a TTL and a unique value, which a thread renews: a lock's key, or a ticket."""
+
+    def __init__(self, client: Client, key: str, ttl: float, value: bytes) -> None:
+        self.key = key
+        self.etag = 0
+        self._client, self._path, self._ttl, self._value = client, _path_of(key), ttl, value
+        self._renewed = -math.inf  # when the last successful request was sent
+        self._may_exist = False
+        self._done = threading.Event()
+        self._renewer = threading.Thread(target=self._keep_alive, daemon=True)
+
+    def held(self) -> bool:
+        return not self._done.is_set() and time.monotonic() < self._deadline()
+
+    def take(self) -> Entry | None:
+        """Returns the key of another holder. Otherwise held() tells whether to try again."""
+        if not self._create():
+            # Only the value identifies the holder: after a 504, a 412 may be due to our own write.
+            got = self._client.request("GET", self._path)
+            if got.status == 404:
+                return None
+            if got.body != self._value:
+                return Entry(self.key, got.body, _revision_of(got))
+            self.etag = _revision_of(got)
+            self._renew()
+        if not self.held():
+            raise NotApplied(f"{self.key} may have expired before the response arrived")
+        if self._renewer.ident is None:
+            self._renewer.start()
+        return None
+
+    def release(self) -> None:
+        """Deletes a key that was held, and retries until it expires anyway."""
+        self._stop_renewing()
+        while time.monotonic() < self._deadline():
+            try:
+                self._if_mine("DELETE")
+                return
+            except Unavailable as error:
+                back_off(error)
+            except Rejected as error:
+                log.error("raftd: %s", error)
+                return
+
+    def abandon(self) -> None:
+        """Makes a brief effort to delete a key that may have been created."""
+        self._stop_renewing()
+        if self._may_exist:
+            with contextlib.suppress(Unavailable, Rejected):
+                _fail_over(self._client, time.monotonic(), self._delete_by_value)
+
+    def _deadline(self) -> float:
+        return self._renewed + 0.9 * self._ttl  # a tenth is left for the work to stop
+
+    def _create(self) -> bool:
+        sent = time.monotonic()
+        may_have_existed, self._may_exist = self._may_exist, True
+        try:
+            got = self._client.request("PUT", f"{self._path}?ttl={self._ttl}", {"If-None-Match": "*"}, self._value)
+        except (NotApplied, Rejected):
+            self._may_exist = may_have_existed
+            raise
+        if got.status == 412:
+            self._may_exist = may_have_existed
+            return False
+        if got.status != 201:
+            raise NotApplied(f"{got.status}: this is not the client port of raftd")
+        self.etag, self._renewed = _revision_of(got), sent
+        return True
+
+    def _delete_by_value(self) -> None:
+        got = self._client.request("GET", self._path, timeout=CLEAN_UP_SECONDS)
+        if got.body == self._value:
+            self._client.request("DELETE", self._path, {"If-Match": got.etag}, timeout=CLEAN_UP_SECONDS)
+
+    def _if_mine(self, method: str) -> bool:
+        timeout = min(self._ttl / 6, REQUEST_SECONDS)
+        return self._client.request(method, self._path, {"If-Match": f'"{self.etag}"'}, timeout=timeout).status == 204
+
+    def _renew(self) -> None:
+        sent = time.monotonic()
+        self._renewed = sent if self._if_mine("PATCH") else -math.inf
+
+    def _seconds_to_renewal(self) -> float:
+        if not self.held():
+            return self._ttl / 6  # a waiter may take its ticket again
+        return self._renewed + self._ttl / 6 - time.monotonic()
+
+    def _keep_alive(self) -> None:
+        while not self._done.wait(self._seconds_to_renewal()):
+            try:
+                if self.held():
+                    self._renew()
+            except Unavailable as error:
+                back_off(error)
+            except Rejected as error:
+                log.error("raftd: %s", error)
+                self._renewed = -math.inf
+
+    def _stop_renewing(self) -> None:
+        self._done.set()
+        if self._renewer.is_alive():
+            self._renewer.join()
+
+
+class _Turns:
+    """Admits the threads that share a Lock one at a time, in the order of arrival."""
+
+    def __init__(self) -> None:
+        self.threads: deque[threading.Thread] = deque()  # it is the turn of the first
+        self._changed = threading.Condition()
+
+    def wait(self, thread: threading.Thread, seconds: float) -> bool:
+        """Returns whether the turn has come. In either case, leave() must follow."""
+        with self._changed:
+            self.threads.append(thread)
+            timeout = None if seconds > threading.TIMEOUT_MAX else seconds
+            return self._changed.wait_for(lambda: self.threads[0] is thread, timeout)
+
+    def __contains__(self, thread: threading.Thread) -> bool:
+        with self._changed:
+            return thread in self.threads
+
+    def leave(self, thread: threading.Thread) -> None:
+        with self._changed:
+            if thread in self.threads:
+                self.threads.remove(thread)
+            self._changed.notify_all()
+
+
+class Lock:
+    """Held for the duration of one `with` statement. The TTL and the timeout are in seconds.
+
+    Threads that share a Lock take turns. It is not reentrant, and waiting blocks the thread, so a
+    second use in the holder's thread, even by another asyncio task, raises RuntimeError.
+
+    With `fair`, each waiter creates a ticket, the key KEY.waiting-ID, and lets the waiters with
+    older tickets go first. KEY alone decides who holds the lock.
+    """
+
+    def __init__(self, client: Client, key: str, ttl: int = 30, timeout: float = math.inf, *,
+                 fair: bool = False) -> None:
+        _path_of(key)
+        _check_seconds("ttl", ttl)
+        _check_seconds("timeout", timeout)
+        if fair not in (True, False):
+            raise TypeError(f"fair must be True or False, not {fair!r}")
         self.key = key
         self.fence = 0  # the fencing token, which increases with each holder
-        self._client, self._path, self._ttl, self._timeout = client, _path_of(key), ttl, timeout
-        self._deadline = 0.0
-        self._done = threading.Event()
+        self._client, self._ttl, self._timeout = client, ttl, timeout
+        self._ticket_prefix = key + ".waiting-" if fair else ""
+        self._claim: _Claim | None = None  # that of the current or last holder
+        self._turns = _PerProcess(_Turns)
 
     def held(self) -> bool:
         """Check this before each step of the work. It does not block."""
-        return time.monotonic() < self._deadline
+        return self._claim is not None and self._claim.held()
 
     def __enter__(self) -> "Lock":
-        me = str(uuid.uuid4()).encode()
         until = time.monotonic() + self._timeout
-        while not self.held():
-            try:
-                self._try_acquire(me, until)
-            except Unavailable as error:
-                back_off(error)
-            if not self.held() and time.monotonic() >= until:
+        turns, thread = self._turns.get(), threading.current_thread()
+        if thread in turns:
+            raise RuntimeError(f"this thread is already inside the lock {self.key}")
+        value = str(uuid.uuid4()).encode()
+        claim = _Claim(self._client, self.key, self._ttl, value)
+        with contextlib.ExitStack() as on_failure:
+            on_failure.callback(turns.leave, thread)
+            on_failure.callback(claim.abandon)
+            if not turns.wait(thread, self._timeout):
                 raise LockTimeout(f"timed out waiting for {self.key}")
-        self._done.clear()
-        self._renewer = threading.Thread(target=self._keep_alive, daemon=True)
-        self._renewer.start()
+            self._acquire(claim, value, until)
+            self.fence, self._claim = claim.etag, claim
+            on_failure.pop_all()
         return self
 
     def __exit__(self, *_: object) -> None:
-        self._done.set()
-        self._renewer.join()
-
-    def _try_acquire(self, me: bytes, until: float) -> None:
-        # Only the value identifies the holder: after a 504, a 412 may be due to our own write.
-        self._client.request("PUT", f"{self._path}?ttl={self._ttl}", {"If-None-Match": "*"}, me)
-        got = self._client.request("GET", self._path)
-        while got.status != 404 and got.body != me:
-            wait_ms = math.ceil(1000 * min(5, until - time.monotonic()))
-            if wait_ms <= 0:
-                return
-            got = self._client.request("GET", f"{self._path}?wait={wait_ms}ms", {"If-None-Match": got.etag})
-        if got.status == 200:
-            self.fence = _revision_of(got)
-            self._renew()
-
-    def _if_mine(self, method: str) -> bool:
-        headers = {"If-Match": f'"{self.fence}"'}
-        return self._client.request(method, self._path, headers, timeout=self._ttl / 6).status == 204
-
-    def _renew(self) -> None:
-        # The TTL counts from before the request. A tenth of it is left for the work to stop.
-        deadline = time.monotonic() + 0.9 * self._ttl
-        self._deadline = deadline if self._if_mine("PATCH") else 0
-
-    def _keep_alive(self) -> None:
+        turns = self._turns.get()
+        if not turns.threads:  # in the child of a fork, the lock is still the parent's
+            return
+        assert self._claim is not None
         try:
-            while self.held():
-                try:
-                    if self._done.is_set():
-                        self._if_mine("DELETE")
-                        return
-                    self._renew()
-                    self._done.wait(self._ttl / 6)
-                except Unavailable as error:
-                    back_off(error)
-        except Rejected as error:
-            log.error("raftd: %s", error)
+            self._claim.release()
         finally:
-            self._deadline = 0
+            turns.leave(turns.threads[0])
+
+    def _acquire(self, claim: _Claim, value: bytes, until: float) -> None:
+        ticket = None
+        if self._ticket_prefix:
+            ticket = _Claim(self._client, self._ticket_prefix + os.urandom(8).hex(), self._ttl, value)
+        try:
+            _fail_over(self._client, until, lambda: self._contend(claim, ticket, until))
+        except Unavailable as error:
+            raise LockUnavailable(f"{self.key} was not acquired: the cluster is unavailable: {error}") from error
+        finally:
+            if ticket:
+                ticket.abandon()
+
+    def _contend(self, claim: _Claim, ticket: _Claim | None, until: float) -> None:
+        while not claim.held():
+            blocker = self._predecessor_of(ticket) if ticket else None
+            if blocker is None:
+                blocker = claim.take()
+            if blocker is not None:
+                self._wait_for_change(blocker, ticket, until)
+
+    def _predecessor_of(self, ticket: _Claim) -> Entry | None:
+        """Returns the nearest older ticket, after creating this one if it is missing."""
+        try:
+            tickets = self._tickets() if ticket.held() else {}
+            if ticket.key not in tickets:
+                ticket.take()
+                tickets = self._tickets()
+        except Rejected as error:
+            if error.status == 403:
+                error.args = (f"{error}; a fair lock needs the permission write:{self._ticket_prefix}",)
+            raise
+        if ticket.key not in tickets:
+            raise NotApplied(f"the ticket {ticket.key} has disappeared")
+        older = [other for other in tickets.values() if other.etag < tickets[ticket.key].etag]
+        return max(older, key=operator.attrgetter("etag"), default=None)
+
+    def _tickets(self) -> dict[str, Entry]:
+        got = self._client.request("GET", "/db/?prefix=" + quote(self._ticket_prefix), _JSON_LINES)
+        entries = [_entry_of(line) for line in _lines_of(got) if _expires(line)]
+        form = re.escape(self._ticket_prefix) + "[0-9a-f]{16}"
+        return {entry.key: entry for entry in entries if re.fullmatch(form, entry.key)}
+
+    def _wait_for_change(self, blocker: Entry, ticket: _Claim | None, until: float) -> None:
+        """Also returns if the waiter's ticket is lost."""
+        while True:
+            wait_ms = math.ceil(1000 * min(POLL_SECONDS, until - time.monotonic()))
+            if wait_ms <= 0:
+                raise LockTimeout(f"timed out waiting for {self.key}")
+            path = f"{_path_of(blocker.key)}?wait={wait_ms}ms"
+            if self._client.request("GET", path, {"If-None-Match": f'"{blocker.etag}"'}).status != 304:
+                return
+            if ticket and not ticket.held():
+                return
