@@ -1,10 +1,13 @@
 #!/usr/bin/env bash
-# The modules in scripts/clients: keys, a single address, lost responses, counters through kill -9
-# of the leader, and the job queue. examples.sh covers watches, locks, TLS and tokens.
-# shellcheck disable=SC2016 # commands for another shell
+# The modules in scripts/clients, on a cluster from raftctl init: the scenarios of clients_calls.*,
+# the job queue, and counters through kill -9 of the leader. examples.sh covers watches and locks
+# while members fail.
+# shellcheck disable=SC2016,SC2317 # commands for another shell; functions that `check` calls
 . "$(dirname "$0")/../lib.sh"
 begin 27
 use_memory
+raftd=$(realpath "$raftd")
+PATH=${raftd%/*}:$PATH
 cd "$dir" || exit 1
 
 declare -A interpreters=([py]=/usr/bin/python3 [mjs]=node)
@@ -15,32 +18,73 @@ if ! node -e 'process.exit(parseInt(process.versions.node) >= 18 ? 0 : 1)' 2>/de
 fi
 cp "$top"/scripts/examples/raftd_client.* "$top"/scripts/clients/*/job_queue.* "$top"/tests/e2e/api/clients_* .
 run() { timeout $((3 * patience)) "${interpreters[${1##*.}]}" "$@"; }
-url() { echo "http://127.0.0.1:$(port "$1")"; }
+url() { echo "https://localhost:$(port "$1")"; }
+plain_url() { echo "http://127.0.0.1:$(port "$1")"; }
+at() { # N PATH [CURL-OPTION...]
+    curl -sf -m "$patience" --cacert "$CA" --cert raftd-cluster/admin/cert.pem "${@:3}" "$(url "$1")$2"
+}
+start_member() {
+    env -C "raftd-cluster/localhost-$(port "$1")" RAFTD_ELECTION_TIMEOUT=2000 \
+        "$raftd" -env-file raftd.env >>"node.$1.log" 2>&1 &
+    pids[$1]=$!
+}
+find_leader() {
+    for leader in "${!pids[@]}"; do
+        if at "$leader" /leader -o /dev/null; then return; fi
+    done
+    return 1
+}
 
-RAFTD_ELECTION_TIMEOUT=2000 start_cluster 3
-MEMBERS="$(url 2) $(url 1) $(url 3)" CLOSED=$(url 6)
-export MEMBERS CLOSED
+# ---- the cluster and its proxies ----
 
-for proxy in 4:plain 5:lossy; do
-    /usr/bin/python3 clients_proxy.py "$(port "${proxy%:*}")" "$(port 2)" "${proxy#*:}" 2>>proxy.err &
+raftctl init "$(url 1)" "$(url 2)" "$(url 3)" >init.out || abort "raftctl init makes a cluster"
+raftctl init client app write >init.out || abort "raftctl init makes a client certificate"
+raftctl init -dir other localhost >init.out || abort "raftctl init makes another CA"
+export CA=raftd-cluster/ca.pem CERT=raftd-cluster/app/cert.pem OTHER_CA=other/ca.pem OTHER_CERT=other/admin/cert.pem
+for n in 1 2 3; do start_member $n; done
+for n in 1 2 3; do eventually "member $n is ready" 10 at $n /readyz -o /dev/null; done
+eventually "there is a leader" 10 find_leader
+follower=$((leader % 3 + 1))
+MEMBERS="$(url $follower) $(url "$leader") $(url $((follower % 3 + 1)))"
+API_TOKEN=$(<raftd-cluster/admin/token)
+CLOSED=$(plain_url 7)
+export MEMBERS API_TOKEN CLOSED
+
+for proxy in 4:plain 5:lossy 6:503; do
+    /usr/bin/python3 clients_proxy.py "$(port "${proxy%:*}")" "$(port $follower)" "${proxy#*:}" 2>>proxy.err &
     helpers+=($!)
-    eventually "proxy $proxy runs" 10 curl -sf -m "$patience" -o /dev/null "$(url "${proxy%:*}")/livez"
+    eventually "proxy $proxy runs" 10 curl -sf -m "$patience" -o /dev/null "$(plain_url "${proxy%:*}")/livez"
 done
+
+# ---- scenarios ----
+
 named_example keys-python >manual.py
 equals "the manual's program runs" "tea 1" "$(run manual.py)"
+scenario() { check "$l: $2" run "clients_calls.$l" "$1"; }
 for l in "${languages[@]}"; do
-    check "$l: keys, transactions and lock timeouts" run "clients_calls.$l" keys
-    MEMBERS=$(url 4) check "$l: the same through one follower" run "clients_calls.$l" keys
-    MEMBERS=$(url 5) check "$l: lost responses" run "clients_calls.$l" lost
+    scenario keys "keys, transactions and lock timeouts"
+    MEMBERS=$(plain_url 4) scenario keys "keys, transactions and lock timeouts through one follower"
+    MEMBERS=$(plain_url 5) scenario lost "lost responses"
+    MEMBERS=$(plain_url 6) scenario proxy_503 "a proxy's 503 is an unknown outcome"
+    scenario shared "the users of one lock take turns"
+    scenario try_lock "a lock with timeout 0 fails over"
+    scenario fair "a fair lock serves in the order of arrival"
+    scenario connections "connections are kept"
+    scenario burst "concurrent increments are combined"
+    scenario counter_ttl "a counter keeps its TTL"
+    scenario types "wrong types are refused"
+    scenario tls "certificates are used, and wrong ones are named"
+    scenario own "the cases that are specific to the language"
 done
 
-# ---- workers die ----
+# ---- workers die, and jobs fail ----
 
 for l in "${languages[@]}"; do
     for job in a b a; do run "job_queue.$l" add "$l-$job" "$l-$job"; done
     CLAIM_SECONDS=$slow run "job_queue.$l" work sh -c 'echo "$0" >>interrupted; kill -KILL $PPID'
 done
 equals "each worker has died in a job" "${#languages[@]}" "$(wc -l <interrupted)"
+check "a dead worker's attempt is counted" at 1 /db/queue/attempts/py-a -o /dev/null
 workers=()
 for l in "${languages[@]}"; do
     run "job_queue.$l" work sh -c 'echo "$0" >>finished' &
@@ -49,27 +93,37 @@ done
 for worker in "${workers[@]}"; do check "a worker empties the queue" wait "$worker"; done
 equals "each job is finished once" "$(printf '%s\n' "${languages[@]/%/-a}" "${languages[@]/%/-b}" | sort)" "$(sort finished)"
 
+for l in "${languages[@]}"; do
+    run "job_queue.$l" add "$l-fails" 'exit 1'
+    run "job_queue.$l" add "$l-killed" 'kill -KILL $$'
+    check "$l: a worker survives failing jobs" run "job_queue.$l" work sh -c 'echo >>"$0"; eval "$1"' "attempts-$l"
+    equals "$l: two failing jobs are tried three times each" 6 "$(wc -l <"attempts-$l")"
+    equals "$l: failed jobs are listed" "$l-fails"$'\texit 1\n'"$l-killed"$'\tkill -KILL $$' "$(run "job_queue.$l" failed)"
+    for job in fails killed; do run "job_queue.$l" add "$l-$job" "$job"; done
+    equals "$l: failed jobs can be added again" $'fails\nkilled' "$(run "job_queue.$l" work echo)"
+    equals "$l: only the results of jobs remain" "" "$(at 1 '/db/?prefix=queue/' | grep -v ^queue/done/)"
+done
+
 # ---- leaders die ----
 
 workers=()
 : >numbers
-for l in "${languages[@]}" "${languages[@]}"; do
-    run "clients_calls.$l" count >>numbers &
+for n in {1..8}; do
+    run "clients_calls.${languages[n % ${#languages[@]}]}" count >>numbers &
     workers+=($!)
 done
 counts_on() { eventually "counting continues $1" 20 has_lines numbers $(($(wc -l <numbers) + 50)); }
 for round in 1 2 3; do
     counts_on "before kill $round"
-    killed=$(leader) || killed=1
-    kill9 "$killed"
+    eventually "there is a leader to kill" 10 find_leader
+    kill9 "$leader"
     counts_on "after kill $round"
-    start "$killed"
-    eventually "member $killed is back" 10 ready "$killed"
+    start_member "$leader"
+    eventually "member $leader is back" 10 at "$leader" /readyz -o /dev/null
 done
 touch stop
 for worker in "${workers[@]}"; do check "a counting program has had no error" wait "$worker"; done
 check "each number was returned once" cmp <(seq "$(wc -l <numbers)") <(sort -n numbers)
-eventually "the counter has the last number" 10 test_value 1 counter "$(wc -l <numbers)"
-answers GET 1 '/db/?contains=pending' 200 --retry 10
-equals "no marker is left" "" "$body"
+equals "the counter has the last number" "$(wc -l <numbers)" "$(at 1 /db/counter --retry 10)"
+equals "no marker is left" 200 "$(at 1 '/db/?contains=pending' --retry 10 -w '%{http_code}')"
 finish

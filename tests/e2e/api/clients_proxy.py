@@ -1,35 +1,47 @@
-"""For clients.sh: a proxy to a follower. Arguments: its port, the follower's port, and a mode.
+"""For clients.sh: a proxy without TLS to a follower. Arguments: its port, the follower's port, a mode.
 
-Its redirects name a closed port. In the mode "lossy", the first forwarded transaction on each key
-gets no response. If the key ends with "overtaken", another client's write takes its place.
+Its redirects name a closed port. The first forwarded POST or PUT of each key is applied, but gets no
+response in the mode "lossy", and the proxy's own 503 in the mode "503". If the key ends with
+"overtaken", another client's write takes its place.
 """
 import http.client
 import http.server
 import json
 import os
+import ssl
 import sys
 
+port, follower, mode = sys.argv[1:]
+tls = ssl.create_default_context(cafile=os.environ["CA"])
 seen = set()
 
 
 class Proxy(http.server.BaseHTTPRequestHandler):
+    error_message_format = "no response from upstream"
+
     def do_GET(self):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         del self.headers["Content-Length"]
         is_lost = False
-        if sys.argv[3] == "lossy" and self.path == "/txn" and "Raftd-Forward" in self.headers:
-            key = json.loads(body.splitlines()[0])["key"]
+        if mode != "plain" and self.command in ("POST", "PUT") and "Raftd-Forward" in self.headers:
+            key = json.loads(body.splitlines()[0])["key"] if self.path == "/txn" else self.path
             is_lost = key not in seen
             seen.add(key)
             if is_lost and key.endswith("overtaken"):
                 body = body.splitlines()[0]
-        link = http.client.HTTPConnection("localhost", int(sys.argv[2]))
+        link = http.client.HTTPSConnection("localhost", int(follower), context=tls)
         link.request(self.command, self.path, body, self.headers)
         got = link.getresponse()
-        if is_lost:
-            return
+        if not is_lost:
+            self.relay(got)
+        elif mode == "503":
+            self.send_error(503)
+
+    def relay(self, got):
         self.send_response(got.status)
-        self.send_header("ETag", got.getheader("ETag", '"0"'))
+        for name, value in got.getheaders():
+            if name.startswith(("ETag", "Raftd-")):
+                self.send_header(name, value)
         self.send_header("Location", os.environ["CLOSED"])
         self.end_headers()
         self.wfile.write(got.read())
@@ -37,4 +49,4 @@ class Proxy(http.server.BaseHTTPRequestHandler):
     do_POST = do_PUT = do_PATCH = do_DELETE = do_GET
 
 
-http.server.ThreadingHTTPServer(("127.0.0.1", int(sys.argv[1])), Proxy).serve_forever()
+http.server.ThreadingHTTPServer(("127.0.0.1", int(port)), Proxy).serve_forever()
