@@ -69,8 +69,8 @@ stop 1
 cp -a "$data/kv" "$dir/earlier-kv"
 start 1
 eventually "member 1 is ready" 10 ready 1
-answers PUT 1 /db/only-in-log 201 -d acknowledged
-answers DELETE 1 /db/key-8 204
+# In one entry, so that the number of keys does not depend on when the corruption is found.
+answers POST 1 /txn 200 --data-binary $'{"key":"only-in-log","value":"acknowledged"}\n{"key":"key-8","delete":true}'
 answers PUT 1 /db/key-7 204 -H "If-Match: \"$revision\"" -d swapped
 kill9 1
 rm -r "$data/kv"
