@@ -32,8 +32,10 @@ export function toast(text) {
 
 /** @param {import('./api.js').Failure} failure */
 function explain(failure) {
-  return notice('bad', failure.message,
-    OUTCOME_UNKNOWN.includes(failure.status) && ' It is safe to retry: the change will not be applied twice.');
+  if (!OUTCOME_UNKNOWN.includes(failure.status)) return notice('bad', failure.message);
+  const isFromRaftd = Boolean(failure.fields.error); // a proxy can fail after it has passed a write on
+  return notice('bad', failure.message, !isFromRaftd && ' The outcome is unknown.',
+    ' It is safe to retry: the change will not be applied twice.');
 }
 
 /**

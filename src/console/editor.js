@@ -141,6 +141,10 @@ const breaksJson = ({old, value}) => faultOf(old.value) === null && faultOf(valu
 const jsonWarning = fault => notice('bad', el('b', '', 'Replace valid JSON with invalid JSON?'),
   el('p', '', fault ? `The new value is invalid: ${fault}.` : 'Go back and show the value to see the error.'));
 
+/** @type {(write: Write, present: Pair) => boolean} */
+const isResultOf = (write, present) =>
+  present.etag !== 0 && present.value === write.value && (present.ttl ?? 0) === write.ttl;
+
 /** @type {(original: Pair, present: Pair) => HTMLElement} */
 function conflictWarning(original, present) {
   let reason = 'the key was changed concurrently';
@@ -245,12 +249,16 @@ export function editKey(pair, draft = pair.value) {
     showReview({old: key === seen.key ? seen : {key, value: '', etag: 0}, value, ttl: Number(ttl.value)});
   }
 
-  /** @param {Write} write */
+  /** @type {Write | null} */
+  let lastSent = null;
+
+  /** @param {Write} write After a lost response, its retry conflicts with the first attempt. */
   async function save(write) {
-    const {key} = write.old;
+    const {key} = write.old, isRetry = write === lastSent;
+    lastSent = write;
     if (!await writeKey(write.old, write.value, write.ttl)) {
       seen = await readPair(key);
-      return propose();
+      if (!(isRetry && isResultOf(write, seen))) return propose();
     }
     dialog.finish(`Saved ${shown(key)}`);
     if (isNew) go('keys', {prefix: folderOf(key), key});

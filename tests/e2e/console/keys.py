@@ -128,6 +128,25 @@ def edits_keep_the_rest():
     assert line_of("app/held")["lease_ttl"] == 3600
 
 
+def proxy_fails_after_write():
+    members.put("app/proxied", "old")
+    open_key("app/proxied", "old")
+    click("Edit")
+    enter("#value", "new")
+    script("""const realFetch = window.fetch;
+        window.fetch = async (url, options) => {
+            const response = await realFetch(url, options);
+            if (!url.endsWith('/txn')) return response;
+            window.fetch = realFetch;
+            return new Response('upstream connect error', {status: 503});
+        };""")
+    submit("status 503. The outcome is unknown")
+    written = line_of("app/proxied")
+    assert written["value"] == "new"
+    submit("")
+    assert line_of("app/proxied") == written
+
+
 def folder_deletion():
     go("#/keys?prefix=deep/")
     click("Delete directory")
@@ -351,6 +370,7 @@ with browser():
     values()
     editing()
     edits_keep_the_rest()
+    proxy_fails_after_write()
     folder_deletion()
     writes_that_need_the_leader()
     history()
