@@ -37,6 +37,8 @@ raftctl_SOURCES = \
 	src/ctl/client/client.h \
 	src/ctl/client/fields.c \
 	src/ctl/client/fields.h \
+	src/ctl/client/host_names.c \
+	src/ctl/client/host_names.h \
 	src/ctl/client/http.c \
 	src/ctl/client/http.h \
 	src/ctl/client/password.c \
@@ -117,6 +119,8 @@ raftctl_SOURCES = \
 	src/ctl/jobs/lock.c \
 	src/ctl/jobs/lock_guard.c \
 	src/ctl/jobs/lock_guard.h \
+	src/ctl/jobs/lock_ticket.c \
+	src/ctl/jobs/lock_ticket.h \
 	src/ctl/jobs/process_tree.c \
 	src/ctl/jobs/process_tree.h \
 	src/ctl/jobs/reaper.c \

@@ -38,6 +38,13 @@
 /* Maximum time that raftctl waits before it retries a rate-limited request, even if Retry-After
  * asks for more. A raised rate limit thus takes effect soon. */
 #define CLIENT_RETRY_AFTER_MAX_S 60
+/* Time that raftctl waits for one name server before it asks the next. If none responds in time,
+ * libcurl repeats the look-up with the system's timeouts. */
+#define CLIENT_NAME_SERVER_TIMEOUT_S 1
+/* The result of a look-up is reused for this multiple of the time that it took, up to the maximum.
+ * Slow look-ups are thus rare, and with healthy name servers a new address applies at once. */
+#define CLIENT_NAME_REUSE_FACTOR 20
+#define CLIENT_NAME_REUSE_MAX_MS 60000
 /* Idle time of a connection before each TCP keepalive probe. */
 #define CLIENT_KEEPALIVE_S SOCKET_CLIENT_KEEPALIVE_S
 
@@ -187,6 +194,13 @@ _Static_assert(UNDO_PRINTED_KEYS_MAX <= UNDO_NAMED_MAX, "the response names the 
 /* Default -ttl of raftctl lock. raftctl renews the lock, or gives it up if renewals fail, at fixed
  * fractions of the TTL (lock.c). */
 #define LOCK_DEFAULT_TTL_MS 30000
+/* Duration of one request that waits for a lock's key to change. */
+#define LOCK_POLL_MS 5000
+/* Maximum TTL of a ticket of lock -fair. It is below the default -timeout, so that a waiter that
+ * is interrupted or killed does not make the later ones give up. */
+#define LOCK_TICKET_TTL_MAX_MS 6000
+/* Number of times that a waiter renews its ticket within the ticket's TTL. */
+#define LOCK_TICKET_RENEWALS_PER_TTL 3
 /* Maximum time to wait for the processes of the user's command to exit after SIGKILL. */
 #define PROCESS_TREE_KILL_LIMIT_MS 5000
 /* Interval at which raftctl checks whether the processes of the user's command have exited. */
@@ -194,6 +208,8 @@ _Static_assert(UNDO_PRINTED_KEYS_MAX <= UNDO_NAMED_MAX, "the response names the 
 
 _Static_assert(API_WATCH_PROGRESS_MS < WATCH_SILENCE_MAX_MS,
                "a member repeats the revision before the watch gives it up");
+_Static_assert(LOCK_POLL_MS < CLIENT_RESPONSE_MS, "a member that waits for a lock's key does not count as hung");
+_Static_assert(LOCK_TICKET_TTL_MAX_MS / LOCK_TICKET_RENEWALS_PER_TTL <= LOCK_POLL_MS, "nor does it with -fair");
 _Static_assert(RECORD_TTL_MIN_MS <= LOCK_DEFAULT_TTL_MS, "a member takes the default TTL");
 
 /* ---- run and export -follow ---- */

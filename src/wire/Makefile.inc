@@ -49,6 +49,8 @@ libwire_a_SOURCES = \
 	src/wire/key.c \
 	src/wire/key.h \
 	src/wire/limits.h \
+	src/wire/lock_key.c \
+	src/wire/lock_key.h \
 	src/wire/members.c \
 	src/wire/members.h \
 	src/wire/message.c \

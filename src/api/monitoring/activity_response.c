@@ -151,10 +151,11 @@ static json_t *row_of_lock(const struct service_lock *lock)
 
     row_add_key(row, "name", listed_bytes_view(&lock->name));
     row_add_key(row, "holder", listed_bytes_view(&lock->holder));
-    if (lock->lease != 0) {
+    if (lock->lease != 0)
         add_lease_id(row, lock->lease);
+    /* Without -fair, raftctl's waiters have no keys, so a count of 0 could be wrong. */
+    if (lock->lease != 0 || lock->waiting > 0)
         json_add_number(row, "waiting", lock->waiting);
-    }
     json_add_number(row, "ttl_ms", lock->ttl_ms);
     json_add_number(row, "left_ms", lock->left_ms);
     return row;

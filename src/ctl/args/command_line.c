@@ -500,6 +500,7 @@ static void parse_flags(const struct user_input *typed, struct arguments *args)
     args->missing = option_is_given(typed, OPTION_MISSING);
     args->in_parts = option_is_given(typed, OPTION_IN_PARTS);
     args->once = option_is_given(typed, OPTION_ONCE);
+    args->fair = option_is_given(typed, OPTION_FAIR);
     args->round_trips = option_is_given(typed, OPTION_ROUND_TRIPS);
     args->finish = option_is_given(typed, OPTION_FINISH);
     args->cancel = option_is_given(typed, OPTION_CANCEL);

@@ -25,7 +25,7 @@ struct arguments {
     char **operands;  /* the words after the name; NULL-terminated */
     int operand_count;
     char **command; /* the NULL-terminated words after "--", or NULL if there is no command */
-    bool json, stale, if_absent, yes, force, all, diff, dry_run, lines, once, round_trips;
+    bool json, stale, if_absent, yes, force, all, diff, dry_run, lines, once, fair, round_trips;
     const char *out;           /* the file to write a new token to (-out), or NULL */
     const char *dir, *alias;   /* NULL if not given */
     const char *sort;          /* NULL if not given */

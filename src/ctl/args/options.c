@@ -52,6 +52,7 @@ const struct ctl_option ctl_options[OPTION_COUNT] = {
                          .keeps_abbreviations = true},
     [OPTION_TTL] = {"ttl", "TIME", .text = "the TTL of the key, or the certificate lifetime",
                     .keeps_abbreviations = true},
+    [OPTION_FAIR] = {"fair", NULL, .text = "wait for the lock in the order of arrival"},
     [OPTION_IF_ETAG] = {"if-etag", "N", .text = "only if the key has this ETag", .keeps_abbreviations = true},
     [OPTION_IF_ABSENT] = {"if-absent", NULL, .text = "only if the key does not exist", .keeps_abbreviations = true},
     [OPTION_REVISION] = {"revision", "N", .text = "select the changes, or the backup, of this revision",

@@ -17,6 +17,7 @@
 #include "base/pem.h"
 #include "base/text.h"
 #include "ctl/client/fields.h"
+#include "ctl/client/host_names.h"
 #include "ctl/limits.h"
 
 /* A request while libcurl works on it. */
@@ -386,6 +387,13 @@ static struct curl_slist *headers_new(const struct http_request *r)
     return headers;
 }
 
+static struct curl_slist *resolved_names_new(const struct http_server *server)
+{
+    const char *entry = host_names_resolve(server->address);
+
+    return entry != NULL ? curl_slist_append(NULL, entry) : NULL;
+}
+
 /* Each request has a connection of its own, because libcurl sends a request again if it fails on a
  * connection that was used before. A write could then be applied twice. */
 void http_perform(const struct http_server *server, const struct http_request *r, struct http_response *response,
@@ -393,11 +401,13 @@ void http_perform(const struct http_server *server, const struct http_request *r
 {
     struct transfer t = {.curl = curl_easy_init(), .request = r, .body = body};
     struct curl_slist *headers = headers_new(r);
+    struct curl_slist *resolved_names = resolved_names_new(server);
 
     bytes_reset(body);
     set_server(t.curl, server, r->path);
     set_limit(t.curl, r);
     set_keepalive(t.curl);
+    curl_easy_setopt(t.curl, CURLOPT_RESOLVE, resolved_names);
     curl_easy_setopt(t.curl, CURLOPT_CUSTOMREQUEST, r->method);
     curl_easy_setopt(t.curl, CURLOPT_HTTPHEADER, headers);
     if (r->body.size > 0) {
@@ -420,5 +430,6 @@ void http_perform(const struct http_server *server, const struct http_request *r
         read_failure(&t, server, result, response);
     response->has_broken_off = t.stream_has_begun && result != CURLE_OK;
     curl_easy_cleanup(t.curl);
+    curl_slist_free_all(resolved_names);
     curl_slist_free_all(headers);
 }

@@ -16,11 +16,12 @@
 #include "ctl/io/exit_status.h"
 #include "ctl/jobs/job.h"
 #include "ctl/jobs/lock_guard.h"
+#include "ctl/jobs/lock_ticket.h"
 #include "ctl/jobs/process_tree.h"
 #include "ctl/limits.h"
+#include "wire/lock_key.h"
 
-#define KEY_PREFIX "lock/"
-#define VALUE_MAX  128
+#define VALUE_MAX 128
 
 /* Moments, in tenths of the time to live after a renewal was sent. The leader starts its countdown
  * when the renewal arrives, which is later, so the key cannot expire before EXPIRES_AT. */
@@ -38,11 +39,13 @@ enum moment {
 struct lock {
     struct client *client;
     /* The key is percent-encoded. The value names this process, and is unique. */
-    char key[sizeof KEY_PREFIX + OPERAND_ENCODED_MAX];
+    char key[sizeof LOCK_KEY_PREFIX + OPERAND_ENCODED_MAX];
     char value[VALUE_MAX];
     uint64_t tenth_ms;   /* of the time to live */
     uint64_t etag;       /* of the key when it was last read; 0: there was no key */
     uint64_t renewed_ms; /* when the last renewal that succeeded was sent */
+    bool is_fair;
+    struct lock_ticket ticket; /* used only if `is_fair` */
 };
 
 static uint64_t tenths_ms(const struct lock *lock, unsigned tenths)
@@ -61,11 +64,18 @@ static void lock_init(struct lock *lock, struct ctl *ctl)
     uint64_t ttl_ms = ctl->args.ttl_ms != 0 ? ctl->args.ttl_ms : LOCK_DEFAULT_TTL_MS;
     char host[HOST_NAME_MAX + 1] = "";
 
-    *lock = (struct lock){.client = &ctl->client, .tenth_ms = ttl_ms / EXPIRES_AT};
-    snprintf(lock->key, sizeof lock->key, KEY_PREFIX "%s", name.encoded);
+    *lock = (struct lock){.client = &ctl->client, .tenth_ms = ttl_ms / EXPIRES_AT, .is_fair = ctl->args.fair};
+    snprintf(lock->key, sizeof lock->key, LOCK_KEY_PREFIX "%s", name.encoded);
     operand_clear(&name);
     gethostname(host, sizeof host);
     snprintf(lock->value, sizeof lock->value, "%s, process %d, %016" PRIx64, host, getpid(), clock_random());
+    lock->ticket = (struct lock_ticket){
+        .client = lock->client,
+        .lock_key = lock->key,
+        .value = lock->value,
+        .id = clock_random(),
+        .ttl_ms = MIN(ttl_ms, LOCK_TICKET_TTL_MAX_MS),
+    };
 }
 
 /* Sends the request, and clears it. */
@@ -79,25 +89,6 @@ static enum outcome ask(struct lock *lock, struct request *r)
 
 /* ---- taking the lock ---- */
 
-/* Creates the key unless it exists. Even an unknown outcome is no failure here: the value is
- * unique, so the read that follows tells who has the lock. */
-static void try_to_create(struct lock *lock, uint64_t deadline_ms)
-{
-    struct request put = {
-        .http = {.method = "PUT", .body = view_of_text(lock->value), .limit_ms = CLIENT_RESPONSE_MS},
-        .at_most_once = true,
-        .deadline_ms = deadline_ms,
-    };
-
-    http_set_path(&put.http, "/db/%s?ttl=%" PRIu64 "ms", lock->key, tenths_ms(lock, EXPIRES_AT));
-    http_set_if_absent(&put.http);
-    enum outcome outcome = ask(lock, &put);
-    if (outcome == OUTCOME_REFUSED || outcome == OUTCOME_NOT_APPLIED)
-        client_exit(lock->client, outcome);
-    if (outcome == OUTCOME_UNKNOWN)
-        client_next_server(lock->client);
-}
-
 /* This read goes on after the deadline. Otherwise raftctl might end without knowing that it has the
  * lock, which would stay taken until it expires. */
 static enum outcome read_after_create(struct lock *lock, uint64_t deadline_ms)
@@ -109,13 +100,34 @@ static enum outcome read_after_create(struct lock *lock, uint64_t deadline_ms)
     return ask(lock, &get);
 }
 
+/* Creates the key unless it exists, and reads it. Even an unknown outcome is no failure here: the
+ * value is unique, so the read tells who has the lock. */
+static enum outcome create_and_read(struct lock *lock, uint64_t deadline_ms)
+{
+    struct request put = {
+        .http = {.method = "PUT", .body = view_of_text(lock->value), .limit_ms = CLIENT_RESPONSE_MS},
+        .at_most_once = true,
+        .deadline_ms = deadline_ms,
+    };
+
+    http_set_path(&put.http, "/db/%s?ttl=%" PRIu64 "ms", lock->key, tenths_ms(lock, EXPIRES_AT));
+    http_set_if_absent(&put.http);
+    enum outcome outcome = ask(lock, &put);
+    if (outcome == OUTCOME_REFUSED || outcome == OUTCOME_NOT_APPLIED)
+        return outcome;
+    if (outcome == OUTCOME_UNKNOWN)
+        client_next_server(lock->client);
+    return read_after_create(lock, deadline_ms);
+}
+
 /* The member answers when the key has changed, or with 304 after a time that is shorter than
  * CLIENT_RESPONSE_MS. */
 static enum outcome read_after_change(struct lock *lock, uint64_t deadline_ms)
 {
     struct request get = {.http.limit_ms = CLIENT_RESPONSE_MS, .deadline_ms = deadline_ms};
+    const uint64_t wait_ms = lock->is_fair ? lock_ticket_wait_ms(&lock->ticket) : LOCK_POLL_MS;
 
-    http_set_path(&get.http, "/db/%s?wait=5s", lock->key);
+    http_set_path(&get.http, "/db/%s?wait=%" PRIu64 "ms", lock->key, wait_ms);
     http_set_if_none_match(&get.http, lock->etag);
     return ask(lock, &get);
 }
@@ -128,34 +140,49 @@ static void note_holder(struct why *holder, const struct bytes *value)
     why_set(holder, 0, "%.*s", (int)line.size, (const char *)line.data);
 }
 
-/* Returns when the key has our value, and ends the process if that is not so within -timeout. */
-static void acquire(struct lock *lock)
+/* Returns OUTCOME_DONE when the key has our value. *holder names the last other holder. */
+static enum outcome contend(struct lock *lock, uint64_t deadline_ms, struct why *holder)
 {
-    struct client *client = lock->client;
-    uint64_t deadline_ms = clock_now_ms() + client->options.timeout_ms;
-    struct why holder = {""};
+    const struct client *client = lock->client;
 
     for (;;) {
-        bool is_taken = lock->etag != 0;
-        enum outcome outcome;
+        enum outcome outcome = OUTCOME_DONE;
 
-        if (is_taken) {
+        if (lock->is_fair)
+            outcome = lock_ticket_await_turn(&lock->ticket, deadline_ms);
+        if (outcome != OUTCOME_DONE)
+            return outcome;
+        if (lock->etag != 0)
             outcome = read_after_change(lock, deadline_ms);
-        } else {
-            try_to_create(lock, deadline_ms);
-            outcome = read_after_create(lock, deadline_ms);
-        }
-        if (outcome == OUTCOME_NOT_APPLIED && is_taken)
-            errx(EXIT_NOT_APPLIED, "%s is held by %s", lock->key, holder.text);
+        else
+            outcome = create_and_read(lock, deadline_ms);
         if (outcome != OUTCOME_DONE && outcome != OUTCOME_UNMET)
-            client_exit(client, outcome);
+            return outcome;
         lock->etag = client->response.etag;
         if (client->response.status != HTTP_OK) /* the key is gone, or has not changed */
             continue;
         if (view_equal(bytes_view(&client->body), view_of_text(lock->value)))
-            return;
-        note_holder(&holder, &client->body);
+            return OUTCOME_DONE;
+        note_holder(holder, &client->body);
     }
+}
+
+/* Returns when the key has our value, and ends the process if that is not so within -timeout. */
+static void acquire(struct lock *lock)
+{
+    struct why holder = {""};
+    const enum outcome outcome = contend(lock, clock_now_ms() + lock->client->options.timeout_ms, &holder);
+    const bool is_behind = lock->ticket.state == LOCK_TICKET_BEHIND;
+
+    if (lock->is_fair)
+        lock_ticket_leave(&lock->ticket);
+    if (outcome == OUTCOME_DONE)
+        return;
+    if (outcome == OUTCOME_NOT_APPLIED && is_behind)
+        errx(EXIT_NOT_APPLIED, "%s has earlier waiters: increase -timeout to wait longer", lock->key);
+    if (outcome == OUTCOME_NOT_APPLIED && lock->etag != 0)
+        errx(EXIT_NOT_APPLIED, "%s is held by %s", lock->key, holder.text);
+    client_exit(lock->client, outcome);
 }
 
 /* ---- holding it ---- */

@@ -48,7 +48,7 @@ struct service_leases {
 };
 
 /* A lock, in one of two forms:
- * - A key below "lock/" with a TTL, as `raftctl lock` creates it.
+ * - A key below "lock/" with a TTL, as `raftctl lock` creates it, and its waiters' tickets.
  * - A set of keys NAME/LEASE, each attached to the lease LEASE, as in etcd's locks and
  *   elections. */
 struct service_lock {

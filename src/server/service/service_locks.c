@@ -11,8 +11,7 @@
 #include "server/service/service_leases.h"
 #include "server/service/service_private.h"
 #include "store/kv/kv_store.h"
-
-#define RAFTCTL_PREFIX "lock/"
+#include "wire/lock_key.h"
 
 struct found_lock {
     struct service_lock shown;
@@ -52,8 +51,7 @@ static unsigned place_after(const struct search *s, struct view name)
     return begin;
 }
 
-/* NULL: the list is full of earlier names. */
-static struct found_lock *find_or_add(struct search *s, struct view name)
+static struct found_lock *find(struct search *s, struct view name)
 {
     const unsigned place = place_after(s, listed_bytes_part(name));
 
@@ -61,6 +59,18 @@ static struct found_lock *find_or_add(struct search *s, struct view name)
          i > 0 && view_equal(listed_bytes_view(&s->locks[i - 1].shown.name), listed_bytes_part(name)); i--)
         if (has_name(&s->locks[i - 1], name))
             return &s->locks[i - 1];
+    return NULL;
+}
+
+/* NULL: the list is full of earlier names. */
+static struct found_lock *find_or_add(struct search *s, struct view name)
+{
+    struct found_lock *listed = find(s, name);
+
+    if (listed != NULL)
+        return listed;
+
+    const unsigned place = place_after(s, listed_bytes_part(name));
     if (place == SERVICE_LISTED_MAX)
         return NULL;
     if (s->count == SERVICE_LISTED_MAX)
@@ -99,14 +109,30 @@ static int note_key(struct search *s, struct view name, struct view key)
 
 /* ---- the two kinds of locks ---- */
 
+/* A ticket sorts after its lock's key. If nobody holds the lock, the ticket is listed under its own
+ * name, because it is then what the other waiters are waiting for. */
+static int note_lock_or_ticket(struct search *s, struct view key)
+{
+    struct found_lock *awaited = NULL;
+    struct view name;
+
+    if (lock_key_parse_ticket(key, &name))
+        awaited = find(s, name);
+    if (awaited == NULL)
+        return note_key(s, key, key);
+    s->key_count++;
+    awaited->shown.waiting++;
+    return 0;
+}
+
 static int find_locks_of_raftctl(struct search *s)
 {
-    const struct view prefix = view_of_text(RAFTCTL_PREFIX);
+    const struct view prefix = view_of_text(LOCK_KEY_PREFIX);
     struct leased_key found;
     int err = kv_read_txn_seek_leased(s->txn, (struct leased_key){.key = prefix}, &found);
 
     while (err == 0 && found.lease == 0 && view_starts_with(found.key, prefix)) {
-        err = note_key(s, found.key, found.key);
+        err = note_lock_or_ticket(s, found.key);
         if (err == 0)
             err = kv_read_txn_next_leased(s->txn, &found);
     }

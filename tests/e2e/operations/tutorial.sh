@@ -63,6 +63,9 @@ check "and the error names the key" grep -q billing/rate "$dir/typed.last"
 type_command "${denied[1]} -w '%{http_code} '"
 matches "a request without credentials is rejected" '^401 ' "$(<"$dir/typed.last")"
 
+type_example tutorial-lock
+matches "the jobs take turns" 'begin.end.begin.end$' "$typed"
+
 # ---- a crash ----
 
 type_example tutorial-crash "$ports"
