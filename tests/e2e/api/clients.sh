@@ -61,9 +61,7 @@ done
 named_example keys-python >manual.py
 equals "the manual's program runs" "tea 1" "$(run manual.py)"
 scenario() { check "$l: $2" run "clients_calls.$l" "$1"; }
-for l in "${languages[@]}"; do
-    scenario keys "keys, transactions and lock timeouts"
-    MEMBERS=$(plain_url 4) scenario keys "keys, transactions and lock timeouts through one follower"
+independent_scenarios() {
     MEMBERS=$(plain_url 5) scenario lost "lost responses"
     MEMBERS=$(plain_url 6) scenario proxy_503 "a proxy's 503 is an unknown outcome"
     scenario shared "the users of one lock take turns"
@@ -75,6 +73,18 @@ for l in "${languages[@]}"; do
     scenario types "wrong types are refused"
     scenario tls "certificates are used, and wrong ones are named"
     scenario own "the cases that are specific to the language"
+    [ "$not_oks" -eq 0 ]
+}
+# Most of these wait, so they run in the background until leaders are killed.
+declare -A runners=()
+for l in "${languages[@]}"; do
+    independent_scenarios &
+    runners[$l]=$!
+done
+# Both languages use the key "..".
+for l in "${languages[@]}"; do
+    scenario keys "keys, transactions and lock timeouts"
+    MEMBERS=$(plain_url 4) scenario keys "keys, transactions and lock timeouts through one follower"
 done
 
 # ---- workers die, and jobs fail ----
@@ -106,6 +116,7 @@ done
 
 # ---- leaders die ----
 
+for l in "${languages[@]}"; do check "$l: the scenarios in the background pass" wait "${runners[$l]}"; done
 workers=()
 : >numbers
 for n in {1..8}; do
