@@ -125,7 +125,7 @@ _Static_assert(FILES_POLL_MS < 1000 && START_INVITED_MS < 1000, "they are given 
  * they are mapped. By default, glibc would raise the threshold when the first such block is freed.
  * glibc would then take later blocks from the heap and clear them, which touches every page. */
 #define MMAP_THRESHOLD_BYTES (128 << 10)
-/* Minimum size of a block that malloc maps separately, once the log and the store are open. It is
+/* Minimum size of a block that malloc maps separately, once the member serves its clients. It is
  * higher than at startup, so that large values come from the heap. A value of a megabyte is
  * allocated a dozen times on its way through the members. With the lower threshold, mapping,
  * clearing and unmapping those blocks took more than half of the time of a PUT. */

@@ -225,8 +225,6 @@ static int open_member(struct run *r, enum start_action action, struct why *why)
     if (err != 0)
         return err;
     r->join.node = r->node;
-    mallopt(M_MMAP_THRESHOLD, MMAP_OPEN_BYTES);
-    mallopt(M_TRIM_THRESHOLD, HEAP_KEPT_FREE_BYTES);
     if (action == START_RESUME && o->profile == PROFILE_RAFTEXAMPLE) { /* its lines for a log */
         service_status(r->node, &status);
         log_info("replaying WAL of member %" PRIu64, o->id);
@@ -239,6 +237,8 @@ static int open_member(struct run *r, enum start_action action, struct why *why)
     err = serve_clients(r, why);
     if (err != 0)
         return err;
+    mallopt(M_MMAP_THRESHOLD, MMAP_OPEN_BYTES);
+    mallopt(M_TRIM_THRESHOLD, HEAP_KEPT_FREE_BYTES);
     run_report_admission(r);
     node_begin_seeking(r->node);
     r->new_cluster = false;
