@@ -122,8 +122,7 @@ def shared():
 
     lock = raftd.Lock(client, "py/shared", 900, timeout=0.1)
     with lock:
-        with raises(RuntimeError, "already"):
-            fence_of(lock)
+        assert fence_of(lock) == client.get(lock.key).etag  # a nested use does not release it
         assert threads.submit(lock.held).result()
         client.delete(lock.key)  # even a lost lock admits no second thread
         with raises(raftd.LockTimeout):

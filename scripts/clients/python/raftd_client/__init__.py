@@ -14,6 +14,7 @@ import random
 import re
 import select
 import ssl
+import sys
 import threading
 import time
 import uuid
@@ -857,11 +858,20 @@ class _Turns:
             self._changed.notify_all()
 
 
+def _current_task() -> object:
+    """Returns the running asyncio task or None. It avoids importing asyncio, which is slow."""
+    asyncio = sys.modules.get("asyncio")
+    try:
+        return asyncio.current_task() if asyncio else None
+    except RuntimeError:  # this thread has no event loop
+        return None
+
+
 class Lock:
     """Held for the duration of one `with` statement. The TTL and the timeout are in seconds.
 
-    Threads that share a Lock take turns. It is not reentrant, and waiting blocks the thread, so a
-    second use in the holder's thread, even by another asyncio task, raises RuntimeError.
+    Threads that share a Lock take turns, and the holder may enter it again. Another asyncio task
+    of the holder's thread gets a RuntimeError, because waiting would block the holder too.
 
     With `fair`, each waiter creates a ticket, the key KEY.waiting-ID, and lets the waiters with
     older tickets go first. KEY alone decides who holds the lock.
@@ -879,6 +889,8 @@ class Lock:
         self._client, self._ttl, self._timeout = client, ttl, timeout
         self._ticket_prefix = key + ".waiting-" if fair else ""
         self._claim: _Claim | None = None  # that of the current or last holder
+        self._holder: tuple[threading.Thread, object] | None = None  # a thread and its asyncio task
+        self._depth = 0  # the holder's nested `with` statements
         self._turns = _PerProcess(_Turns)
 
     def held(self) -> bool:
@@ -889,7 +901,7 @@ class Lock:
         until = time.monotonic() + self._timeout
         turns, thread = self._turns.get(), threading.current_thread()
         if thread in turns:
-            raise RuntimeError(f"this thread is already inside the lock {self.key}")
+            return self._reenter()
         value = str(uuid.uuid4()).encode()
         claim = _Claim(self._client, self.key, self._ttl, value)
         with contextlib.ExitStack() as on_failure:
@@ -899,7 +911,14 @@ class Lock:
                 raise LockTimeout(f"timed out waiting for {self.key}")
             self._acquire(claim, value, until)
             self.fence, self._claim = claim.etag, claim
+            self._holder, self._depth = (thread, _current_task()), 1
             on_failure.pop_all()
+        return self
+
+    def _reenter(self) -> "Lock":
+        if self._holder != (threading.current_thread(), _current_task()):
+            raise RuntimeError(f"another task of this thread is using {self.key}: use asyncio.to_thread")
+        self._depth += 1
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -907,6 +926,10 @@ class Lock:
         if not turns.threads:  # in the child of a fork, the lock is still the parent's
             return
         assert self._claim is not None
+        self._depth -= 1
+        if self._depth > 0:
+            return
+        self._holder = None
         try:
             self._claim.release()
         finally:
