@@ -149,7 +149,7 @@ function toText(value, name) {
  * @param {any} value
  */
 function toBytes(value) {
-  if (typeof value === 'string' || types.isStringObject(value)) return Buffer.from(value);
+  if (typeof value === 'string' || types.isStringObject(value) || types.isDate(value)) return Buffer.from(value);
   if (types.isAnyArrayBuffer(value) || value?.BYTES_PER_ELEMENT === 1) return Buffer.from(value);
   const elements = value?.type === 'Buffer' ? value.data : value; // the JSON form of a Buffer
   if (Array.isArray(elements) && elements.every(byte => byte === (byte & 255))) return Buffer.from(elements);
@@ -180,7 +180,8 @@ async function prepare({headers = {}, body, timeoutMs}) {
     http.validateHeaderValue(name, value);
   }
   // Node.js omits the length in a GET or DELETE, whose body would then be read as the next request.
-  if (bytes) Object.assign(all, {'Content-Length': String(bytes.length)});
+  const isChunked = Object.keys(all).some(name => name.toLowerCase() === 'transfer-encoding');
+  if (bytes && !isChunked) Object.assign(all, {'Content-Length': String(bytes.length)});
   return {headers: all, body: bytes, timeoutMs: toNumber(timeoutMs ?? REQUEST_MS, 'timeoutMs', 0, MAX_TIMER_MS)};
 }
 
@@ -1008,7 +1009,7 @@ class Waiter {
         .sort((a, b) => a.etag - b.etag);
     } catch (error) {
       if (!isForbidden(error)) throw error;
-      throw new Rejected(`403: a fair lock needs the permission write:${this.prefix}`);
+      throw new Rejected(`403: a fair lock needs the permission write:${this.lock.key}`);
     }
   }
 

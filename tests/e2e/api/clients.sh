@@ -39,8 +39,10 @@ find_leader() {
 
 raftctl init "$(url 1)" "$(url 2)" "$(url 3)" >init.out || abort "raftctl init makes a cluster"
 raftctl init client app write >init.out || abort "raftctl init makes a client certificate"
+raftctl init client reader read >init.out || abort "raftctl init makes a certificate for reading"
 raftctl init -dir other localhost >init.out || abort "raftctl init makes another CA"
 export CA=raftd-cluster/ca.pem CERT=raftd-cluster/app/cert.pem OTHER_CA=other/ca.pem OTHER_CERT=other/admin/cert.pem
+export READER_CERT=raftd-cluster/reader/cert.pem
 for n in 1 2 3; do start_member $n; done
 for n in 1 2 3; do eventually "member $n is ready" 10 at $n /readyz -o /dev/null; done
 eventually "there is a leader" 10 find_leader

@@ -111,6 +111,9 @@ async function fair() {
   const key = 'js/fair', prefix = `${key}.waiting-`, waiters = [], warnings = [];
   const tickets = async () => (await client.list(prefix)).sort((a, b) => a.etag - b.etag);
   console.warn = text => warnings.push(text);
+  const reader = new raftd.Client(MEMBERS, undefined, {ca: env.CA, cert: env.READER_CERT});
+  await assert.rejects(fenceOf(key, {fair: true}, reader), /the permission write:js\/fair$/);
+
   await raftd.withLock(client, key, 900, async () => {
     await assert.rejects(fenceOf(key, {fair: true, timeout: 0.1}), raftd.LockTimeout);
     assert.deepEqual(await tickets(), []);
@@ -220,6 +223,10 @@ async function types() {
     await client.request('PUT', '/db/js/types', {body});
     assert.equal((await client.get('js/types')).text, await new Response(body).text());
   }
+  await client.put('js/types', new Date(0));
+  assert.equal((await client.get('js/types')).text, String(new Date(0)));
+  await client.request('PUT', '/db/js/types', {headers: {'Transfer-Encoding': 'chunked'}, body: 'ab'});
+  assert.equal((await client.get('js/types')).text, 'ab');
 }
 
 async function tls() {

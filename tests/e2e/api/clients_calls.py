@@ -1,6 +1,7 @@
 """For clients.sh: scenarios for the Python module. The argument names one."""
 import asyncio
 import contextlib
+import enum
 import http.server
 import io
 import json
@@ -122,7 +123,7 @@ def shared():
 
     lock = raftd.Lock(client, "py/shared", 900, timeout=0.1)
     with lock:
-        assert fence_of(lock) == client.get(lock.key).etag  # a nested use does not release it
+        assert fence_of(lock) == fence_of(lock) == client.get(lock.key).etag  # a nested use does not release it
         assert threads.submit(lock.held).result()
         client.delete(lock.key)  # even a lost lock admits no second thread
         with raises(raftd.LockTimeout):
@@ -144,6 +145,10 @@ def fair():
 
     def tickets():
         return client.list("py/fair.waiting-")
+
+    reader = raftd.Client(MEMBERS, ca=CA, cert=os.environ["READER_CERT"], timeout=300)
+    refusal = threads.submit(fence_of, raftd.Lock(reader, "py/fair", fair=True)).exception()
+    assert str(refusal).endswith("the permission write:py/fair"), refusal
 
     waiters = []
     with raftd.Lock(client, "py/fair", 900):
@@ -259,6 +264,7 @@ def types():
         entry = client.get(b"py/types")
         assert entry.value == b"ab"
         assert client.delete("py/types", etag=str(entry.etag))
+    assert client.put("py/types", "", ttl=enum.IntEnum("Seconds", {"HOUR": 3600}).HOUR)
 
 
 def tls():
@@ -269,6 +275,10 @@ def tls():
         raftd.Client([*MEMBERS, CLOSED], TOKEN, os.environ["OTHER_CA"], timeout=9000).put("py/tls", "2")
     with raises((raftd.NotApplied, raftd.Rejected), "certificate"):
         raftd.Client(MEMBERS, ca=CA, cert=other_cert, timeout=9000).put("py/tls", "2")
+    with raises(FileNotFoundError, "ca must be"):
+        raftd.Client(MEMBERS, ca="missing.pem")
+    with raises(ssl.SSLError, "private key"):
+        raftd.Client(MEMBERS, cert=CA)
 
     untrusted = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     untrusted.load_cert_chain(other_cert)
@@ -294,6 +304,14 @@ async def tasks_exclude_each_other():
         fence_of(lock)
     with lock, raises(RuntimeError):
         await asyncio.create_task(second())
+
+    # A web framework may enter the lock for two requests in the same thread of its pool.
+    asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(1))
+    await asyncio.to_thread(lock.__enter__)
+    with raises(RuntimeError):
+        await asyncio.to_thread(lock.__enter__)
+    await asyncio.to_thread(lock.__exit__)
+    assert client.get(lock.key) is None
 
 
 def interruption_leaves_no_ticket():

@@ -2,6 +2,7 @@
 import base64
 import builtins
 import contextlib
+import contextvars
 import dataclasses
 import http.client
 import json
@@ -14,7 +15,6 @@ import random
 import re
 import select
 import ssl
-import sys
 import threading
 import time
 import uuid
@@ -263,9 +263,7 @@ class Client:
             raise ValueError("key needs cert")
         _check_seconds("timeout", timeout)
         self.headers = {"Authorization": "Bearer " + token.strip()} if token else {}
-        self.tls = ssl.create_default_context(cafile=ca)
-        if cert:
-            self.tls.load_cert_chain(cert, key)
+        self.tls = _tls_context_of(ca, cert, key)
         self.timeout = timeout
         self._leader: SplitResult | None = None  # where the last redirect has led
         self._unreachable = ""  # a leader for which the followers must forward
@@ -649,6 +647,25 @@ def _url_of(member: str) -> SplitResult:
     return url
 
 
+def _tls_context_of(ca: str | None, cert: str | None, key: str | None) -> ssl.SSLContext:
+    with _explaining("ca must be the path of a PEM file, such as the cluster's ca.pem"):
+        tls = ssl.create_default_context(cafile=ca)
+    if cert:
+        with _explaining("cert must be the path of a PEM file, with its private key there or in the file key"):
+            tls.load_cert_chain(cert, key)
+    return tls
+
+
+@contextlib.contextmanager
+def _explaining(advice: str) -> Iterator[None]:
+    """The errors of the ssl module do not say which file is at fault."""
+    try:
+        yield
+    except OSError as error:
+        error.strerror = f"{error.strerror}: {advice}"
+        raise
+
+
 def _check_seconds(name: str, seconds: object) -> None:
     if not isinstance(seconds, numbers.Real):
         raise TypeError(f"{name} must be a number of seconds, not {seconds!r}")
@@ -660,9 +677,10 @@ def _integer(name: str, value: object) -> int | None:
     """Also accepts decimal text, such as a revision that was saved in a file."""
     if value is None:
         return None
-    if not re.fullmatch(r"-?[0-9]+", str(value)):
+    text = f"{value}"  # in Python 3.10, str() returns the name of an IntEnum
+    if not re.fullmatch(r"-?[0-9]+", text):
         raise TypeError(f"{name} must be an integer, not {value!r}")
-    return int(str(value))
+    return int(text)
 
 
 def _quoted(name: str, text: str) -> str:
@@ -858,13 +876,20 @@ class _Turns:
             self._changed.notify_all()
 
 
-def _current_task() -> object:
-    """Returns the running asyncio task or None. It avoids importing asyncio, which is slow."""
-    asyncio = sys.modules.get("asyncio")
-    try:
-        return asyncio.current_task() if asyncio else None
-    except RuntimeError:  # this thread has no event loop
-        return None
+class _Context:
+    """Identifies its creator's context. Each thread, task and asyncio.to_thread call has its own."""
+    _variable: contextvars.ContextVar[None] = contextvars.ContextVar("raftd")
+
+    def __init__(self) -> None:
+        self._token = self._variable.set(None)
+
+    def is_current(self) -> bool:
+        try:
+            self._variable.reset(self._token)
+        except ValueError:  # the token belongs to another context
+            return False
+        self._token = self._variable.set(None)
+        return True
 
 
 class Lock:
@@ -889,7 +914,7 @@ class Lock:
         self._client, self._ttl, self._timeout = client, ttl, timeout
         self._ticket_prefix = key + ".waiting-" if fair else ""
         self._claim: _Claim | None = None  # that of the current or last holder
-        self._holder: tuple[threading.Thread, object] | None = None  # a thread and its asyncio task
+        self._holder: _Context | None = None
         self._depth = 0  # the holder's nested `with` statements
         self._turns = _PerProcess(_Turns)
 
@@ -911,13 +936,14 @@ class Lock:
                 raise LockTimeout(f"timed out waiting for {self.key}")
             self._acquire(claim, value, until)
             self.fence, self._claim = claim.etag, claim
-            self._holder, self._depth = (thread, _current_task()), 1
+            self._holder, self._depth = _Context(), 1
             on_failure.pop_all()
         return self
 
     def _reenter(self) -> "Lock":
-        if self._holder != (threading.current_thread(), _current_task()):
-            raise RuntimeError(f"another task of this thread is using {self.key}: use asyncio.to_thread")
+        if self._holder is None or not self._holder.is_current():
+            raise RuntimeError(f"another task of this thread is using {self.key}: "
+                               "run the whole with statement in one thread, such as by asyncio.to_thread")
         self._depth += 1
         return self
 
@@ -964,7 +990,7 @@ class Lock:
                 tickets = self._tickets()
         except Rejected as error:
             if error.status == 403:
-                error.args = (f"{error}; a fair lock needs the permission write:{self._ticket_prefix}",)
+                error.args = (f"{error}; a fair lock needs the permission write:{self.key}",)
             raise
         if ticket.key not in tickets:
             raise NotApplied(f"the ticket {ticket.key} has disappeared")
