@@ -196,11 +196,11 @@ _Static_assert(UNDO_PRINTED_KEYS_MAX <= UNDO_NAMED_MAX, "the response names the 
 #define LOCK_DEFAULT_TTL_MS 30000
 /* Duration of one request that waits for a lock's key to change. */
 #define LOCK_POLL_MS 5000
-/* Maximum TTL of a ticket of lock -fair. It is below the default -timeout, so that a waiter that
- * is interrupted or killed does not make the later ones give up. */
-#define LOCK_TICKET_TTL_MAX_MS 6000
-/* Number of times that a waiter renews its ticket within the ticket's TTL. */
-#define LOCK_TICKET_RENEWALS_PER_TTL 3
+/* Time after -timeout for which a waiter of lock -fair awaits a response. The response tells a
+ * long queue from an unavailable cluster. */
+#define LOCK_TICKET_GRACE_MS 2000
+/* Minimum number of times that a waiter renews its ticket within the TTL. */
+#define LOCK_TICKET_RENEWALS_PER_TTL 5
 /* Maximum time to wait for the processes of the user's command to exit after SIGKILL. */
 #define PROCESS_TREE_KILL_LIMIT_MS 5000
 /* Interval at which raftctl checks whether the processes of the user's command have exited. */
@@ -209,7 +209,6 @@ _Static_assert(UNDO_PRINTED_KEYS_MAX <= UNDO_NAMED_MAX, "the response names the 
 _Static_assert(API_WATCH_PROGRESS_MS < WATCH_SILENCE_MAX_MS,
                "a member repeats the revision before the watch gives it up");
 _Static_assert(LOCK_POLL_MS < CLIENT_RESPONSE_MS, "a member that waits for a lock's key does not count as hung");
-_Static_assert(LOCK_TICKET_TTL_MAX_MS / LOCK_TICKET_RENEWALS_PER_TTL <= LOCK_POLL_MS, "nor does it with -fair");
 _Static_assert(RECORD_TTL_MIN_MS <= LOCK_DEFAULT_TTL_MS, "a member takes the default TTL");
 
 /* ---- run and export -follow ---- */

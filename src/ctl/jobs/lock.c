@@ -74,7 +74,7 @@ static void lock_init(struct lock *lock, struct ctl *ctl)
         .lock_key = lock->key,
         .value = lock->value,
         .id = clock_random(),
-        .ttl_ms = MIN(ttl_ms, LOCK_TICKET_TTL_MAX_MS),
+        .ttl_ms = ttl_ms,
     };
 }
 
@@ -140,7 +140,8 @@ static void note_holder(struct why *holder, const struct bytes *value)
     why_set(holder, 0, "%.*s", (int)line.size, (const char *)line.data);
 }
 
-/* Returns OUTCOME_DONE when the key has our value. *holder names the last other holder. */
+/* Returns OUTCOME_DONE when the key has our value, and OUTCOME_UNMET if the time has ended behind
+ * other waiters. *holder names the last other holder. */
 static enum outcome contend(struct lock *lock, uint64_t deadline_ms, struct why *holder)
 {
     const struct client *client = lock->client;
@@ -171,14 +172,15 @@ static enum outcome contend(struct lock *lock, uint64_t deadline_ms, struct why 
 static void acquire(struct lock *lock)
 {
     struct why holder = {""};
-    const enum outcome outcome = contend(lock, clock_now_ms() + lock->client->options.timeout_ms, &holder);
-    const bool is_behind = lock->ticket.state == LOCK_TICKET_BEHIND;
 
     if (lock->is_fair)
-        lock_ticket_leave(&lock->ticket);
+        lock_ticket_open(&lock->ticket);
+    const enum outcome outcome = contend(lock, clock_now_ms() + lock->client->options.timeout_ms, &holder);
+    if (lock->is_fair)
+        lock_ticket_close(&lock->ticket);
     if (outcome == OUTCOME_DONE)
         return;
-    if (outcome == OUTCOME_NOT_APPLIED && is_behind)
+    if (outcome == OUTCOME_UNMET)
         errx(EXIT_NOT_APPLIED, "%s has earlier waiters: increase -timeout to wait longer", lock->key);
     if (outcome == OUTCOME_NOT_APPLIED && lock->etag != 0)
         errx(EXIT_NOT_APPLIED, "%s is held by %s", lock->key, holder.text);

@@ -1,19 +1,26 @@
 /* Each waiter watches only its predecessor, so a release wakes one waiter instead of all. */
 #include "ctl/jobs/lock_ticket.h"
 
+#include <err.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <stdlib.h>
+#include <sys/param.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include "base/check.h"
 #include "base/clock.h"
 #include "ctl/client/fields.h"
+#include "ctl/io/exit_status.h"
 #include "ctl/limits.h"
 #include "wire/key.h"
 #include "wire/lock_key.h"
 
 static uint64_t renewal_interval_ms(const struct lock_ticket *t)
 {
-    return t->ttl_ms / LOCK_TICKET_RENEWALS_PER_TTL;
+    return MIN(t->ttl_ms / LOCK_TICKET_RENEWALS_PER_TTL, LOCK_POLL_MS);
 }
 
 static uint64_t renewal_due_ms(const struct lock_ticket *t)
@@ -21,11 +28,16 @@ static uint64_t renewal_due_ms(const struct lock_ticket *t)
     return t->renewed_ms + renewal_interval_ms(t);
 }
 
-uint64_t lock_ticket_wait_ms(const struct lock_ticket *t)
+static uint64_t wait_until_ms(uint64_t end_ms)
 {
     const uint64_t now_ms = clock_now_ms();
 
-    return renewal_due_ms(t) > now_ms ? renewal_due_ms(t) - now_ms : 1;
+    return end_ms > now_ms ? end_ms - now_ms : 1;
+}
+
+uint64_t lock_ticket_wait_ms(const struct lock_ticket *t)
+{
+    return wait_until_ms(renewal_due_ms(t));
 }
 
 /* ---- requests, all of which are safe to repeat ---- */
@@ -38,10 +50,10 @@ static void set_ticket_path(struct http_request *http, const struct lock_ticket 
 /* Sends the request, and clears it. */
 static enum outcome ask(struct lock_ticket *t, struct http_request *http, uint64_t deadline_ms)
 {
-    http->limit_ms = CLIENT_RESPONSE_MS;
-    const enum outcome outcome =
-        client_request(t->client, &(struct request){.http = *http, .deadline_ms = deadline_ms});
+    struct request r = {.http = *http, .deadline_ms = deadline_ms + LOCK_TICKET_GRACE_MS};
 
+    r.http.limit_ms = CLIENT_RESPONSE_MS;
+    const enum outcome outcome = client_request(t->client, &r);
     http_request_clear(http);
     return outcome;
 }
@@ -87,7 +99,7 @@ static enum outcome await_predecessor(struct lock_ticket *t, uint64_t deadline_m
     struct http_request get = {.method = NULL};
 
     set_ticket_path(&get, t, t->predecessor.id);
-    http_add_to_path(&get, "?wait=%" PRIu64 "ms", lock_ticket_wait_ms(t));
+    http_add_to_path(&get, "?wait=%" PRIu64 "ms", wait_until_ms(MIN(renewal_due_ms(t), deadline_ms)));
     http_set_if_none_match(&get, t->predecessor.etag);
     const enum outcome outcome = ask(t, &get, deadline_ms);
     if (is_answered(outcome) && t->client->response.status != HTTP_NOT_MODIFIED)
@@ -95,15 +107,56 @@ static enum outcome await_predecessor(struct lock_ticket *t, uint64_t deadline_m
     return outcome;
 }
 
-void lock_ticket_leave(struct lock_ticket *t)
+static void leave_queue(struct lock_ticket *t, uint64_t deadline_ms)
+{
+    struct http_request request = {.method = "DELETE"};
+
+    set_ticket_path(&request, t, t->id);
+    (void)ask(t, &request, deadline_ms);
+}
+
+/* ---- opening and closing ---- */
+
+/* raftctl sends one byte after it has left the queue. Without that byte, raftctl has died. The
+ * signal that ended it may have gone to the whole process group. */
+static _Noreturn void run_cleaner(struct lock_ticket *t, int socket)
+{
+    sigset_t all;
+    char byte = 0;
+
+    sigfillset(&all);
+    sigprocmask(SIG_BLOCK, &all, NULL);
+    if (read(socket, &byte, 1) == 0)
+        leave_queue(t, clock_now_ms() + CLIENT_RESPONSE_MS);
+    _exit(EXIT_DONE);
+}
+
+void lock_ticket_open(struct lock_ticket *t)
+{
+    int ends[2];
+
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
+        err(EXIT_LOCAL_ERROR, "cannot create a socket");
+    t->cleaner = fork();
+    if (t->cleaner < 0)
+        err(EXIT_LOCAL_ERROR, "cannot start a process");
+    if (t->cleaner == 0) {
+        close(ends[0]);
+        run_cleaner(t, ends[1]);
+    }
+    close(ends[1]);
+    t->cleaner_socket = ends[0];
+}
+
+void lock_ticket_close(struct lock_ticket *t)
 {
     const struct http_response kept = t->client->response;
-    struct http_request delete = {.method = "DELETE"};
 
-    set_ticket_path(&delete, t, t->id);
-    (void)ask(t, &delete, clock_now_ms() + renewal_interval_ms(t));
+    leave_queue(t, clock_now_ms() + renewal_interval_ms(t));
     t->client->response = kept;
-    t->state = LOCK_TICKET_ABSENT;
+    (void)send(t->cleaner_socket, "", 1, MSG_NOSIGNAL);
+    close(t->cleaner_socket);
+    waitpid(t->cleaner, NULL, 0);
 }
 
 /* ---- the listing of the queue ---- */
@@ -208,7 +261,7 @@ static bool needs_renewal(const struct lock_ticket *t)
 /* Each round advances even after a renewal, because on a slow link a renewal is always due. */
 enum outcome lock_ticket_await_turn(struct lock_ticket *t, uint64_t deadline_ms)
 {
-    CHECK(t->ttl_ms <= LOCK_TICKET_TTL_MAX_MS);
+    CHECK(t->cleaner > 0);
     do {
         enum outcome outcome = OUTCOME_DONE;
 
@@ -218,6 +271,8 @@ enum outcome lock_ticket_await_turn(struct lock_ticket *t, uint64_t deadline_ms)
             outcome = advance(t, deadline_ms);
         if (!is_answered(outcome))
             return outcome;
+        if (t->state == LOCK_TICKET_BEHIND && clock_now_ms() >= deadline_ms)
+            return OUTCOME_UNMET;
     } while (t->state != LOCK_TICKET_FIRST);
     return OUTCOME_DONE;
 }

@@ -6,6 +6,7 @@
 #define CTL_JOBS_LOCK_TICKET_H
 
 #include <stdint.h>
+#include <sys/types.h>
 
 #include "ctl/client/client.h"
 
@@ -32,14 +33,19 @@ struct lock_ticket {
     enum lock_ticket_state state;
     uint64_t renewed_ms;           /* when the last successful creation or renewal was sent */
     struct lock_place predecessor; /* in LOCK_TICKET_BEHIND */
+    pid_t cleaner;
+    int cleaner_socket;
 };
 
+/* Starts the "cleaner", a process that deletes the ticket if raftctl is interrupted or killed. */
+void lock_ticket_open(struct lock_ticket *t);
 /* Joins the queue if necessary, and returns OUTCOME_DONE once the ticket is first. To keep that
- * place, call it again after lock_ticket_wait_ms. */
+ * place, call it again after lock_ticket_wait_ms. Returns OUTCOME_UNMET if there are still earlier
+ * tickets at the deadline. */
 enum outcome lock_ticket_await_turn(struct lock_ticket *t, uint64_t deadline_ms);
 /* Returns the time until the next renewal is due, but at least 1. */
 uint64_t lock_ticket_wait_ms(const struct lock_ticket *t);
 /* Leaves the queue. If that fails, the ticket expires. The client's `response` is preserved. */
-void lock_ticket_leave(struct lock_ticket *t);
+void lock_ticket_close(struct lock_ticket *t);
 
 #endif

@@ -15,9 +15,9 @@ declare -A waiters=()
 tickets() { ctl ls "lock/$name.waiting-" | grep -E -- '%A9\.waiting-[0-9a-f]{16}$' | grep -v -- '-0*$'; }
 has_tickets() { [ "$(tickets | wc -l)" = "$1" ]; }
 
-# join_queue WORD: starts a waiter that appends the word to `turns`.
+# join_queue WORD [TTL]: starts a waiter that appends the word to `turns`.
 join_queue() {
-    in_background "$1" lock "$name" -fair -timeout $((3 * patience)) -- \
+    in_background "$1" lock "$name" -fair -ttl "${2:-1h}" -timeout $((3 * patience)) -- \
         sh -c 'mkdir inside && echo "$0" >>turns && rmdir inside' "$1"
     waiters[$1]=$job
     eventually "$1 has a ticket" 10 has_tickets ${#waiters[@]}
@@ -39,25 +39,29 @@ eventually "the lock is held" 10 [ -d inside ]
 gives 3 "is held by .*, process $holder," lock "$name" -fair -timeout "$slow" -- true
 check "a waiter that gives up leaves no ticket" has_tickets 0
 
-join_queue evicted
-evicted_ticket=$(tickets)
+join_queue paused "$slow"
+kill -STOP "$job"
+eventually "the ticket of a paused waiter expires" 20 has_tickets 0
+paused=$job
+waiters=()
 for word in one dead two three four; do join_queue $word; done
-gives 3 'has earlier waiters' lock "$name" -fair -timeout "$slow" -- true
+gives 3 'has earlier waiters' lock "$name" -fair -timeout $((slow / 2)) -- true
 answers GET "$(leader)" /activity 200
-matches "the activity counts the waiters" '"name":"lock/a[^".]*"[^}]*"waiting":6' "$body"
+matches "the activity counts the waiters" '"name":"lock/a[^".]*"[^}]*"waiting":5' "$body"
 
 # ---- faults ----
 
-check "a ticket is deleted" ctl del "$evicted_ticket"
-eventually "its waiter joins the queue again" 10 has_tickets 6
-kill9 "$(leader)"
 kill -KILL "${waiters[dead]}"
 unset 'waiters[dead]'
-eventually "only the ticket of the killed waiter expires" 20 has_tickets 5
+eventually "the ticket of a killed waiter is deleted" 10 has_tickets 4
+kill9 "$(leader)"
+kill -CONT "$paused"
+waiters[paused]=$paused
+eventually "the paused waiter joins the queue again" 20 has_tickets 5
 
 touch go
 ends "the holder finishes" 0 "$holder"
 for word in "${!waiters[@]}"; do ends "$word is alone in its turn" 0 "${waiters[$word]}"; done
-equals "the turns are in the order of arrival" "one two three four evicted" "$(paste -sd ' ' turns)"
+equals "the turns are in the order of arrival" "one two three four paused" "$(paste -sd ' ' turns)"
 check "no ticket is left" has_tickets 0
 finish
