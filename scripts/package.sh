@@ -1,13 +1,14 @@
 #!/usr/bin/env bash
 # Builds the files of a release in the build tree, from a checkout or an unpacked tarball: the
-# source tarball, the Debian packages raftd and raftd-client, and SHA256SUMS.
+# source tarball, the Debian packages raftd and raftd-client, the client modules for pip and npm,
+# and SHA256SUMS.
 #
 # The same commit and the same versions of the build dependencies give the same bytes, regardless of
 # the directory, user, umask, locale and time.
 set -eu
 . "$(dirname "$0")/lib.sh"
 
-usage="usage: package.sh    build the source tarball, the Debian packages and their checksums
+usage="usage: package.sh    build the source tarball, the Debian, pip and npm packages, and their checksums
 environment: RAFTD_BUILD (build), RAFTD_NO_INSTALL=1, DEB_BUILD_OPTIONS"
 
 # from_commit FORMAT: prints that of the last commit, as git log does; fails outside a checkout.
@@ -35,18 +36,35 @@ changelog() {
         "$(date -u -R -d "@$SOURCE_DATE_EPOCH")"
 }
 
-# "make dist" would record the owners, times and directory order of this machine.
+# archive DIRECTORY FILE: packs a directory of $work without the owners, times and directory order
+# of this machine, which "make dist" would record.
+archive() (
+    set -o pipefail
+    tar -C "$work" --create --format=ustar --sort=name --mtime="@$SOURCE_DATE_EPOCH" \
+        --owner=0 --group=0 --numeric-owner --mode=a=rX,u+w,a-s "$1" | gzip -9 --no-name >"$work/$2"
+)
+
 build_tarball() {
     quietly "make distdir" make -C "$build" distdir distdir="package/$name"
-    tar -C "$work" --create --file "$work/$name.tar" --format=ustar --sort=name --mtime="@$SOURCE_DATE_EPOCH" \
-        --owner=0 --group=0 --numeric-owner --mode=a=rX,u+w,a-s "$name"
-    gzip -9 --no-name "$work/$name.tar"
+    archive "$name" "$name.tar.gz"
     rm -rf "${work:?}/$name"
 }
 
-# From the tarball, which proves that it has all sources. The compiler flags are Debian's.
-build_packages() (
-    tar -C "$work" -xf "$work/$name.tar.gz"
+build_wheel() {
+    quietly "the wheel" /usr/bin/python3 -m flit_core.wheel --outdir "$work" "$work/$name/scripts/clients/python"
+}
+
+# An npm archive is a tarball of the directory "package", so npm itself is not needed.
+build_npm_archive() {
+    local module_version
+    cp -R "$work/$name/scripts/clients/node" "$work/package"
+    module_version=$(sed -n 's/^  "version": "\(.*\)",$/\1/p' "$work/package/package.json")
+    [ -n "$module_version" ] || die "package.json names no version"
+    archive package "raftd-client-$module_version.tgz"
+}
+
+# The compiler flags are Debian's.
+build_debian_packages() (
     cd "$work/$name"
     cp -R scripts/debian debian
     cp LICENSE debian/copyright
@@ -89,10 +107,17 @@ say "building the tarball and the packages in $work"
 rm -rf "$work"
 mkdir "$work"
 build_tarball
-build_packages
-(cd "$work" && sha256sum "$name.tar.gz" raftd{,-client}_*.deb >SHA256SUMS)
-rm -f "$build"/raftd{,-client}_*.deb
-mv "$work"/{"$name.tar.gz",raftd{,-client}_*.deb,SHA256SUMS} "$build"
+tar -C "$work" -xf "$work/$name.tar.gz" # building from the tarball proves that it has all sources
+build_wheel
+build_npm_archive
+build_debian_packages
+rm -f "$build"/{raftd_client-*.whl,raftd-client-*.tgz,raftd{,-client}_*.deb}
+(
+    cd "$work"
+    files=("$name.tar.gz" raftd_client-*.whl raftd-client-*.tgz raftd{,-client}_*.deb)
+    sha256sum "${files[@]}" >SHA256SUMS
+    mv "${files[@]}" SHA256SUMS "$build"
+)
 rm -rf "$work"
 packages=$(echo "$build"/raftd{,-client}_*.deb)
 say "built in $build, and listed in SHA256SUMS:

@@ -2,6 +2,7 @@
 # scripts/package.sh builds the same bytes from two clones of a commit, and its tarball is complete.
 . "$(dirname "$0")/../lib.sh"
 command -v dh >/dev/null || skip "debhelper is not installed"
+command -v flit >/dev/null || skip "flit is not installed"
 [ -e "$top/.git" ] || skip "this is not a git checkout"
 begin 1
 cd "$dir" || exit 1
@@ -24,10 +25,20 @@ build_in() (
 check "the sources are committed" commit_sources
 check "a clone is packaged" build_in a 002 TZ=UTC0 LC_ALL=C
 check "and another, in a different environment" build_in other/clone 077 TZ=NZST-12 LC_ALL=C.UTF-8 CFLAGS=-O1
-matches "there are three checksums" ' raftd-[0-9.]+\.tar\.gz.* raftd_.*\.deb.* raftd-client_.*\.deb$' \
+matches "the tarball and the Debian packages have checksums" ' raftd-[0-9.]+\.tar\.gz.* raftd_.*\.deb.* raftd-client_.*\.deb$' \
     "$(cat a/build/SHA256SUMS)"
+matches "and so have the client modules" ' raftd_client-.*\.whl.* raftd-client-.*\.tgz' "$(cat a/build/SHA256SUMS)"
 check "which are correct" env -C a/build sha256sum --quiet --check SHA256SUMS
 check "also for the second build" env -C other/clone/build sha256sum --quiet --check "$dir/a/build/SHA256SUMS"
+
+wheel=$(echo a/build/*.whl)
+check "Python imports the wheel" env PYTHONPATH="$wheel" /usr/bin/python3 -c 'from raftd_client import Client'
+for file in LICENSE job_queue; do
+    matches "the wheel has $file" "$file" "$(/usr/bin/python3 -m zipfile -l "$wheel")"
+done
+for file in LICENSE README job_queue.mjs package.json raftd_client.mjs types/raftd_client.d.mts; do
+    matches "the npm archive has $file" "package/$file" "$(tar -tf a/build/*.tgz)"
+done
 
 tar -xf a/build/raftd-*.tar.gz
 equals "the tarball has exactly the committed files and those of autoreconf" "" \
