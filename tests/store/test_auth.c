@@ -298,6 +298,39 @@ START_TEST(users_get_and_lose_roles_and_permissions)
 }
 END_TEST
 
+static struct entry *role_added_at(raft_index index, const char *name)
+{
+    struct bytes encoded = {.limit = BYTES_NO_LIMIT};
+    struct entry *e = NULL;
+
+    auth_change_encode(&(struct auth_change){.kind = AUTH_ROLE_ADD, .name = T(name)}, &encoded);
+    e = command_at(index, 1,
+                   &(struct command){.op = COMMAND_AUTH, .value = bytes_view(&encoded), .has_envelope = true});
+    bytes_clear(&encoded);
+    return e;
+}
+
+/* Otherwise a user who has just lost a permission could read the write. */
+START_TEST(no_write_is_readable_before_the_mirror_has_the_earlier_changes_of_users)
+{
+    const bool awaited[4] = {false};
+    struct command_result results[4];
+    struct changes *changes = NULL;
+    struct entry *entries[4];
+
+    upgrade_format();
+    entries[0] = set_at(last + 1, 1, "before", "", 0);
+    entries[1] = role_added_at(last + 2, "first");
+    entries[2] = role_added_at(last + 3, "second");
+    entries[3] = set_at(last + 4, 1, "after", "", 0);
+    ck_assert_int_eq(kv_store_apply_for(s, entries, 4, awaited, results, NULL, &changes), 0);
+    ck_assert_uint_eq(changes->last, last + 3);
+    ck_assert_uint_eq(kv_store_readable(s), last + 3);
+    changes_unref(changes);
+    unref_all(entries, 4);
+}
+END_TEST
+
 START_TEST(a_role_has_one_access_for_each_range)
 {
     upgrade_format();
@@ -858,6 +891,7 @@ static void add(TCase *tests)
 {
     tcase_add_test(tests, nothing_changes_before_the_format_upgrade);
     tcase_add_test(tests, users_get_and_lose_roles_and_permissions);
+    tcase_add_test(tests, no_write_is_readable_before_the_mirror_has_the_earlier_changes_of_users);
     tcase_add_test(tests, a_role_has_one_access_for_each_range);
     tcase_add_test(tests, the_users_of_a_removed_role_lose_it);
     tcase_add_test(tests, a_prefix_is_a_range);

@@ -337,6 +337,18 @@ static int reclaim_after_failure(struct kv_store *s)
     return ERR_NO_SPACE;
 }
 
+/* Whether a batch must end before the entry `next`. Readers see the keys of a batch before the
+ * applier has passed on its changes of users. A write that follows a revocation must therefore be
+ * in a later batch, or the revoked user could read it. */
+static bool ends_batch(const struct changes *list, const struct entry *next)
+{
+    const bool changes_users = list->auth.size > 0 || list->auth.overflow;
+
+    if (changes_outputs_are_full(list))
+        return true;
+    return changes_users && entry_type(next) == RAFT_COMMAND && command_op_of(next) != COMMAND_AUTH;
+}
+
 int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count, const bool *awaited,
                        struct command_result *results, uint64_t *hashes, struct changes **changes)
 {
@@ -363,7 +375,7 @@ int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigne
         check_entry = 0;
         if (hashes != NULL)
             hashes[i] = kv_state_hash(&s->open.state);
-        if (awaited != NULL && changes_outputs_are_full(list))
+        if (awaited != NULL && i + 1 < count && ends_batch(list, entries[i + 1]))
             break;
     }
     if (err == 0) {

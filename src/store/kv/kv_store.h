@@ -71,9 +71,10 @@ int kv_store_position(struct kv_store *s, struct kv_position *out);
  * - Unless `hashes` is NULL, hashes[i] receives the store's hash (kv_position) after entry i.
  * - Unless `changes` is NULL, *changes receives a reference to the change list.
  *
- * kv_store_get sees a change immediately, and read transactions see it only after kv_store_commit.
+ * kv_store_get and overlays see a change immediately, read transactions only after kv_store_commit.
  * The function stops early once the entries have read too much data for their responses
- * (changes_outputs_are_full). (*changes)->last is the last entry that it has applied.
+ * (changes_outputs_are_full), and after changes of users. (*changes)->last is the last entry that
+ * it has applied.
  *
  * Any error rolls back everything uncommitted, including earlier calls, and those entries must be
  * applied again: immediately after ERR_AGAIN, and once the disk has space after ERR_NO_SPACE. After
