@@ -69,6 +69,8 @@
     X(WATCH_SLEEPS, "the event loop is not told of new changes")                                                       \
     X(PAST_ANY_VERSION, "a read of the past takes old records that are later than its revision")                       \
     X(PAST_SKIPS_A_REVISION, "a read of the past overlooks the changes of the next revision")                          \
+    X(OVERLAY_KEEPS_DELETED, "a range shows a key whose deletion is not published")                                    \
+    X(OVERLAY_AT_ANY_REVISION, "an overlay serves a revision from before its changes")                                 \
     X(REPLAY_LIVE_VALUE, "a change of the history is shown with the key's present value")                              \
     X(COMPACT_REVISION_DROPS_ITS_CHANGES, "the changes of the compact revision's own revision are not kept")           \
     X(COMPACT_AT_ANY_COMPACT_REVISION, "a Compact fails below a compact revision that the leader has raised")          \

@@ -62,6 +62,8 @@ libstore_a_SOURCES = \
 	src/store/kv/kv_leases.c \
 	src/store/kv/kv_leases.h \
 	src/store/kv/kv_observer.h \
+	src/store/kv/kv_overlay.c \
+	src/store/kv/kv_overlay.h \
 	src/store/kv/kv_private.h \
 	src/store/kv/kv_quarantine.c \
 	src/store/kv/kv_range.c \

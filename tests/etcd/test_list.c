@@ -442,6 +442,15 @@ static raft_index wanted_index(void)
     return wanted;
 }
 
+static raft_index published_index(void)
+{
+    struct shared *s = node_lock(member->node);
+    const raft_index published = s->store.published;
+
+    node_unlock(member->node, &s);
+    return published;
+}
+
 START_TEST(a_range_needs_no_commit_for_writes_of_other_keys)
 {
     start_with_keys(1);
@@ -460,12 +469,99 @@ END_TEST
 START_TEST(a_range_shows_each_write_of_its_own_keys)
 {
     start_with_keys(1);
+    await_published(revisions[KEYS - 1]);
     for (int i = 0; i < 20; i++) {
         const long latest = i % 2 == 0 ? put("k/new", "") : erase("k/new");
 
         post("kv/range", "{'key':<k/>, 'range_end':<k0>, 'count_only':true, 'revision':%ld}", i / 10 * latest);
         expect("{'count':%d}", KEYS + 1 - i % 2);
     }
+    ck_assert_int_eq(wanted_index(), revisions[KEYS - 1]);
+    stop_member();
+}
+END_TEST
+
+START_TEST(locks_and_sorted_ranges_need_no_commit)
+{
+    long newest = 0;
+
+    start_with_keys(1);
+    await_published(revisions[KEYS - 1]);
+    erase("k/00");
+    newest = put("k/05a", "new");
+    post("kv/range", "{'key':<k/>, 'range_end':<k0>, 'limit':1, 'sort_target':'CREATE', 'sort_order':'DESCEND'}");
+    expect("{'header':{'revision':%ld}, 'kvs':[{'key':<k/05a>, 'value':<new>}], 'more':true, 'count':%d}", newest,
+           KEYS);
+    post("kv/range", "{'key':<k/>, 'range_end':<k0>, 'limit':1, 'keys_only':true, 'sort_target':'CREATE'}");
+    expect("{'kvs':[{'key':<k/01>}], 'more':true, 'count':%d}", KEYS);
+    post("lease/grant", "{'ID':10, 'TTL':600}");
+    for (int i = 0; i < 3; i++) {
+        post("lock/lock", "{'name':<l>, 'lease':10}");
+        expect("{'key':<l/a>}");
+        post("lock/unlock", "{'key':<l/a>}");
+        expect("{}");
+    }
+    ck_assert_int_eq(wanted_index(), revisions[KEYS - 1]);
+    stop_member();
+}
+END_TEST
+
+START_TEST(a_later_page_has_an_unpublished_revision_whose_keys_have_changed_since)
+{
+    long listed = 0;
+
+    start_with_keys(1);
+    await_published(revisions[KEYS - 1]);
+    listed = put("k/29", "listed");
+    put("k/29", "later");
+    put("k/30", "later");
+    post("kv/range", "{'key':<k/29>, 'range_end':<k0>, 'revision':%ld}", listed);
+    expect("{'kvs':[{'key':<k/29>, 'value':<listed>}], 'count':1}");
+    stop_member();
+}
+END_TEST
+
+/* Returns the body of the response to a GET of the HTTP API. It is valid until the next call. */
+static const char *get_body(const char *target, const char *type)
+{
+    static char response[4096];
+    const int fd = connect_to_member();
+    ssize_t size = 0;
+
+    ck_assert_int_gt(
+        dprintf(fd, "GET %s HTTP/1.1\r\nHost: localhost\r\nAccept: %s\r\nConnection: close\r\n\r\n", target, type), 0);
+    for (ssize_t more = 1; more > 0; size += more) {
+        more = TEMP_FAILURE_RETRY(recv(fd, response + size, sizeof response - 1 - (size_t)size, 0));
+        ck_assert_int_ge(more, 0);
+    }
+    close(fd);
+    response[size] = '\0';
+    ck_assert_ptr_nonnull(strstr(response, "\r\n\r\n"));
+    return strstr(response, "\r\n\r\n") + 4;
+}
+
+/* A reader that has waited for a commit also makes the next commits prompt. */
+static void forget_scans(void)
+{
+    struct shared *s = node_lock(member->node);
+
+    s->store.scanning_until = 0;
+    node_unlock(member->node, &s);
+}
+
+START_TEST(a_listing_shows_unpublished_keys_with_their_leases)
+{
+    start_with_keys(1);
+    await_published(revisions[KEYS - 1]);
+    forget_scans();
+    post("lease/grant", "{'ID':10, 'TTL':600}");
+    post("kv/put", "{'key':<k/00a>, 'lease':10}");
+    erase("k/00");
+    sleep_ms(100); /* a prompt commit would come now */
+    ck_assert_str_eq(get_body("/db/?prefix=k/&limit=2", "text/plain"), "k/00a\nk/01\n");
+    ck_assert_str_eq(get_body("/db/?prefix=k/&limit=2&stale", "text/plain"), "k/00a\nk/01\n");
+    ck_assert_ptr_nonnull(strstr(get_body("/db/?prefix=k/00", "application/json"), "\"lease_ttl\":600"));
+    ck_assert_int_eq(published_index(), revisions[KEYS - 1]);
     stop_member();
 }
 END_TEST
@@ -507,22 +603,14 @@ static uint64_t fill_folders(void)
 /* The page of a listing that begins with the folder `first`. Each item is a number and `suffix`. */
 static void expect_page(const char *parameters, const char *suffix, unsigned first)
 {
-    const int fd = connect_to_member();
-    char response[4096] = "", after[32] = "", page[PAGE * 16] = "\r\n\r\n";
+    char target[128], after[32] = "", page[PAGE * 16] = "";
 
     if (first > 0)
         snprintf(after, sizeof after, "&after=%04u%s", first - 1, suffix);
-    ck_assert_int_gt(dprintf(fd, "GET /db/?%s&limit=%u%s HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n",
-                             parameters, PAGE, after),
-                     0);
-    for (ssize_t size = 0, more = 1; more > 0; size += more) {
-        more = TEMP_FAILURE_RETRY(recv(fd, response + size, sizeof response - 1 - (size_t)size, 0));
-        ck_assert_int_ge(more, 0);
-    }
-    close(fd);
+    snprintf(target, sizeof target, "/db/?%s&limit=%u%s", parameters, PAGE, after);
     for (unsigned i = first; i < first + PAGE; i++)
         snprintf(page + strlen(page), sizeof page - strlen(page), "%04u%s\n", i, suffix);
-    ck_assert_str_eq(strstr(response, "\r\n\r\n"), page);
+    ck_assert_str_eq(get_body(target, "text/plain"), page);
 }
 
 /* Without bookmarks each page would walk all rows after the revision, as the first one does. */
@@ -575,5 +663,8 @@ TEST_MAIN("etcd lists", a_response_in_parts_is_one_message, a_response_in_parts_
           a_stream_waits_for_its_client_and_keeps_its_revision, a_chunk_continues_in_the_next_pool,
           an_incomplete_stream_ends_with_an_error, an_abandoned_stream_releases_its_range,
           a_range_needs_no_commit_for_writes_of_other_keys, a_range_shows_each_write_of_its_own_keys,
-          a_commit_wakes_the_reader_that_waits_for_it, pages_of_the_past_walk_the_history_once,
-          pages_of_past_folders_walk_the_history_once, a_page_of_the_present_counts_no_keys)
+          locks_and_sorted_ranges_need_no_commit,
+          a_later_page_has_an_unpublished_revision_whose_keys_have_changed_since,
+          a_listing_shows_unpublished_keys_with_their_leases, a_commit_wakes_the_reader_that_waits_for_it,
+          pages_of_the_past_walk_the_history_once, pages_of_past_folders_walk_the_history_once,
+          a_page_of_the_present_counts_no_keys)

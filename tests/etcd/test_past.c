@@ -1,5 +1,6 @@
 /* Range and HashKV at a revision, and Compact (raftd-etcd(7), "The past"). */
 #include "../suite.h"
+#include "base/clock.h"
 #include "etcd_test.h"
 
 #define A_TO_Z "'key':<a>, 'range_end':<z>"
@@ -66,7 +67,7 @@ START_TEST(a_revision_in_a_gap_means_the_last_one_before_it)
     start_member();
     old = put("a", "1");
     post("lease/grant", "{'TTL':600}");
-    post("kv/range", "{" A_TO_Z "}"); /* so the store commits the grant, with the old revision */
+    ck_assert(node_await_published(member->node, (raft_index)old + 1, clock_now_ms() + TIMEOUT_MS));
     present = put("a", "2");
     ck_assert_int_gt(present, old + 1);
     post("kv/range", "{" A_TO_Z ", 'revision':%ld}", old + 1);
@@ -91,7 +92,7 @@ START_TEST(a_read_of_a_published_revision_asks_for_no_commit)
 
     start_member();
     old = put("a", "1");
-    post("kv/range", "{" A_TO_Z "}");
+    ck_assert(node_await_published(member->node, (raft_index)old, clock_now_ms() + TIMEOUT_MS));
     present = put("a", "2");
 
     post("kv/range", "{" A_TO_Z ", 'revision':%ld}", old);
@@ -113,7 +114,7 @@ START_TEST(a_txn_compares_the_present_and_reads_the_past)
 
     start_member();
     old = put("a", "1");
-    post("kv/range", "{" A_TO_Z "}");
+    ck_assert(node_await_published(member->node, (raft_index)old, clock_now_ms() + TIMEOUT_MS));
     put("a", "2");
     post("kv/txn",
          "{'compare':[{'key':<a>, 'target':'VALUE', 'value':<2>}],"

@@ -41,7 +41,7 @@ libsim_a_SOURCES = \
 	src/store/kv/history/kv_replay.c src/store/kv/history/kv_undo.c src/store/kv/history/kv_undo.h \
 	src/store/kv/auth_mirror.c src/store/kv/auth_mirror.h \
 	src/store/kv/history/kv_walk.c src/store/kv/history/kv_walk.h src/store/kv/history/key_notes.c src/store/kv/history/key_notes.h \
-	src/store/kv/kv_recent.c src/store/kv/kv_recent.h \
+	src/store/kv/kv_recent.c src/store/kv/kv_recent.h src/store/kv/kv_overlay.c src/store/kv/kv_overlay.h \
 	src/store/kv/history/kv_catch_up.c src/store/kv/history/kv_catch_up.h \
 	src/api_common/feed.c src/api_common/feed.h src/api_common/feed_memory.c src/api_common/feed_store.c
 SIM_BELOW = libsim.a libserver.a libsim.a libwire.a libbase.a
@@ -92,7 +92,7 @@ SIM_TASKS = \
 	src/server/tasks/writer.c
 tests_sim_raftsim_mutant_SOURCES = tests/sim/raftsim.c tests/mutants.h \
 	src/store/kv/history/kv_compact.c src/store/kv/history/kv_past.c src/store/kv/history/kv_replay.c src/store/kv/history/kv_undo.c \
-	src/store/kv/kv_applying.c src/store/kv/kv_command.c src/store/kv/kv_decide.c src/store/kv/kv_txn.c \
+	src/store/kv/kv_applying.c src/store/kv/kv_command.c src/store/kv/kv_decide.c src/store/kv/kv_overlay.c src/store/kv/kv_txn.c \
 	src/store/kv/kv_auth.c src/store/kv/history/kv_catch_up.c src/api_common/feed.c src/api_common/feed_store.c
 tests_sim_raftsim_mutant_CPPFLAGS = $(AM_CPPFLAGS) $(SIM_LIMITS) $(RAFT_MUTANT) $(SERVER_MUTANT)
 tests_sim_raftsim_mutant_LDADD = libsim.a libtasks_mutant.a libsim.a libwire.a libbase.a libraft_mutant.a $(XXHASH_LIBS) $(CRYPTO_LIBS)

@@ -3,11 +3,13 @@
  * the model says what each store must be after those entries. */
 #include <inttypes.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "sim.h"
 #include "store/kv/history/kv_history.h"
 #include "store/kv/history/kv_past.h"
+#include "store/kv/kv_overlay.h"
 #include "wire/txn.h"
 
 #define RECENT_REVISIONS 20u
@@ -41,28 +43,60 @@ static bool is_same(const struct record *r, struct store_record right)
 
 /* ---- a read at a revision equals the replay of all changes up to it ---- */
 
-static void read_past(struct machine *m, struct kv_read_txn *t)
+struct drawn_span {
+    struct key_span span;
+    uint32_t keys; /* their bits */
+};
+
+static bool shows_model(struct world *w, const struct kv_tables *tables, raft_index revision, struct drawn_span drawn)
 {
-    struct world *w = m->world;
-    const struct metadata *metadata = kv_read_txn_metadata(t);
-    const raft_index revision = revision_draw(w, metadata->compact_revision, metadata->store_revision);
-    uint8_t end[COMMAND_KEY_MAX];
-    uint32_t keys = 0;
-    struct kv_past *past = kv_past_new(kv_read_txn_tables(t, NULL), revision, span_draw(w, end, &keys));
+    struct kv_past *past = kv_past_new(tables, revision, drawn.span);
     struct record r;
     bool is_right = true;
 
     for (unsigned key = 0; key < SIM_KEYS_MAX && is_right; key++) {
         const struct store_record right = model_record(w, key, revision);
 
-        if ((keys & 1u << key) != 0 && right.revision != 0)
+        if ((drawn.keys & 1u << key) != 0 && right.revision != 0)
             is_right = kv_past_next(past, &r) == 0 && key_number(r.key) == key && is_same(&r, right);
     }
-    if (!is_right || kv_past_next(past, &r) != ERR_NOT_FOUND)
+    is_right = is_right && kv_past_next(past, &r) == ERR_NOT_FOUND;
+    kv_past_close(past);
+    return is_right;
+}
+
+/* Checks the oldest and the newest unpublished index that an overlay claims to serve. */
+static void read_unpublished(struct machine *m, struct kv_read_txn *t, struct drawn_span drawn)
+{
+    struct kv_overlay *overlay = kv_overlay_new(&m->kv, &drawn.span, 1);
+    const raft_index published = kv_read_txn_metadata(t)->store_revision;
+    const raft_index oldest = MAX(kv_overlay_last_change(overlay), published);
+    const raft_index newest = kv_overlay_as_of(overlay).applied;
+
+    if (kv_overlay_as_of(overlay).store_revision > published) {
+        const struct kv_tables *tables = kv_overlay_tables(overlay, kv_read_txn_tables(t, NULL));
+
+        if (!shows_model(m->world, tables, oldest, drawn) || !shows_model(m->world, tables, newest, drawn))
+            sim_fail(m->world, "unpublished", "m%u reads wrong keys at index %" PRIu64 " or %" PRIu64, m->slot + 1,
+                     oldest, newest);
+    }
+    kv_overlay_free(overlay);
+}
+
+static void read_keys(struct machine *m, struct kv_read_txn *t)
+{
+    struct world *w = m->world;
+    const struct metadata *metadata = kv_read_txn_metadata(t);
+    const raft_index revision = revision_draw(w, metadata->compact_revision, metadata->store_revision);
+    uint8_t end[COMMAND_KEY_MAX];
+    struct drawn_span drawn = {.keys = 0};
+
+    drawn.span = span_draw(w, end, &drawn.keys);
+    if (!shows_model(w, kv_read_txn_tables(t, NULL), revision, drawn))
         sim_fail(w, "past", "m%u reads other keys at revision %" PRIu64 " than its changes left", m->slot + 1,
                  revision);
-    kv_past_close(past);
     w->tally.past_reads++;
+    read_unpublished(m, t, drawn);
 }
 
 /* ---- the changes are those of the model ---- */
@@ -178,7 +212,7 @@ void history_use(struct machine *m)
         struct kv_read_txn *t = NULL;
 
         CHECK(kv_read_txn_open(&m->kv, &t) == 0);
-        read_past(m, t);
+        read_keys(m, t);
         read_changes(m, t);
         kv_read_txn_close(t);
     }

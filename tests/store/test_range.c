@@ -31,7 +31,9 @@ static struct kv_store *s;
 static raft_index last;
 static struct state now;
 static size_t key_size;
-static uint64_t work; /* of all reads */
+static uint64_t work;          /* of all reads */
+static bool commits_rarely;    /* readers use overlays where they can */
+static unsigned overlay_pages; /* that were read with one */
 
 /* Valid until the next call. */
 static struct view key_of(unsigned number)
@@ -72,6 +74,8 @@ static void setup(void)
     temp_make();
     key_size = 8;
     work = 0;
+    commits_rarely = false;
+    overlay_pages = 0;
     begin_store("kv");
 }
 
@@ -129,6 +133,28 @@ static struct kv_read_txn *read_txn(void)
     CHECK(kv_store_commit(s) == 0);
     CHECK(kv_read_txn_open(s, &t) == 0);
     return t;
+}
+
+/* The transaction that follows an overlay. Any writes and commits may come between the two. */
+static struct kv_read_txn *later_read_txn(void)
+{
+    struct kv_read_txn *t = NULL;
+
+    if (!commits_rarely || random_below(8) == 0)
+        return read_txn();
+    CHECK(kv_read_txn_open(s, &t) == 0);
+    return t;
+}
+
+/* NULL: the read needs a commit. */
+static struct kv_overlay *overlay_for(struct key_span keys, raft_index revision)
+{
+    struct kv_overlay *o = commits_rarely ? kv_overlay_new(s, &keys, 1) : NULL;
+
+    if (o != NULL && kv_overlay_as_of(o).applied == last && kv_overlay_last_change(o) <= revision)
+        return o;
+    kv_overlay_free(o);
+    return NULL;
 }
 
 static void dump(void)
@@ -210,7 +236,7 @@ static void move_on(struct list *l)
 {
     kv_read_txn_close(l->txn);
     change_some(random_below(10));
-    l->txn = read_txn();
+    l->txn = later_read_txn();
     l->budget = budget_unlimited();
     l->budget.work_max = 20000 + random_below(200000);
     CHECK(kv_range_can_move(l->range, l->txn));
@@ -258,14 +284,19 @@ static uint64_t seek_past(struct list *l, uint64_t count)
 /* Returns whether keys are left. */
 static bool read_page(struct list *l, uint64_t limit)
 {
-    const struct kv_range_query query = {.keys = {bytes_view(&l->key), bytes_view(&l->range_end)},
+    const struct key_span keys = {bytes_view(&l->key), bytes_view(&l->range_end)};
+    const struct kv_range_query query = {.keys = keys,
                                          .revision = l->state->revision,
+                                         .overlay = overlay_for(keys, l->state->revision),
                                          .descends = l->descends,
                                          .is_counted = !l->seeks,
                                          .is_in_parts = true};
     uint64_t left = keys_left(l);
 
-    l->txn = read_txn();
+    if (query.overlay != NULL && l->is_disturbed)
+        change_some(random_below(3));
+    l->txn = query.overlay != NULL ? later_read_txn() : read_txn();
+    overlay_pages += kv_read_txn_store_revision(l->txn) < query.revision;
     l->budget = budget_unlimited();
     CHECK(kv_range_open(l->txn, &l->budget, &query, &l->range) == 0);
     if (query.is_counted)
@@ -288,6 +319,7 @@ static bool read_page(struct list *l, uint64_t limit)
     work += l->budget.work;
     kv_range_close(l->range);
     kv_read_txn_close(l->txn);
+    kv_overlay_free(query.overlay);
     return left > limit;
 }
 
@@ -329,6 +361,156 @@ START_TEST(pages_agree_with_the_model)
         clear_list(&lists[i]);
 }
 END_TEST
+
+/* Changes adjacent keys, so that an overlay has runs of deletions and creations. */
+static void change_run(void)
+{
+    const unsigned first = random_below(KEYS - 20);
+    const bool erases = random_below(2) == 0;
+
+    for (unsigned i = first; i < first + 20; i++) {
+        if (erases)
+            erase(i);
+        else
+            set(i);
+    }
+}
+
+/* Half of the lists read each page at the current revision, and the others at that of their first
+ * page. All of them share the bookmarks. */
+START_TEST(unpublished_pages_agree_with_the_model)
+{
+    static struct state listed;
+
+    random_seed(10 + (uint32_t)_i);
+    fill(KEYS / 2);
+    ck_assert_int_eq(kv_store_commit(s), 0);
+    commits_rarely = true;
+    for (unsigned round = 0; round < 40; round++) {
+        const bool reads_present = random_below(2) == 0;
+        struct list l = list_of(&listed, random_below(2) == 0);
+
+        l.is_disturbed = true;
+        l.seeks = !l.descends && random_below(4) == 0;
+        change_run();
+        listed = now;
+        while (read_page(&l, 1 + random_below(600))) {
+            change_some(random_below(reads_present ? 30 : 2));
+            if (reads_present)
+                listed = now;
+        }
+        clear_list(&l);
+    }
+    ck_assert_uint_gt(overlay_pages, 100);
+}
+END_TEST
+
+/* ---- transactions that only read ---- */
+
+#define STEPS 4u
+
+/* The numbers begin..end of the keys of a READ. */
+struct numbers {
+    unsigned begin, end;
+    uint64_t limit;
+};
+
+static struct numbers append_read(struct bytes *steps)
+{
+    const unsigned begin = random_below(100);
+    const bool is_single = random_below(3) == 0;
+    const struct numbers n = {begin, begin + (is_single ? 1 : random_below(40)), random_below(20)};
+    struct bytes key = {.limit = BYTES_NO_LIMIT};
+
+    assign(&key, key_of(n.begin));
+    txn_append(steps, &(struct txn_step){.kind = TXN_READ,
+                                         .key = bytes_view(&key),
+                                         .end = is_single ? T("") : key_of(n.end),
+                                         .limit = n.limit,
+                                         .with_values = true});
+    bytes_clear(&key);
+    return n;
+}
+
+static void expect_read(struct view *output, struct numbers n)
+{
+    struct txn_item item;
+    uint64_t count = 0;
+
+    for (unsigned i = n.begin; i < n.end; i++) {
+        if (now.keys[i] == 0 || count++ >= n.limit)
+            continue;
+        ck_assert(txn_output_take(output, &item));
+        ck_assert(view_equal(item.record.key, key_of(i)));
+        ck_assert(view_equal(item.record.value, view_of(&now.keys[i], sizeof now.keys[i])));
+    }
+    ck_assert(txn_output_take(output, &item));
+    ck_assert_int_eq(item.kind, TXN_ITEM_RANGE_END);
+    ck_assert_uint_eq(item.count, count);
+    ck_assert_uint_eq(item.store_revision, now.revision);
+}
+
+static void expect_reads(void)
+{
+    struct bytes steps = {.limit = BYTES_NO_LIMIT}, output = {.limit = BYTES_NO_LIMIT};
+    struct key_span spans[STEPS];
+    struct numbers numbers[STEPS];
+    struct command_result result;
+    struct txn_step step;
+    struct view rest;
+
+    for (unsigned i = 0; i < STEPS; i++)
+        numbers[i] = append_read(&steps);
+    rest = bytes_view(&steps);
+    for (unsigned i = 0; txn_take(&rest, &step); i++)
+        spans[i] = (struct key_span){step.key, step.end};
+
+    struct kv_overlay *overlay = kv_overlay_new(s, spans, STEPS);
+    struct kv_read_txn *t = later_read_txn();
+    ck_assert_int_eq(kv_overlay_run(overlay, t, bytes_view(&steps), NULL, &output, &result), 0);
+    kv_read_txn_close(t);
+    kv_overlay_free(overlay);
+
+    rest = bytes_view(&output);
+    for (unsigned i = 0; i < STEPS; i++)
+        expect_read(&rest, numbers[i]);
+    bytes_clear(&steps);
+    bytes_clear(&output);
+}
+
+/* The ranges of the steps overlap, and some are empty. */
+START_TEST(unpublished_reads_of_a_transaction_agree_with_the_model)
+{
+    random_seed(20);
+    fill(70);
+    ck_assert_int_eq(kv_store_commit(s), 0);
+    commits_rarely = true;
+    for (unsigned round = 0; round < 1000; round++) {
+        for (unsigned i = random_below(10); i > 0; i--) {
+            if (random_below(2) == 0)
+                erase(random_below(140));
+            else
+                set(random_below(140));
+        }
+        expect_reads();
+    }
+}
+END_TEST
+
+START_TEST(an_overlay_is_refused_only_for_many_changes_of_its_own_keys)
+{
+    const struct key_span all = {T("k"), T("l")}, few = {T("kk00000"), T("kk00001")};
+    struct kv_overlay *overlay = NULL;
+
+    fill(KEYS);
+    ck_assert_ptr_null(kv_overlay_new(s, &all, 1));
+    overlay = kv_overlay_new(s, &few, 1);
+    ck_assert_uint_eq(kv_overlay_last_change(overlay), now.keys[9]);
+    kv_overlay_free(overlay);
+}
+END_TEST
+
+/* ---- counts ---- */
 
 static void expect_first_page(const struct state *state)
 {
@@ -555,6 +737,7 @@ START_TEST(so_does_a_list_whose_pages_read_the_present)
     struct list l = list_of(&now, false);
 
     random_seed(5);
+    commits_rarely = _i == 1;
     fill(KEYS);
     while (read_page(&l, PAGE))
         change_some(20);
@@ -566,6 +749,7 @@ END_TEST
 /* Only the first read counts the keys. */
 START_TEST(the_last_key_of_a_range_is_a_search)
 {
+    commits_rarely = _i == 1;
     fill(KEYS - 5);
     for (unsigned i = 0; i < 5; i++) {
         struct list l = list_of(&now, true);
@@ -582,6 +766,9 @@ END_TEST
 static void add(TCase *c)
 {
     tcase_add_loop_test(c, pages_agree_with_the_model, 0, 2);
+    tcase_add_loop_test(c, unpublished_pages_agree_with_the_model, 0, 3);
+    tcase_add_test(c, unpublished_reads_of_a_transaction_agree_with_the_model);
+    tcase_add_test(c, an_overlay_is_refused_only_for_many_changes_of_its_own_keys);
     tcase_add_test(c, a_count_serves_earlier_and_later_revisions);
     tcase_add_test(c, a_bookmark_without_a_count_gives_none);
     tcase_add_test(c, no_count_outlasts_its_history);
@@ -592,8 +779,8 @@ static void add(TCase *c)
     tcase_add_test(c, an_error_names_no_key_beyond_the_range);
     tcase_add_loop_test(c, a_read_counts_without_the_values, 0, 2);
     tcase_add_loop_test(c, a_list_at_one_revision_takes_linear_work_beside_writes, 0, 2);
-    tcase_add_test(c, so_does_a_list_whose_pages_read_the_present);
-    tcase_add_test(c, the_last_key_of_a_range_is_a_search);
+    tcase_add_loop_test(c, so_does_a_list_whose_pages_read_the_present, 0, 2);
+    tcase_add_loop_test(c, the_last_key_of_a_range_is_a_search, 0, 2);
 }
 
 int main(void)

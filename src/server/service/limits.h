@@ -115,6 +115,9 @@ _Static_assert(RAFT_WINDOW_BYTES_MAX >= BULK_BATCHES * BULK_BATCH_BYTES,
 #define SERVICE_READ_MS 30000
 /* Age at which a range read replaces its LMDB read transaction with a new one. */
 #define SERVICE_EXCHANGE_MS 100
+/* Maximum number of steps of a read-only transaction that can see unpublished changes. A longer one
+ * waits for a commit. This is etcd's default limit on the operations of a transaction. */
+#define SERVICE_OVERLAY_SPANS_MAX 128u
 /* Maximum number of history rows (changes) that one search of the history scans. At this limit, the
  * search stops as soon as it has finished the current revision. */
 #define SERVICE_SEARCH_ROWS 250000u

@@ -11,7 +11,7 @@
 #include "server/service/limits.h"
 #include "server/service/service_private.h"
 #include "store/kv/history/kv_history.h"
-#include "store/kv/kv_range.h"
+#include "store/kv/kv_overlay.h"
 #include "store/kv/kv_store.h"
 
 /* ---- the list of open reads ---- */
@@ -27,7 +27,7 @@ static void hold_txn(struct long_read *l, struct kv_read_txn *t)
     node_unlock_unchanged(l->node, &s);
 }
 
-void long_read_close(struct long_read *l)
+static void release_txn(struct long_read *l)
 {
     struct shared *s = NULL;
 
@@ -40,9 +40,16 @@ void long_read_close(struct long_read *l)
     l->txn = NULL;
 }
 
+void long_read_close(struct long_read *l)
+{
+    release_txn(l);
+    kv_overlay_free(l->overlay);
+    l->overlay = NULL;
+}
+
 void long_read_exchange(struct long_read *l, struct kv_read_txn *t)
 {
-    long_read_close(l);
+    release_txn(l);
     hold_txn(l, t);
 }
 
@@ -78,17 +85,27 @@ static bool shows_all_needed(struct node *n, const struct kv_read_txn *t, const 
     return need->newest != 0 && need->newest <= kv_read_txn_store_revision(t) && is_kept(n, need->oldest);
 }
 
-/* Returns whether the requested keys are up to date in a transaction that begins after this call,
- * even if changes of other keys are still unpublished. */
-static bool keys_are_published(struct node *n, const struct read_need *need)
+static bool overlay_serves(struct node *n, const struct kv_overlay *o, const struct read_need *need)
 {
-    struct kv_as_of as_of;
+    if (kv_overlay_as_of(o).applied < need->index)
+        return false;
+    if (need->newest == 0)
+        return true;
+    return kv_overlay_last_change(o) <= need->oldest && is_kept(n, need->oldest);
+}
 
-    if (need->keys == NULL)
-        return false;
-    if (kv_range_is_changing(n->kv, *need->keys, &as_of) || as_of.applied < need->index)
-        return false;
-    return need->newest == 0 || (need->newest <= as_of.store_revision && is_kept(n, need->oldest));
+/* Returns NULL if no overlay can serve the read. */
+static struct kv_overlay *new_overlay(struct node *n, const struct read_need *need)
+{
+    struct kv_overlay *o = NULL;
+
+    if (need->span_count == 0)
+        return NULL;
+    o = kv_overlay_new(n->kv, need->spans, need->span_count);
+    if (o != NULL && overlay_serves(n, o, need))
+        return o;
+    kv_overlay_free(o);
+    return NULL;
 }
 
 static bool await_commit(struct node *n, raft_index index, const struct budget *budget)
@@ -102,18 +119,25 @@ static bool await_commit(struct node *n, raft_index index, const struct budget *
     return true;
 }
 
-static struct kv_read_txn *open_txn(struct long_read *l, const struct read_need *need, struct service_result *r)
+/* Returns NULL after an error. If the read needs a commit, it returns NULL with the code OK. */
+static struct kv_read_txn *open_without_commit(struct long_read *l, const struct read_need *need,
+                                               struct service_result *r)
 {
-    struct node *n = l->node;
-    struct kv_read_txn *t = service_open_store(n, r);
+    struct kv_read_txn *t = service_open_store(l->node, r);
 
     if (t == NULL)
         return NULL;
-    if (shows_all_needed(n, t, need))
+    if (shows_all_needed(l->node, t, need))
         return t;
     kv_read_txn_close(t);
-    if (keys_are_published(n, need) || await_commit(n, need->index, l->budget))
-        return service_open_store(n, r);
+    l->overlay = new_overlay(l->node, need);
+    return l->overlay != NULL ? service_open_store(l->node, r) : NULL;
+}
+
+static struct kv_read_txn *open_after_commit(struct long_read *l, raft_index index, struct service_result *r)
+{
+    if (await_commit(l->node, index, l->budget))
+        return service_open_store(l->node, r);
     (void)long_read_check(l, ERR_TIMEOUT, view_of(NULL, 0), r);
     return NULL;
 }
@@ -132,27 +156,48 @@ bool long_read_check(struct long_read *l, int err, struct view key, struct servi
     return false;
 }
 
-bool long_read_open(struct long_read *l, struct node *n, struct read_need need, struct budget *budget,
-                    struct service_result *r)
+static void init_read(struct long_read *l, struct node *n, struct budget *budget)
 {
-    struct kv_read_txn *t = NULL;
-
     *l = (struct long_read){.node = n, .budget = budget};
     if (budget == NULL) {
         l->own_budget = budget_unlimited();
         l->own_budget.until_ms = l->own_budget.arrived_ms + SERVICE_READ_MS;
         l->budget = &l->own_budget;
     }
-    t = open_txn(l, &need, r);
-    if (t == NULL)
+}
+
+/* Takes ownership of `t`. If that is NULL, it closes the read and returns false. */
+static bool begin_read(struct long_read *l, struct kv_read_txn *t, raft_index index, struct service_result *r)
+{
+    if (t == NULL) {
+        long_read_close(l);
         return false;
+    }
     hold_txn(l, t);
-    l->reached = MAX(need.index, kv_read_txn_applied(t));
-    r->stamp.index = kv_read_txn_applied(t);
+    l->reached = MAX(index, kv_read_txn_applied(t));
     r->metadata = *kv_read_txn_metadata(t);
+    if (l->overlay != NULL) {
+        const struct kv_as_of as_of = kv_overlay_as_of(l->overlay);
+
+        l->reached = MAX(l->reached, as_of.applied);
+        r->metadata.store_revision = MAX(r->metadata.store_revision, as_of.store_revision);
+    }
+    r->stamp.index = l->reached;
     r->store_revision = r->metadata.store_revision;
     r->compact_revision = r->metadata.compact_revision;
     return true;
+}
+
+bool long_read_open(struct long_read *l, struct node *n, struct read_need need, struct budget *budget,
+                    struct service_result *r)
+{
+    struct kv_read_txn *t = NULL;
+
+    init_read(l, n, budget);
+    t = open_without_commit(l, &need, r);
+    if (t == NULL && r->code == SERVICE_OK)
+        t = open_after_commit(l, need.index, r);
+    return begin_read(l, t, need.index, r);
 }
 
 static bool open_after_barrier(struct long_read *l, struct node *n, enum service_consistency c,
@@ -178,6 +223,27 @@ bool long_read_await(struct long_read *l, struct node *n, enum service_consisten
         return true;
     long_read_close(l);
     return false;
+}
+
+bool long_read_await_keys(struct long_read *l, struct node *n, enum service_consistency c, struct key_span keys,
+                          uint64_t revision, struct service_result *r)
+{
+    struct read_need need = {.oldest = revision, .newest = revision, .spans = &keys, .span_count = 1};
+
+    init_read(l, n, NULL);
+    service_barrier(n, c, SERVICE_DEADLINE_MS, r);
+    if (r->code != SERVICE_OK)
+        return false;
+    need.index = r->stamp.index;
+    if (revision > need.index) /* this member may merely be behind */
+        return long_read_await(l, n, c, revision, r);
+    if (begin_read(l, open_without_commit(l, &need, r), need.index, r))
+        return true;
+    if (r->code != SERVICE_OK)
+        return false;
+    /* A scan barrier, unlike await_commit, does not fail a stale read while the disk hangs, and
+     * extends its deadline while the applier makes progress. */
+    return long_read_await(l, n, c, revision, r);
 }
 
 /* ---- the history ---- */

@@ -16,13 +16,16 @@
 #include "server/service/service.h"
 #include "server/service/service_range.h"
 
+struct kv_overlay;
 struct shared;
 
 /* The state of one long read. Do not move this struct while the read is open. */
 struct long_read {
     struct node *node;
     struct kv_read_txn *txn; /* NULL if the read is not open */
-    uint64_t opened_ms;      /* when the transaction was opened */
+    /* The unpublished changes of the keys that are read, or NULL if the transaction suffices. */
+    struct kv_overlay *overlay;
+    uint64_t opened_ms; /* when the transaction was opened */
     /* Limits the read's work and time. It points to the caller's budget, or to `own_budget`. */
     struct budget *budget;
     struct budget own_budget;
@@ -32,19 +35,20 @@ struct long_read {
 
 /* A description of what a read must see in the store. Only `index` is required. The read normally
  * waits until the store has published that entry, which may need an LMDB commit. The optional
- * fields say which revisions and keys are read. If those revisions or keys are already published,
- * the read does not wait for a commit. */
+ * fields say which revisions and keys are read. The read needs no commit if those revisions are
+ * already published, or if an overlay can serve those keys (store/kv/kv_overlay.h). */
 struct read_need {
     raft_index index; /* the read must reflect this applied entry and all earlier entries */
-    /* The oldest and newest revision that are read. Both are 0 if the read includes the current
+    /* The oldest and newest revision that are read. Both are 0 for a read of the current
      * state. */
     raft_index oldest, newest;
-    const struct key_span *keys; /* the keys that are read, or NULL for any keys */
+    const struct key_span *spans; /* the keys that are read */
+    size_t span_count;            /* 0: any keys, or the history */
 };
 
 /* Opens a read transaction, after waiting for the applier to commit if the read requires that. Sets
- * the index, metadata, store_revision and compact revision in *r to those of the transaction. If
- * `budget` is NULL, the read may last for SERVICE_READ_MS from now. */
+ * the index, metadata, store_revision and compact revision in *r to those of the state that it
+ * reads. If `budget` is NULL, the read may last for SERVICE_READ_MS from now. */
 bool long_read_open(struct long_read *l, struct node *n, struct read_need need, struct budget *budget,
                     struct service_result *r);
 /* Waits until the store has published all entries that the consistency `c` requires, opens a read
@@ -52,6 +56,9 @@ bool long_read_open(struct long_read *l, struct node *n, struct read_need need, 
  * it, the call fails with SERVICE_INVALID. The call blocks, so make it only in a worker thread. */
 bool long_read_await(struct long_read *l, struct node *n, enum service_consistency c, uint64_t revision,
                      struct service_result *r);
+/* Works like long_read_await for a range, but avoids the commit if it can. */
+bool long_read_await_keys(struct long_read *l, struct node *n, enum service_consistency c, struct key_span keys,
+                          uint64_t revision, struct service_result *r);
 /* Continues the read in the transaction `t`, and takes ownership of `t`. */
 void long_read_exchange(struct long_read *l, struct kv_read_txn *t);
 void long_read_close(struct long_read *l); /* may be called for a read that is not open */

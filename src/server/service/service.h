@@ -190,10 +190,12 @@ void service_get(struct node *n, struct view key, enum service_consistency c, un
 /* Reads the record of a lease, as service_get reads a key. */
 void service_get_lease(struct node *n, uint64_t id, enum service_consistency c, unsigned deadline_ms,
                        struct bytes *value, struct service_result *r);
+/* Waits as service_get does, without reading any key. After OK, r->stamp.index is the entry that a
+ * read must reflect. */
+void service_barrier(struct node *n, enum service_consistency c, unsigned deadline_ms, struct service_result *r);
 /* Waits, without reading any key, until the store has published all entries that the consistency
- * `c` requires. After OK, any scan (a read of several keys) or backup that begins reflects those
- * entries. A read of a single key needs less waiting, because it also sees entries that are applied
- * but not yet published. */
+ * `c` requires. After OK, any read transaction or backup that begins reflects those entries. That
+ * may take an LMDB commit, which service_barrier does not need. */
 void service_scan_barrier(struct node *n, enum service_consistency c, unsigned deadline_ms, struct service_result *r);
 
 /* A service call is the non-blocking form of the single reads, writes and barriers above. (A
@@ -254,8 +256,9 @@ void service_call_abandon(struct node *n, struct service_call *c);
  * service_read_txn and service_read_leased also set r->applied, and append to *output
  * (wire/txn_output.h). */
 /* Runs a read-only transaction. `steps` are its encoded operations (wire/txn.h), which must contain
- * no PUT and no DELETE. If the steps read only revisions that are already published, the function
- * does not wait, and the store revisions in its result may be older than `index`. */
+ * no PUT and no DELETE. The function does not wait if the keys of the steps have few unpublished
+ * changes. Nor does it wait if the steps read only revisions that are already published; the store
+ * revisions in its result may then be older than `index`. */
 void service_read_txn(struct node *n, uint64_t index, struct view steps, struct budget *budget, struct bytes *output,
                       struct service_result *r);
 /* Reads the keys that are attached to `lease`, which is not 0, as one range without values. */

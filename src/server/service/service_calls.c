@@ -873,6 +873,15 @@ void service_get_lease(struct node *n, uint64_t id, enum service_consistency con
     run(n, &c, deadline_ms, value, r);
 }
 
+void service_barrier(struct node *n, enum service_consistency consistency, unsigned deadline_ms,
+                     struct service_result *r)
+{
+    struct service_call c = {.owner = NULL};
+
+    service_call_barrier(&c, consistency);
+    run(n, &c, deadline_ms, NULL, r);
+}
+
 static void await_deferred_commit(struct node *n)
 {
     struct shared *s = node_lock(n);

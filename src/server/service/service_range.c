@@ -12,6 +12,7 @@
 #include "server/service/long_read.h"
 #include "server/service/service_history.h"
 #include "server/service/service_private.h"
+#include "store/kv/kv_overlay.h"
 #include "store/kv/kv_range.h"
 #include "store/kv/kv_store.h"
 
@@ -26,8 +27,11 @@ struct service_range {
 static bool open_keys(struct service_range *range, const struct service_range_query *q, struct service_result *r)
 {
     struct long_read *l = &range->read;
-    struct kv_range_query of_store = {
-        .keys = q->keys, .descends = q->descends, .is_counted = q->is_counted, .is_in_parts = q->is_in_parts};
+    struct kv_range_query of_store = {.keys = q->keys,
+                                      .overlay = l->overlay,
+                                      .descends = q->descends,
+                                      .is_counted = q->is_counted,
+                                      .is_in_parts = q->is_in_parts};
 
     if (!long_read_resolve_as_of(l, q->at, r))
         return false;
@@ -35,12 +39,20 @@ static bool open_keys(struct service_range *range, const struct service_range_qu
     return long_read_check(l, kv_range_open(l->txn, l->budget, &of_store, &range->keys), view_of(NULL, 0), r);
 }
 
+static bool await_read(struct long_read *l, struct node *n, enum service_consistency c,
+                       const struct service_range_query *q, struct service_result *r)
+{
+    if (q->at.kind == AS_OF_TIME) /* only the published history has the times of revisions */
+        return long_read_await(l, n, c, 0, r);
+    return long_read_await_keys(l, n, c, q->keys, q->at.revision, r);
+}
+
 struct service_range *service_range_open(struct node *n, enum service_consistency c,
                                          const struct service_range_query *query, struct service_result *r)
 {
     struct service_range *range = xcalloc(1, sizeof *range);
 
-    if (long_read_await(&range->read, n, c, query->at.revision, r) && open_keys(range, query, r))
+    if (await_read(&range->read, n, c, query, r) && open_keys(range, query, r))
         return range;
     service_range_close(range);
     return NULL;
@@ -50,22 +62,31 @@ struct service_range *service_range_open_after(struct node *n, uint64_t index, c
                                                struct budget *budget, struct service_result *r)
 {
     const raft_index revision = query->at.revision;
-    const struct read_need need = {.index = index, .oldest = revision, .newest = revision, .keys = &query->keys};
+    const struct read_need need = {
+        .index = index, .oldest = revision, .newest = revision, .spans = &query->keys, .span_count = 1};
     struct service_range *range = xcalloc(1, sizeof *range);
     struct long_read *l = &range->read;
 
+    CHECK(query->at.kind != AS_OF_TIME);
     if (long_read_open(l, n, need, budget, r) && long_read_has_reached(l, revision, r) && open_keys(range, query, r))
         return range;
     service_range_close(range);
     return NULL;
 }
 
+/* The keys are closed first, because they use the read's overlay. */
+static void end_read(struct service_range *range)
+{
+    kv_range_close(range->keys);
+    range->keys = NULL;
+    long_read_close(&range->read);
+}
+
 void service_range_close(struct service_range *range)
 {
     if (range == NULL)
         return;
-    kv_range_close(range->keys);
-    long_read_close(&range->read);
+    end_read(range);
     if (range->has_paused)
         atomic_fetch_sub(&range->read.node->paused_ranges, 1);
     free(range);
@@ -118,6 +139,10 @@ bool service_range_lease_ttl(struct service_range *range, const struct record *r
     *ttl_ms = 0;
     if (record->lease == 0)
         return true;
+    if (range->read.overlay != NULL)
+        *ttl_ms = kv_overlay_lease_ttl(range->read.overlay, record->key);
+    if (*ttl_ms != 0)
+        return true;
     key = record_lease_key(record->lease, buffer);
     err = kv_read_txn_get_lease(range->read.txn, key, &lease);
     if (err == ERR_NOT_FOUND) /* a key of the past, or of an edited backup */
@@ -168,7 +193,7 @@ void service_range_tick(struct service_range *range)
     }
     kv_read_txn_close(fresh);
     if (age_ms >= SERVICE_READ_MS)
-        long_read_close(l);
+        end_read(range);
 }
 
 bool service_range_resume(struct service_range *range, struct budget *budget)

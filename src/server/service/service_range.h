@@ -41,14 +41,14 @@ struct service_range;
 
 /* Both of the following functions open a range. They set r->at to the revision that query->at
  * specifies. The index, store_revision and metadata in *r describe the state of the store that is
- * read. On failure they return NULL, and *r has the error. */
-/* Opens a range for a worker, after waiting as service_scan_barrier does. */
+ * read. They wait for an LMDB commit only if the range has many unpublished changes, or has changed
+ * since an unpublished revision that the query specifies. On failure they return NULL, and *r has
+ * the error. */
+/* Opens a range for a worker, after waiting for the entries that the consistency `c` requires. */
 struct service_range *service_range_open(struct node *n, enum service_consistency c,
                                          const struct service_range_query *query, struct service_result *r);
 /* Opens a range for a thread pool. `index` is the entry that the range must reflect: the
- * stamp.index from service_call_barrier. If no key in the range has changed since the last LMDB
- * commit, the function does not wait for another commit. The state that is read may then be older
- * than `index`. */
+ * stamp.index from service_call_barrier. The query must not specify a time. */
 struct service_range *service_range_open_after(struct node *n, uint64_t index, const struct service_range_query *query,
                                                struct budget *budget, struct service_result *r);
 void service_range_close(struct service_range *range); /* `range` may be NULL */

@@ -5,9 +5,11 @@
 
 #include "base/clock.h"
 #include "base/err.h"
+#include "server/service/limits.h"
 #include "server/service/long_read.h"
 #include "server/service/service_private.h"
 #include "store/kv/history/kv_catch_up.h"
+#include "store/kv/kv_overlay.h"
 #include "store/kv/kv_range.h"
 #include "store/kv/kv_store.h"
 #include "store/kv/limits.h"
@@ -58,29 +60,64 @@ static void end_read(struct long_read *l, int err, struct service_result *r)
     long_read_close(l);
 }
 
-static struct read_need need_of_steps(raft_index index, struct view steps)
+/* Sets the revisions of *need. Returns false if the steps read both the current state and a
+ * specified revision. */
+static bool note_revisions(struct view steps, struct read_need *need)
 {
-    struct read_need need = {.index = index, .oldest = UINT64_MAX};
+    raft_index oldest = UINT64_MAX, newest = 0;
     struct txn_step step;
+
+    while (txn_take(&steps, &step)) {
+        const raft_index revision = step.kind == TXN_READ ? step.store_revision : 0;
+
+        if (step.kind == TXN_SKIP)
+            continue;
+        oldest = MIN(oldest, revision);
+        newest = MAX(newest, revision);
+    }
+    if (newest == 0)
+        return true;
+    if (oldest == 0)
+        return false;
+    need->oldest = oldest;
+    need->newest = newest;
+    return true;
+}
+
+/* Returns the number of spans, or 0 if no overlay can serve the steps. */
+static size_t list_spans(struct view steps, struct key_span spans[SERVICE_OVERLAY_SPANS_MAX])
+{
+    struct txn_step step;
+    size_t count = 0;
 
     while (txn_take(&steps, &step)) {
         if (step.kind == TXN_SKIP)
             continue;
-        if (step.kind != TXN_READ || step.store_revision == 0) /* it needs the present */
-            return (struct read_need){.index = index};
-        need.oldest = MIN(need.oldest, step.store_revision);
-        need.newest = MAX(need.newest, step.store_revision);
+        if (step.is_lease || count == SERVICE_OVERLAY_SPANS_MAX)
+            return 0;
+        spans[count++] = (struct key_span){step.key, step.end};
     }
-    return need;
+    return count;
+}
+
+static int run_steps(const struct long_read *l, struct view steps, struct bytes *output, struct command_result *result)
+{
+    if (l->overlay != NULL)
+        return kv_overlay_run(l->overlay, l->txn, steps, l->budget, output, result);
+    return kv_read_txn_run(l->txn, steps, l->budget, output, result);
 }
 
 void service_read_txn(struct node *n, uint64_t index, struct view steps, struct budget *budget, struct bytes *output,
                       struct service_result *r)
 {
+    struct key_span spans[SERVICE_OVERLAY_SPANS_MAX];
+    struct read_need need = {.index = index, .spans = spans};
     struct long_read l;
 
-    if (long_read_open(&l, n, need_of_steps(index, steps), budget, r))
-        end_read(&l, kv_read_txn_run(l.txn, steps, budget, output, &r->applied), r);
+    if (note_revisions(steps, &need))
+        need.span_count = list_spans(steps, spans);
+    if (long_read_open(&l, n, need, budget, r))
+        end_read(&l, run_steps(&l, steps, output, &r->applied), r);
 }
 
 void service_read_leased(struct node *n, uint64_t index, uint64_t lease, struct budget *budget, struct bytes *output,

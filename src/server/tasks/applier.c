@@ -3,7 +3,7 @@
  *
  * A request is answered when its result is known, before the store's transaction commits: the log
  * has the entry on a majority of disks, and a restart applies again what a crash took back. So one
- * transaction takes many batches. Reads of one key find unpublished changes at once
+ * transaction takes many batches. Reads of keys and ranges find unpublished changes at once
  * (store/kv/kv_recent.h), read transactions only after the commit (commit_policy.h).
  *
  * A commit takes many milliseconds. Meanwhile a second task, the decider, answers from memory

@@ -1,6 +1,6 @@
 /* commit_policy.h -- decides when the applier commits the store's open transaction.
  *
- * The log makes entries durable, and reads of one key see them without a commit. A commit writes
+ * The log makes entries durable, and reads of keys see them without a commit. A commit writes
  * every changed page and flushes twice, so it is made only for a reason:
  *
  *     at once    A reader waits, or the transaction is full (memory, state/commit_pace.h).

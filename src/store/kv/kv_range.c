@@ -15,6 +15,8 @@ struct kv_range {
     struct kv_bookmarks *bookmarks; /* NULL: it takes and leaves none */
     struct kv_range_query query;    /* its keys are views of `bounds` */
     struct bytes bounds;
+    /* The revision of its bookmarks: its own, or else the newest that was published at its start. */
+    raft_index base;
     struct kv_past *cursor;    /* NULL only while it opens */
     struct kv_version version; /* that the cursor has read last */
     uint64_t count, given;
@@ -31,16 +33,23 @@ struct kv_range {
  * with the keys. Most revisions have one row. */
 static bool saves_work(const struct kv_range *r, struct key_count known, raft_index store_revision)
 {
-    const raft_index wanted = r->query.revision;
+    const raft_index wanted = r->base;
     const uint64_t between = MAX(wanted, known.revision) - MIN(wanted, known.revision);
 
     return between <= store_revision - wanted + known.keys;
 }
 
-/* `known` may be NULL. */
-static int count_keys(struct kv_range *r, const struct kv_tables *tables, raft_index store_revision,
-                      const struct key_count *known)
+/* Returns the number of these keys at the range's revision, minus their number at its base. */
+static int64_t growth_since_base(const struct kv_range *r, struct key_span keys)
 {
+    return r->base < r->query.revision ? kv_overlay_growth(r->query.overlay, keys) : 0;
+}
+
+/* `known` may be NULL. */
+static int count_keys(struct kv_range *r, struct kv_read_txn *t, struct budget *budget, const struct key_count *known)
+{
+    const struct kv_tables *tables = kv_read_txn_tables(t, budget);
+    const raft_index store_revision = kv_read_txn_store_revision(t);
     struct key_count count = {.revision = store_revision};
     int err = 0;
 
@@ -49,9 +58,23 @@ static int count_keys(struct kv_range *r, const struct kv_tables *tables, raft_i
     else
         err = kv_count_live(tables, r->query.keys, &count.keys);
     if (err == 0)
-        err = kv_count_move(tables, r->query.keys, r->query.revision, &count);
-    r->count = count.keys;
-    return err;
+        err = kv_count_move(tables, r->query.keys, r->base, &count);
+    if (err == 0 && r->base < r->query.revision)
+        err = kv_overlay_compare(r->query.overlay, t, budget);
+    if (err != 0)
+        return err;
+    r->count = count.keys + (uint64_t)growth_since_base(r, r->query.keys);
+    return 0;
+}
+
+/* ---- the cursor ---- */
+
+static struct kv_past *new_cursor(const struct kv_range *r, raft_index revision, struct key_span keys)
+{
+    /* kv_range_move gives it its tables. */
+    if (r->query.descends)
+        return kv_past_new_descending(NULL, revision, keys);
+    return kv_past_new(NULL, revision, keys);
 }
 
 /* ---- bookmarks ---- */
@@ -75,7 +98,8 @@ static void take_cursor(struct kv_range *r, const struct bookmark *b)
 
 static void leave_count(const struct kv_range *r)
 {
-    const struct bookmark b = {.count = {r->query.revision, r->count}, .is_counted = true, .made_in = r->version};
+    const uint64_t keys = r->count - (uint64_t)growth_since_base(r, r->query.keys);
+    const struct bookmark b = {.count = {r->base, keys}, .is_counted = true, .made_in = r->version};
 
     if (r->count >= KV_BOOKMARK_KEYS_MIN)
         kv_bookmarks_add(r->bookmarks, r->query.keys, b);
@@ -88,69 +112,62 @@ static bool has_rest(const struct kv_range *r)
     return r->query.is_counted ? r->given < r->count : !r->has_ended;
 }
 
-/* Hands the cursor over. */
 static void leave_rest(struct kv_range *r)
 {
-    const uint64_t keys = r->query.is_counted ? r->count - r->given : 0;
+    struct bookmark b = {.count.revision = r->base,
+                         .is_counted = r->query.is_counted,
+                         .made_in = r->version,
+                         .descends = r->query.descends};
     struct key_span rest = r->query.keys;
 
     if (r->query.descends)
         rest.end = kv_past_edge(r->cursor);
     else
         rest.key = kv_past_edge(r->cursor);
-    kv_bookmarks_add(r->bookmarks, rest,
-                     (struct bookmark){.count = {r->query.revision, keys},
-                                       .is_counted = r->query.is_counted,
-                                       .made_in = r->version,
-                                       .cursor = r->cursor,
-                                       .descends = r->query.descends});
-    r->cursor = NULL;
+    if (b.is_counted)
+        b.count.keys = r->count - r->given - (uint64_t)growth_since_base(r, rest);
+    if (r->base < r->query.revision) {
+        b.cursor = new_cursor(r, r->base, rest);
+    } else {
+        b.cursor = r->cursor;
+        r->cursor = NULL;
+    }
+    kv_bookmarks_add(r->bookmarks, rest, b);
 }
 
 /* ---- the range ---- */
 
-bool kv_range_is_changing(struct kv_store *s, struct key_span keys, struct kv_as_of *as_of)
-{
-    return kv_recent_touches(s->recent, keys, as_of);
-}
-
-static struct kv_past *new_cursor(const struct kv_tables *tables, const struct kv_range_query *q)
-{
-    if (q->descends)
-        return kv_past_new_descending(tables, q->revision, q->keys);
-    return kv_past_new(tables, q->revision, q->keys);
-}
-
 int kv_range_open(struct kv_read_txn *t, struct budget *budget, const struct kv_range_query *query,
                   struct kv_range **out)
 {
-    const struct kv_tables *tables = kv_read_txn_tables(t, budget);
     const struct metadata *metadata = &t->state.metadata;
     struct kv_range *r = xcalloc(1, sizeof *r);
     struct bookmark b = {.cursor = NULL};
     bool is_later_page = false;
     int err = 0;
 
-    CHECK(metadata_can_show(metadata, query->revision));
+    r->base = MIN(query->revision, metadata->store_revision);
+    CHECK(metadata_can_show(metadata, r->base));
+    CHECK(r->base == query->revision || query->overlay != NULL);
     bytes_init(&r->bounds, BYTES_NO_LIMIT);
     bytes_init(&r->marked_edge, BYTES_NO_LIMIT);
     r->query = *query;
     r->query.keys = key_span_copy(query->keys, &r->bounds);
     if (uses_bookmarks(query, metadata->store_revision)) {
         r->bookmarks = t->store->bookmarks;
-        (void)kv_bookmarks_take(r->bookmarks, query->keys, query->revision, t->file, metadata, &b);
+        (void)kv_bookmarks_take(r->bookmarks, query->keys, r->base, t->file, metadata, &b);
     }
     is_later_page = b.cursor != NULL;
     if (is_later_page)
         take_cursor(r, &b);
     if (query->is_counted)
-        err = count_keys(r, tables, metadata->store_revision, b.is_counted ? &b.count : NULL);
+        err = count_keys(r, t, budget, b.is_counted ? &b.count : NULL);
     if (err != 0) {
         kv_range_close(r);
         return err;
     }
     if (r->cursor == NULL)
-        r->cursor = new_cursor(tables, query);
+        r->cursor = new_cursor(r, query->revision, query->keys);
     if (query->is_in_parts)
         kv_past_keep_small(r->cursor);
     kv_range_move(r, t, budget);
@@ -210,17 +227,23 @@ void kv_range_return(struct kv_range *r)
 
 bool kv_range_can_move(const struct kv_range *r, const struct kv_read_txn *t)
 {
-    return metadata_can_show(&t->state.metadata, r->query.revision);
+    if (r->query.revision > t->state.metadata.store_revision)
+        return r->query.overlay != NULL;
+    return metadata_can_read(&t->state.metadata, r->query.revision);
 }
 
 void kv_range_move(struct kv_range *r, struct kv_read_txn *t, struct budget *budget)
 {
     const struct kv_version version = kv_version_of(t);
+    const struct kv_tables *tables = kv_read_txn_tables(t, budget);
 
     if (!kv_version_has_same_rows(r->version, version))
         kv_past_forget(r->cursor);
     r->version = version;
-    kv_past_move(r->cursor, kv_read_txn_tables(t, budget), version.store_revision);
+    if (r->query.revision > version.store_revision)
+        kv_past_move(r->cursor, kv_overlay_tables(r->query.overlay, tables), r->query.revision);
+    else
+        kv_past_move(r->cursor, tables, version.store_revision);
 }
 
 void kv_range_close(struct kv_range *r)

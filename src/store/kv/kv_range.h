@@ -4,7 +4,8 @@
  * A range with `is_in_parts` that is closed before its end leaves its count and its cursor in a
  * cache, as a "bookmark" (kv_bookmarks.h). If a later range requests the remainder, as the next
  * page of a listing does, it need not count the keys or scan the same history rows again. A whole
- * listing therefore takes time in proportion to its length.
+ * listing therefore takes time in proportion to its length. Bookmarks describe only published
+ * revisions, so a range with an overlay (kv_overlay.h) adds that overlay's growth to their counts.
  *
  * The errors are ERR_CORRUPT, and ERR_TIMEOUT if the budget (a limit on work and time,
  * base/budget.h) is exhausted. After ERR_TIMEOUT the range can continue with another budget. Only
@@ -16,12 +17,16 @@
 #include <stdint.h>
 
 #include "base/budget.h"
+#include "store/kv/kv_overlay.h"
 #include "store/kv/kv_store.h"
 #include "wire/history.h"
 
 struct kv_range_query {
     struct key_span keys; /* for a single key, the three flags below must be false */
-    raft_index revision;  /* must be neither compacted nor above the store's revision */
+    raft_index revision;  /* must not be compacted */
+    /* Required if `revision` is above the store's revision in the transaction. The overlay must have
+     * these keys, must be able to serve the revision, and must outlive the range. */
+    struct kv_overlay *overlay;
     bool descends;
     /* True to count the keys when the range is opened. That scans all of them, unless a bookmark
      * has the count. */
@@ -30,11 +35,6 @@ struct kv_range_query {
      * The range then uses little memory, and uses bookmarks. */
     bool is_in_parts;
 };
-
-/* Returns whether an unpublished change is known to affect one of these keys. Sets *as_of to the
- * state of the store that was checked. If the result is false, a read transaction that begins after
- * this call shows the keys in that state or a later one. */
-bool kv_range_is_changing(struct kv_store *s, struct key_span keys, struct kv_as_of *as_of);
 
 struct kv_range;
 int kv_range_open(struct kv_read_txn *t, struct budget *budget, const struct kv_range_query *query,

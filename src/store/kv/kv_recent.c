@@ -3,18 +3,20 @@
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "base/checksum.h"
-#include "store/kv/kv_store.h"
 #include "store/kv/limits.h"
 #include "wire/command.h"
 
+/* The table is a skip list (Pugh, 1990) in the order of record_name_compare. Each level links about
+ * a quarter of the items of the level below it, and level 0 links all items. */
 struct item {
-    struct item *next; /* in the same bucket */
     bool deleted;
+    unsigned levels;
     struct record record;
-    uint8_t bytes[]; /* key and value */
+    struct item *next[]; /* one link for each level; the key and the value follow */
 };
 
 struct kv_recent {
@@ -22,47 +24,99 @@ struct kv_recent {
     raft_index upto;           /* index of the last entry that is listed or committed */
     raft_index store_revision; /* after the last change that was listed */
     uint64_t bytes;
-    struct item *buckets[KV_RECENT_BUCKETS];
+    struct item *first[KV_RECENT_LEVELS];
 };
 
-/* The link to the key's item, or to where it belongs. The hash seed is a private address, so that
- * clients cannot choose keys that share a bucket. */
-static struct item **place_of(struct kv_recent *r, struct record_name name)
-{
-    struct item **at = &r->buckets[checksum(name.key.data, name.key.size, (uintptr_t)r) % KV_RECENT_BUCKETS];
+/* A place between two items: on each level, the link that crosses it. */
+struct place {
+    struct item **links[KV_RECENT_LEVELS];
+};
 
-    while (*at != NULL && record_name_compare(record_name_of(&(*at)->record), name) != 0)
-        at = &(*at)->next;
-    return at;
+/* ---- the skip list ---- */
+
+/* Returns the first item that is not less than `name`, or NULL. Sets *out to the place before it. */
+static struct item *seek(struct kv_recent *r, struct record_name name, struct place *out)
+{
+    struct item **next = r->first;
+
+    for (unsigned level = KV_RECENT_LEVELS; level-- > 0;) {
+        while (next[level] != NULL && record_name_compare(record_name_of(&next[level]->record), name) < 0)
+            next = next[level]->next;
+        out->links[level] = &next[level];
+    }
+    return next[0];
 }
 
+/* Works like seek, but returns NULL unless the item has this name. */
+static struct item *find(struct kv_recent *r, struct record_name name, struct place *out)
+{
+    struct item *item = seek(r, name, out);
+
+    if (item == NULL || record_name_compare(record_name_of(&item->record), name) != 0)
+        return NULL;
+    return item;
+}
+
+/* The hash seed is a private address, so that clients cannot choose keys that degrade the list. */
+static unsigned levels_of(const struct kv_recent *r, struct view key)
+{
+    uint64_t hash = checksum(key.data, key.size, (uintptr_t)r);
+    unsigned levels = 1;
+
+    while (levels < KV_RECENT_LEVELS && hash % 4 == 0) {
+        levels++;
+        hash /= 4;
+    }
+    return levels;
+}
+
+/* The size is that of an average item, so that the table's capacity does not depend on the seed. */
 static size_t size_of(const struct record *record)
 {
-    return sizeof(struct item) + record->key.size + record->value.size;
+    return sizeof(struct item) + 2 * sizeof(struct item *) + record->key.size + record->value.size;
 }
+
+/* The item must directly follow the place. */
+static void remove_item(struct kv_recent *r, const struct place *place, struct item *item)
+{
+    CHECK(*place->links[0] == item);
+    for (unsigned level = 0; level < item->levels; level++)
+        *place->links[level] = item->next[level];
+    r->bytes -= size_of(&item->record);
+    free(item);
+}
+
+static void insert_item(struct kv_recent *r, const struct place *place, const struct key_change *change)
+{
+    const struct record *from = &change->record;
+    const unsigned levels = levels_of(r, from->key);
+    struct item *item = xmalloc(sizeof *item + levels * sizeof(struct item *) + from->key.size + from->value.size);
+    uint8_t *bytes = (uint8_t *)&item->next[levels];
+
+    item->deleted = change->kind != KEY_SET;
+    item->levels = levels;
+    item->record = *from;
+    item->record.key.data = memcpy(bytes, from->key.data, from->key.size);
+    item->record.value.data = memcpy(bytes + from->key.size, from->value.data, from->value.size);
+    for (unsigned level = 0; level < levels; level++) {
+        item->next[level] = *place->links[level];
+        *place->links[level] = item;
+    }
+    r->bytes += size_of(from);
+}
+
+/* ---- adding and dropping changes ---- */
 
 static void put(struct kv_recent *r, const struct key_change *change)
 {
-    const struct record *from = &change->record;
-    struct item **at = place_of(r, record_name_of(from));
-    struct item *item = *at, *next = NULL;
-    size_t had = 0;
+    struct place place;
+    struct item *replaced = find(r, record_name_of(&change->record), &place);
 
-    if (item != NULL) {
-        next = item->next;
-        had = size_of(&item->record);
-    }
-    if (item == NULL || had != size_of(from))
-        item = xrealloc(item, size_of(from));
-    item->next = next;
-    item->deleted = change->kind != KEY_SET;
-    item->record = *from;
-    item->record.key.data = memcpy(item->bytes, from->key.data, from->key.size);
-    item->record.value.data = memcpy(item->bytes + from->key.size, from->value.data, from->value.size);
-    *at = item;
+    if (replaced != NULL)
+        remove_item(r, &place, replaced);
+    insert_item(r, &place, change);
     if (!change->keeps_revision)
-        r->store_revision = from->revision;
-    r->bytes += size_of(from) - had;
+        r->store_revision = change->record.revision;
 }
 
 /* Whether all changes of the entry can be listed. They begin at `offset`. */
@@ -138,18 +192,19 @@ raft_index kv_recent_add(struct kv_recent *r, struct entry *const *entries, cons
 
 static void drop_up_to(struct kv_recent *r, raft_index index)
 {
-    for (unsigned i = 0; i < KV_RECENT_BUCKETS && r->bytes > 0; i++) {
-        for (struct item **at = &r->buckets[i]; *at != NULL;) {
-            struct item *item = *at;
+    struct place place;
 
-            if (item->record.revision > index) {
-                at = &item->next;
-                continue;
-            }
-            *at = item->next;
-            r->bytes -= size_of(&item->record);
-            free(item);
+    for (unsigned level = 0; level < KV_RECENT_LEVELS; level++)
+        place.links[level] = &r->first[level];
+    while (*place.links[0] != NULL) {
+        struct item *item = *place.links[0];
+
+        if (item->record.revision <= index) {
+            remove_item(r, &place, item);
+            continue;
         }
+        for (unsigned level = 0; level < item->levels; level++)
+            place.links[level] = &item->next[level];
     }
 }
 
@@ -158,6 +213,7 @@ void kv_recent_restart(struct kv_recent *r, raft_index index)
     pthread_mutex_lock(&r->lock);
     drop_up_to(r, UINT64_MAX);
     r->upto = index;
+    r->store_revision = 0;
     pthread_mutex_unlock(&r->lock);
 }
 
@@ -170,12 +226,28 @@ void kv_recent_committed(struct kv_recent *r, raft_index index)
     pthread_mutex_unlock(&r->lock);
 }
 
+/* ---- reading ---- */
+
+static struct kv_as_of as_of_table(const struct kv_recent *r)
+{
+    return (struct kv_as_of){.applied = r->upto, .store_revision = r->store_revision};
+}
+
+static struct record record_of(const struct item *item)
+{
+    struct record record = item->record;
+
+    if (item->deleted)
+        record.revision = 0;
+    return record;
+}
+
 struct kv_as_of kv_recent_as_of(struct kv_recent *r)
 {
     struct kv_as_of as_of;
 
     pthread_mutex_lock(&r->lock);
-    as_of = (struct kv_as_of){.applied = r->upto, .store_revision = r->store_revision};
+    as_of = as_of_table(r);
     pthread_mutex_unlock(&r->lock);
     return as_of;
 }
@@ -189,42 +261,75 @@ bool kv_recent_find(struct kv_recent *r, struct record_name name, struct bytes *
                     struct kv_as_of *as_of)
 {
     const struct item *item = NULL;
+    struct place place;
 
     pthread_mutex_lock(&r->lock);
-    item = *place_of(r, name);
+    item = find(r, name, &place);
     if (item != NULL) {
-        *out = item->record;
-        if (item->deleted)
-            out->revision = 0;
+        *out = record_of(item);
         bytes_append(value, out->value.data, out->value.size);
         out->key = name.key;
         out->value = bytes_view(value);
     }
-    *as_of = (struct kv_as_of){.applied = r->upto, .store_revision = r->store_revision};
+    *as_of = as_of_table(r);
     pthread_mutex_unlock(&r->lock);
     return item != NULL;
 }
 
-static bool has_key_of(const struct item *bucket, struct key_span keys)
+static void copy_lease(struct kv_recent *r, uint64_t id, struct kv_recent_copy *out)
 {
-    for (const struct item *item = bucket; item != NULL; item = item->next) {
-        if (!item->record.is_lease && key_span_has(keys, item->record.key))
-            return true;
-    }
-    return false;
+    uint8_t buffer[RECORD_LEASE_KEY_SIZE];
+    struct place place;
+    const struct item *lease = find(r, (struct record_name){record_lease_key(id, buffer), true}, &place);
+
+    if (lease != NULL && !lease->deleted)
+        record_append(&out->records, &lease->record);
 }
 
-bool kv_recent_touches(struct kv_recent *r, struct key_span keys, struct kv_as_of *as_of)
+static bool is_in_span(const struct item *item, struct key_span keys)
 {
-    bool touches = false;
+    if (item == NULL || item->record.is_lease)
+        return false;
+    return key_span_has(keys, item->record.key);
+}
+
+/* Copies the items from `item` on that are in the span. Returns the item that follows them. */
+static const struct item *copy_span(struct kv_recent *r, const struct item *item, struct key_span keys,
+                                    struct kv_recent_copy *out)
+{
+    while (is_in_span(item, keys) && !out->records.overflow) {
+        const struct record record = record_of(item);
+
+        record_append(&out->records, &record);
+        if (record.lease != 0)
+            copy_lease(r, record.lease, out);
+        out->keys++;
+        out->last_change = MAX(out->last_change, item->record.revision);
+        item = item->next[0];
+    }
+    return item;
+}
+
+void kv_recent_copy(struct kv_recent *r, const struct key_span *spans, size_t count, struct kv_recent_copy *out)
+{
+    const struct item *item = NULL;
+    struct place place;
 
     pthread_mutex_lock(&r->lock);
-    for (unsigned i = 0; i < KV_RECENT_BUCKETS && !touches; i++)
-        touches = has_key_of(r->buckets[i], keys);
-    *as_of = (struct kv_as_of){.applied = r->upto, .store_revision = r->store_revision};
+    item = r->first[0];
+    for (size_t i = 0; i < count && item != NULL; i++) {
+        const struct record_name start = {.key = spans[i].key};
+
+        /* The position never moves back, so overlapping spans copy no item twice. */
+        if (record_name_compare(record_name_of(&item->record), start) < 0)
+            item = seek(r, start, &place);
+        item = copy_span(r, item, spans[i], out);
+    }
+    out->as_of = as_of_table(r);
     pthread_mutex_unlock(&r->lock);
-    return touches;
 }
+
+/* ---- beginning and end ---- */
 
 struct kv_recent *kv_recent_new(raft_index committed)
 {

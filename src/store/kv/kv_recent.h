@@ -1,5 +1,6 @@
-/* kv_recent.h -- the changes of the store's open transaction, indexed by key, so that single-key
- * reads see them before the LMDB commit.
+/* kv_recent.h -- the changes of the store's open transaction, in key order, so that reads see them
+ * before the LMDB commit. A read of one key looks it up, and a range copies its part
+ * (kv_overlay.h).
  *
  * The table holds the last change of each key since the last LMDB commit. It has the changes of all
  * entries up to the index that kv_recent_upto returns, and that index never decreases. Each log
@@ -20,14 +21,13 @@
 
 #include "base/bytes.h"
 #include "raft/raft.h"
+#include "store/kv/kv_store.h"
 #include "wire/changes.h"
 #include "wire/entry.h"
 #include "wire/history.h"
 #include "wire/record.h"
 
-struct kv_as_of;
 struct kv_recent;
-struct kv_store;
 
 /* Returns the store's table of recent changes. */
 struct kv_recent *kv_store_recent(struct kv_store *s);
@@ -55,7 +55,19 @@ struct kv_as_of kv_recent_as_of(struct kv_recent *r);
  * this call shows its current value. Always sets *as_of. */
 bool kv_recent_find(struct kv_recent *r, struct record_name name, struct bytes *value, struct record *out,
                     struct kv_as_of *as_of);
-/* Returns whether the table has a change of one of these keys. Always sets *as_of. */
-bool kv_recent_touches(struct kv_recent *r, struct key_span keys, struct kv_as_of *as_of);
+
+/* The changes that the table had for some keys at one moment. */
+struct kv_recent_copy {
+    /* The records in key order, to be read with record_take. A deleted key has the revision 0. If
+     * the table has the lease of a key, the record of that lease follows the key's record. */
+    struct bytes records;
+    size_t keys;            /* the number of those records that are not leases */
+    raft_index last_change; /* the revision of the newest of these changes; 0: there is none */
+    struct kv_as_of as_of;
+};
+/* Copies the changes of the keys in `spans`, which must be sorted by their first key, and may
+ * overlap. *out must be all zeros except for records.limit. If the changes exceed that limit,
+ * records.overflow is set, and the copy is useless. */
+void kv_recent_copy(struct kv_recent *r, const struct key_span *spans, size_t count, struct kv_recent_copy *out);
 
 #endif

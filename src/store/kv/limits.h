@@ -171,9 +171,13 @@ _Static_assert(KV_QUEUE_VALUE_MAX + 2 * RECORD_KEY_MAX < (KV_PIECE_PAGES_MAX - 1
 /* Maximum number of keys that one entry may add to the table of unpublished changes. Adding more
  * would keep readers waiting for the table's lock. */
 #define KV_RECENT_ENTRY_KEYS_MAX 1024u
-/* Number of hash buckets in the table of unpublished changes. A table that is full of small changes
- * has about one bucket for each change. */
-#define KV_RECENT_BUCKETS 16384u
+/* Number of levels of the skip list in the table of unpublished changes. Each level has a quarter
+ * of the items of the level below it, so this suffices for a table full of the smallest changes. */
+#define KV_RECENT_LEVELS 8u
+/* Maximum size of the unpublished changes that one read copies (kv_overlay.h), in bytes. That is
+ * about 1800 deletions or 60 objects of 4 KB. A read whose keys have more changes waits for a
+ * commit, which empties the table for the reads that follow. */
+#define KV_OVERLAY_BYTES_MAX (256u << 10)
 /* Bytes that a new change list reserves for each entry of its batch. With small writes, the list
  * then needs no reallocation. The unused part is freed when the list is complete. */
 #define KV_CHANGE_RESERVED_BYTES 512u

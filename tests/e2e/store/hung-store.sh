@@ -23,13 +23,13 @@ for end in flush restart recover; do
     answers PUT 1 /db/$end/stored 201 -d 1
     stored=$(etag)
     answers PUT 1 /db/$end/deleted 201 -d 1
-    answers GET 1 "/db/?prefix=$end/" 200
-    committed=$body
 
-    # A listing makes the store commit, and waits for that.
+    # A read of the history makes the store commit, and waits for that.
+    answers GET 1 "/history/?prefix=$end/" 200
+    committed=$body
     echo 'sync:*:delay600000' >"$dir/rules"
     answers PUT 1 /db/$end-hangs 201 -d 1
-    answers GET 1 /db/ 000 -m 1
+    answers GET 1 /history/ 000 -m 1
 
     answers PUT 1 /db/$end/new 201 -d 1 -H 'If-None-Match: *'
     new=$(etag)
@@ -48,7 +48,8 @@ for end in flush restart recover; do
     post_lines 1 /txn "${lines[@]}"
     equals "its repetition fails" "412 $expected" "$status $body"
     answers PATCH 1 /db/$end/new 204
-    http GET 1 "/db/?prefix=$end/&stale"
+    equals "a listing sees the keys of memory and of the store" "$expected" "$(listing 1 $end/)"
+    http GET 1 "/history/?prefix=$end/&stale"
     equals "the store has committed none of this" "$committed" "$body"
 
     if [ $end = flush ]; then
