@@ -29,6 +29,8 @@ libstore_a_SOURCES = \
 	src/store/kv/history/kv_compact.c \
 	src/store/kv/history/kv_compact.h \
 	src/store/kv/history/kv_history.h \
+	src/store/kv/history/kv_next_change.c \
+	src/store/kv/history/kv_next_change.h \
 	src/store/kv/history/kv_pages.c \
 	src/store/kv/history/kv_pages.h \
 	src/store/kv/history/kv_past.c \

@@ -2,7 +2,8 @@
 
 # The roles as they are; the fakes take the place of store, net and logger by being found first.
 # So little room that lists of changes lack previous records, as they do with large values.
-SIM_LIMITS = -DKV_PREVIOUS_BYTES_MAX=100
+# So short a scan that reads of an old value follow the key's chain.
+SIM_LIMITS = -DKV_PREVIOUS_BYTES_MAX=100 -DKV_CHANGE_SCAN_ROWS=1u
 
 check_LIBRARIES += libsim.a
 libsim_a_CPPFLAGS = $(AM_CPPFLAGS) $(SIM_LIMITS)
@@ -37,6 +38,7 @@ libsim_a_SOURCES = \
 	src/store/kv/kv_applying.c src/store/kv/kv_applying.h src/store/kv/kv_tables.h src/store/kv/kv_txn.c src/store/kv/kv_txn.h \
 	src/store/kv/kv_auth.c src/store/kv/kv_auth.h src/store/kv/kv_decide.c \
 	src/store/kv/history/kv_compact.c src/store/kv/history/kv_compact.h src/store/kv/history/kv_history.h src/store/kv/history/kv_past.c src/store/kv/history/kv_past.h \
+	src/store/kv/history/kv_next_change.c src/store/kv/history/kv_next_change.h \
 	src/store/kv/kv_count.c src/store/kv/kv_count.h src/store/kv/history/kv_times.c src/store/kv/history/kv_top_writer.c \
 	src/store/kv/history/kv_replay.c src/store/kv/history/kv_undo.c src/store/kv/history/kv_undo.h \
 	src/store/kv/auth_mirror.c src/store/kv/auth_mirror.h \

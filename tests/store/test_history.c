@@ -802,6 +802,112 @@ START_TEST(a_single_key_of_any_size_is_read_with_its_name)
 }
 END_TEST
 
+/* ---- the old value of a single key ---- */
+
+#define OTHER_CHANGES 20000u
+
+/* Returns the revision of the key's record as of `revision`, or 0. Sets *rows to the work. */
+static raft_index key_at(const char *key, raft_index revision, uint64_t *rows)
+{
+    struct kv_read_txn *t = read_txn();
+    struct budget budget = budget_unlimited();
+    struct kv_past *past = kv_past_new(kv_read_txn_tables(t, &budget), revision, (struct key_span){.key = T(key)});
+    struct record r;
+    const int err = kv_past_next(past, &r);
+
+    ck_assert(err == 0 || err == ERR_NOT_FOUND);
+    kv_past_close(past);
+    kv_read_txn_close(t);
+    *rows = budget.work / KV_ROW_WORK;
+    return err == 0 ? r.revision : 0;
+}
+
+/* Each key is set before the revision that is read, and then changes as its row says. */
+static const struct {
+    const char *key;
+    unsigned first, period; /* among the other changes */
+    unsigned erased_at;     /* 0: never */
+    uint64_t rows_max;
+} old_keys[] = {
+    {"changed once, at the end", OTHER_CHANGES - 1, OTHER_CHANGES, 0, 300},
+    {"changed often, but late", OTHER_CHANGES - 20, 1, 0, 1000},
+    {"changed often", 100, 100, 0, 120},
+    {"changed regularly", 2000, 100, 0, 2500},
+    {"deleted and created again", OTHER_CHANGES - 1, OTHER_CHANGES, 5000, 5200},
+    {"deleted", OTHER_CHANGES, OTHER_CHANGES, 5000, 5200},
+};
+#define OLD_KEYS (sizeof old_keys / sizeof *old_keys)
+
+static void change_old_keys(void)
+{
+    for (unsigned i = 1; i < OTHER_CHANGES; i++) {
+        set("other", "");
+        for (unsigned k = 0; k < OLD_KEYS; k++) {
+            if (i == old_keys[k].erased_at)
+                erase(old_keys[k].key);
+            if (i >= old_keys[k].first && (i - old_keys[k].first) % old_keys[k].period == 0)
+                set(old_keys[k].key, "new");
+        }
+    }
+}
+
+START_TEST(an_old_value_is_found_by_the_shorter_way)
+{
+    raft_index revisions[OLD_KEYS], then = 0;
+    uint64_t rows = 0;
+
+    for (unsigned k = 0; k < OLD_KEYS; k++)
+        revisions[k] = set(old_keys[k].key, "old");
+    then = last;
+    change_old_keys();
+    set("created later", "new");
+    for (unsigned k = 0; k < OLD_KEYS; k++) {
+        ck_assert_uint_eq(key_at(old_keys[k].key, then, &rows), revisions[k]);
+        ck_assert_msg(rows <= old_keys[k].rows_max, "%s: %llu rows", old_keys[k].key, (unsigned long long)rows);
+    }
+    ck_assert_uint_eq(key_at("created later", then, &rows), 0);
+}
+END_TEST
+
+/* Expects the newest change of the key up to `until`, and returns the work as a number of rows. */
+static uint64_t expect_last_change(const char *key, raft_index until, const char *value)
+{
+    const struct history_query q = {
+        .keys.key = T(key), .end = {until + 1, 0}, .newest_first = true, .with_values = true};
+    struct kv_read_txn *t = read_txn();
+    struct budget budget = budget_unlimited();
+    struct kv_replay *replay = kv_replay_open(t, &budget, &q);
+    struct history_change change;
+
+    ck_assert_int_eq(kv_replay_next(replay, &change), 0);
+    ck_assert(view_equal(change.record.value, T(value)));
+    kv_replay_close(replay);
+    kv_read_txn_close(t);
+    return budget.work / KV_ROW_WORK;
+}
+
+static raft_index change_others(void)
+{
+    for (unsigned i = 0; i < OTHER_CHANGES / 4; i++)
+        set("other", "");
+    return last;
+}
+
+START_TEST(the_changes_of_a_key_are_found_without_a_scan)
+{
+    raft_index between = 0;
+
+    change_others();
+    set("key", "first");
+    between = change_others();
+    change_others();
+    set("key", "second");
+    change_others();
+    ck_assert_uint_lt(expect_last_change("key", last, "second"), 30);
+    ck_assert_uint_lt(expect_last_change("key", between, "first"), 600);
+}
+END_TEST
+
 START_TEST(an_undo_beyond_its_bound_changes_nothing)
 {
     struct undo u = {.scope = UNDO_REVISION, .revision = (set("a", "1"), set("b", "1"), erase_range("a", "c"))};
@@ -1059,6 +1165,8 @@ static void add(TCase *c)
     tcase_add_test(c, the_user_and_prefix_with_the_most_bytes_have_filled_the_history);
     tcase_add_test(c, a_transaction_reads_the_past_beside_its_own_writes);
     tcase_add_test(c, a_single_key_of_any_size_is_read_with_its_name);
+    tcase_add_test(c, an_old_value_is_found_by_the_shorter_way);
+    tcase_add_test(c, the_changes_of_a_key_are_found_without_a_scan);
     tcase_add_test(c, an_undo_beyond_its_bound_changes_nothing);
     tcase_add_test(c, many_changes_are_read_undone_and_deleted_in_pieces);
     tcase_add_test(c, a_power_cut_during_an_undo_or_a_trim_leaves_a_whole_history);

@@ -222,6 +222,17 @@ _Static_assert(KV_QUEUE_VALUE_MAX + 2 * RECORD_KEY_MAX < (KV_PIECE_PAGES_MAX - 1
 /* Maximum size, in bytes, of the record buffer that a paused read of a past revision keeps. */
 #define KV_PAST_BUFFER_KEPT_BYTES (64u << 10)
 
+/* The search for a key's next change (kv_next_change.c) scans this many rows in each turn. A key
+ * that changes at least that often is found by the scan alone. */
+#ifndef KV_CHANGE_SCAN_ROWS /* the simulator has few keys */
+#define KV_CHANGE_SCAN_ROWS 256u
+#endif
+/* Number of rows that the search reads along the key's chain in each turn. If the chain is too long
+ * to be of use, it thus adds at most a quarter to the time of the scan. */
+#define KV_CHANGE_CHAIN_ROWS 64u
+/* Time that the step to another revision takes, as a number of adjacent rows. */
+#define KV_CHANGE_SEEK_ROWS 8u
+
 /* Maximum number of bookmarks. A bookmark is a key count or a cursor that a paginated read caches
  * for its next page (kv_bookmarks.h). Each paginated listing in progress needs two. */
 #define KV_BOOKMARKS_MAX 256u

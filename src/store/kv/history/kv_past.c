@@ -4,7 +4,8 @@
  *     former      the old records with such a revision, in the rows after R
  *
  * The cursor merges the two. Rows are not in the order of keys, so it walks them all, and sorts the
- * first of the former keys that it finds. When these are used up it walks again. */
+ * first of the former keys that it finds. When these are used up it walks again. A single key has at
+ * most one former record, which kv_next_change finds. */
 #include "store/kv/history/kv_past.h"
 
 #include <stdlib.h>
@@ -13,6 +14,7 @@
 #include "base/check.h"
 #include "base/err.h"
 #include "base/mutants.h"
+#include "store/kv/history/kv_next_change.h"
 #include "store/kv/limits.h"
 #include "wire/txn.h"
 
@@ -164,8 +166,6 @@ static int walk_rows(struct kv_past *p)
             continue;
         add_former(all, &row);
         has_added = true;
-        if (key_span_is_single(p->keys))
-            break;
         if (all->bytes > all->bytes_max)
             keep_first_half(p);
     }
@@ -173,6 +173,26 @@ static int walk_rows(struct kv_past *p)
         sort_formers(p);
     if (err != 0 && err != ERR_NOT_FOUND)
         return err;
+    p->has_rows_left = false;
+    return 0;
+}
+
+/* Takes the place of walk_rows for a single key, whose live record has been looked up. */
+static int find_former_of_key(struct kv_past *p)
+{
+    struct formers *all = &p->formers;
+    const struct change_search search = {
+        .key = p->keys.key, .revision = p->revision, .live = p->live_state == LIVE_FOUND ? &p->live : NULL};
+    struct history_row row;
+    int err = 0;
+
+    drop_formers(all, 0, all->count);
+    all->next = 0;
+    err = kv_next_change(&p->tables->rows, &search, &all->unwalked, &row);
+    if (err != 0 && err != ERR_NOT_FOUND)
+        return err;
+    if (err == 0 && is_wanted(p, &row))
+        add_former(all, &row);
     p->has_rows_left = false;
     return 0;
 }
@@ -200,7 +220,7 @@ static int peek_former(struct kv_past *p, const struct former **out)
         all->bytes_max = p->later_walk_bytes;
     }
     if (p->has_rows_left)
-        err = walk_rows(p);
+        err = key_span_is_single(p->keys) ? find_former_of_key(p) : walk_rows(p);
     *out = all->next < all->count ? all->items[all->next] : NULL;
     return err;
 }

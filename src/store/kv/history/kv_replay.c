@@ -12,6 +12,7 @@
 #include "base/err.h"
 #include "base/mutants.h"
 #include "store/kv/history/kv_history.h"
+#include "store/kv/history/kv_next_change.h"
 #include "store/kv/kv_tables.h"
 #include "store/kv/limits.h"
 
@@ -209,13 +210,16 @@ static int fill_window(struct kv_replay *r)
         }
         if (err == 0)
             err = check_row(r, &row);
-        if (err == ERR_NOT_FOUND)
-            continue;
-        if (err != 0)
+        if (err == 0)
+            add_item(r, &row);
+        else if (err != ERR_NOT_FOUND)
             return err;
-        add_item(r, &row);
-        if (follows_one_key_back(r))
-            jump_back_to(r, row.old.revision);
+        if (!follows_one_key_back(r) || !view_equal(row.key, r->query.keys.key))
+            continue;
+        jump_back_to(r, row.old.revision);
+        /* Only a scan finds the changes before a creation, and the reader may not ask for them. */
+        if (row.old.revision == 0 && r->count > 0)
+            break;
     }
     r->count_max = MIN(r->count_max * KV_REPLAY_GROWTH, KV_REPLAY_ROWS_MAX);
     return 0;
@@ -274,10 +278,36 @@ static void begin_walk(struct kv_replay *r)
     r->walk_next = place_after(has_gaps ? oldest_item(r)->place : newest_item(r)->place);
 }
 
-static int walk_until_found(struct kv_replay *r, const struct item *item)
+/* Finds the first change of the query's single key after `revision`. `live` may be NULL. */
+static int find_next_change(struct kv_replay *r, raft_index revision, const struct record *live,
+                            struct history_row *out)
+{
+    const struct change_search search = {.key = r->query.keys.key, .revision = revision, .live = live};
+    struct history_position unscanned = {revision + 1, 0};
+
+    return kv_next_change(&r->tables->rows, &search, &unscanned, out);
+}
+
+static int follow_key_until_found(struct kv_replay *r, struct item *item, const struct record *live)
+{
+    struct history_row row;
+    const int err = find_next_change(r, item->place.revision, live, &row);
+
+    if (err != 0)
+        return err == ERR_NOT_FOUND ? ERR_CORRUPT : err;
+    if (row.old.revision != item->place.revision)
+        return ERR_CORRUPT;
+    item->set = row.old;
+    return 0;
+}
+
+/* `live` is the current record of the item's key, or NULL if that is deleted. */
+static int walk_until_found(struct kv_replay *r, struct item *item, const struct record *live)
 {
     if (r->by_name == NULL)
         begin_walk(r);
+    if (item->set.revision == 0 && key_span_is_single(r->query.keys))
+        return follow_key_until_found(r, item, live);
     while (item->set.revision == 0) {
         struct history_row row;
         int err = kv_rows_take(&r->tables->rows, &r->walk_next, &row);
@@ -289,7 +319,7 @@ static int walk_until_found(struct kv_replay *r, const struct item *item)
     return 0;
 }
 
-static int find_new_record(struct kv_replay *r, const struct item *item, struct record *out)
+static int find_new_record(struct kv_replay *r, struct item *item, struct record *out)
 {
     int err = 0;
 
@@ -298,14 +328,14 @@ static int find_new_record(struct kv_replay *r, const struct item *item, struct 
         if (err == 0 && (out->revision == item->place.revision || BROKEN(REPLAY_LIVE_VALUE)))
             return 0;
         if (err == 0 || err == ERR_NOT_FOUND)
-            err = walk_until_found(r, item);
+            err = walk_until_found(r, item, err == 0 ? out : NULL);
     }
     return err == 0 ? kv_rows_old(&r->tables->rows, key_of(item), item->set, &r->value, out) : err;
 }
 
 /* ---- the cursor ---- */
 
-static int show_item(struct kv_replay *r, const struct item *item, struct history_change *out)
+static int show_item(struct kv_replay *r, struct item *item, struct history_change *out)
 {
     int err = find_origin(r, item->place.revision);
 
@@ -364,19 +394,36 @@ static void set_query(struct kv_replay *r, struct kv_read_txn *t, struct budget 
     bytes_init(&r->previous, BYTES_NO_LIMIT);
 }
 
+/* Lowers the end of the query to the single key's last change before it. This only saves work, so
+ * an error has no effect here. */
+static void skip_to_key(struct kv_replay *r)
+{
+    const struct history_query *q = &r->query;
+    struct history_row row;
+    struct record live;
+
+    if (r->tables->find(r->tables->context, q->keys.key, KV_FIND_VERIFIED, &live) != 0)
+        return;
+    jump_back_to(r, live.revision);
+    if (!q->newest_first || q->end.revision <= q->begin.revision + 1)
+        return;
+
+    const raft_index last = q->end.number == 0 ? q->end.revision - 1 : q->end.revision;
+    const bool has_later_changes = live.created <= last && last < live.revision;
+    if (has_later_changes && find_next_change(r, last, &live, &row) == 0)
+        jump_back_to(r, row.old.revision);
+}
+
 struct kv_replay *kv_replay_open(struct kv_read_txn *t, struct budget *budget, const struct history_query *query)
 {
     struct kv_replay *r = xcalloc(1, sizeof *r);
-    struct record live;
 
     CHECK(metadata_has_history(kv_read_txn_metadata(t)));
     set_query(r, t, budget, query);
     r->seed = kv_read_txn_metadata(t)->hash_key.low;
     r->count_max = KV_REPLAY_FIRST_ROWS;
-    /* This only saves work, so it does not matter why a key is not found. */
-    if (key_span_is_single(query->keys) &&
-        r->tables->find(r->tables->context, query->keys.key, KV_FIND_VERIFIED, &live) == 0)
-        jump_back_to(r, live.revision);
+    if (key_span_is_single(query->keys))
+        skip_to_key(r);
     return r;
 }
 

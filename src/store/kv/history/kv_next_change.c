@@ -1,0 +1,99 @@
+/* kv_next_change.c -- two ways lead to the row, and neither needs an index by key:
+ *
+ *     the scan    reads all rows forwards from the revision. It is short if the key changes often.
+ *     the chain   goes backwards from the current record. A record names the revision of its row,
+ *                 and that row names the record before it. It is short if the key changes rarely.
+ *
+ * Their lengths are not known in advance, so they take turns until one arrives. The scan begins,
+ * and has the larger share. With the chain, reads 400 000 changes back are 100 times as fast. */
+#include "store/kv/history/kv_next_change.h"
+
+#include "base/err.h"
+#include "store/kv/limits.h"
+
+struct walk {
+    const struct kv_rows *rows;
+    const struct change_search *search;
+    struct history_position *unscanned;
+    struct history_position chain; /* its next row; the revision is 0 if the chain has ended */
+    bool has_arrived;
+    struct history_row *row; /* that was read last */
+};
+
+/* A creation breaks the chain: only the scan finds out whether the key had existed before. */
+static raft_index start_of_chain(const struct change_search *search)
+{
+    const struct record *live = search->live;
+
+    if (live == NULL || live->created > search->revision)
+        return 0;
+    return live->revision;
+}
+
+static int scan(struct walk *w)
+{
+    for (unsigned i = 0; i < KV_CHANGE_SCAN_ROWS; i++) {
+        struct history_position next = *w->unscanned;
+        const int err = kv_rows_take(w->rows, &next, w->row);
+
+        if (err != 0)
+            return err;
+        w->has_arrived = view_equal(w->row->key, w->search->key);
+        if (w->has_arrived)
+            return 0;
+        *w->unscanned = next;
+    }
+    return 0;
+}
+
+/* The rows of a revision are in no order, so the chain reads them until it meets the key. */
+static int take_chain_step(struct walk *w)
+{
+    const raft_index revision = w->chain.revision;
+    const int err = kv_rows_take(w->rows, &w->chain, w->row);
+
+    if (err != 0 && err != ERR_NOT_FOUND)
+        return err;
+    if (err == ERR_NOT_FOUND || w->row->position.revision != revision) {
+        w->chain.revision = 0; /* the chain is only a shortcut, so the scan judges such a history */
+        return 0;
+    }
+    if (!view_equal(w->row->key, w->search->key))
+        return 0;
+
+    const raft_index before = w->row->old.revision;
+    w->has_arrived = before != 0 && before <= w->search->revision;
+    w->chain = (struct history_position){before < revision ? before : 0, 0};
+    return 0;
+}
+
+static int follow_chain(struct walk *w)
+{
+    unsigned work = 0;
+
+    /* In the revision that the scan has reached, the chain would only repeat the scan's work. */
+    while (work < KV_CHANGE_CHAIN_ROWS && w->chain.revision > w->unscanned->revision && !w->has_arrived) {
+        const bool seeks = w->chain.number == 0;
+        const int err = take_chain_step(w);
+
+        if (err != 0)
+            return err;
+        work += seeks ? KV_CHANGE_SEEK_ROWS : 1;
+    }
+    return 0;
+}
+
+int kv_next_change(const struct kv_rows *rows, const struct change_search *search, struct history_position *unscanned,
+                   struct history_row *out)
+{
+    struct walk w = {
+        .rows = rows, .search = search, .unscanned = unscanned, .chain = {start_of_chain(search), 0}, .row = out};
+    int err = 0;
+
+    while (err == 0 && !w.has_arrived) {
+        err = scan(&w);
+        if (err == 0)
+            err = follow_chain(&w);
+    }
+    return err;
+}
