@@ -3,7 +3,7 @@
  * Each caller begins its next call when the last one has ended, or at a fixed rate when the call is
  * due. A response counts only if it is right: a key has a value of the expected size, a condition
  * holds, a page has the keys and the count that its place in the list demands, and the watches get
- * one event for each write. */
+ * one event for each write. A sequence of gRPC calls counts as one call, if all are right. */
 #include <err.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -69,25 +69,33 @@ static struct {
 
 /* ---- callers ---- */
 
-static void begin_call(struct caller *c)
+static void begin_step(struct caller *c)
 {
     static struct bytes request = {.limit = BYTES_NO_LIMIT};
+    const struct step *step = &load.mode->steps[c->step];
 
     bytes_reset(&request);
-    load.mode->make_request(c, &request);
+    step->make_request(c, &request);
     grpc_add_message(&c->call, bytes_view(&request));
     c->is_right = false;
+    grpc_begin(&c->call, step->path);
+}
+
+static void begin_call(struct caller *c)
+{
+    c->step = 0;
+    c->has_failed = false;
     c->is_busy = true;
-    c->began_us = clock_now_us();
     load.open_calls++;
-    grpc_begin(&c->call, load.mode->path);
+    begin_step(c);
+    c->began_us = clock_now_us();
 }
 
 static void respond_to_received(struct grpc_call *call, struct view response)
 {
     struct caller *c = (struct caller *)call;
 
-    c->is_right = load.mode->check_response(c, response);
+    c->is_right = load.mode->steps[c->step].check_response(c, response);
 }
 
 static void note_error(const char *cause)
@@ -142,22 +150,40 @@ static uint64_t begin_due_calls(void)
     return next_us;
 }
 
-static void call_ended(struct grpc_call *call, bool succeeded)
+static void end_call(struct caller *c)
 {
-    struct caller *c = (struct caller *)call;
     const uint64_t now_us = clock_now_us();
+    const bool is_measured = now_us >= load.counts_from_us && now_us < load.ends_us;
 
     load.open_calls--;
     c->is_busy = false;
-    if (!succeeded)
-        note_error(call->status_text);
-    else if (!c->is_right)
-        note_error("a wrong answer");
-    else if (now_us >= load.counts_from_us && now_us < load.ends_us)
+    if (is_measured && !c->has_failed)
         count_call(now_us - c->began_us);
-    if (c->is_right && load.mode->writes_one_key)
-        watches_expect(c->key);
     begin_call_if_due(c);
+}
+
+static void fail_call(struct caller *c, const char *cause)
+{
+    if (!c->has_failed)
+        note_error(cause);
+    c->has_failed = true;
+}
+
+static void step_ended(struct grpc_call *call, bool succeeded)
+{
+    struct caller *c = (struct caller *)call;
+
+    if (!succeeded)
+        fail_call(c, call->status_text);
+    else if (!c->is_right)
+        fail_call(c, "a wrong answer");
+    if (c->is_right && load.mode->steps[c->step].writes_one_key)
+        watches_expect(c->key);
+    c->step++;
+    if (load.mode->steps[c->step].path != NULL)
+        begin_step(c);
+    else
+        end_call(c);
 }
 
 static bool calls_have_ended(void)
@@ -372,7 +398,7 @@ static void start_callers(struct grpc_channel *first)
         c->number = i;
         c->due_us = options.rate > 0 ? now_us + i * SECOND_US / options.rate : 0;
         c->call = (struct grpc_call){
-            .channel = channels[i % channel_count], .received = respond_to_received, .ended = call_ended};
+            .channel = channels[i % channel_count], .received = respond_to_received, .ended = step_ended};
         begin_call_if_due(c);
     }
 }

@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "etcd/message/messages.h"
 
+#define KV           "/etcdserverpb.KV/"
 #define KEY_FORMAT   ALL_KEYS "kind%02u/namespace/object-%010u"
 #define ALL_KEYS_END "/registry0"
 #define PAGE_KEYS    500
@@ -247,12 +248,12 @@ static bool check_page(struct caller *c, struct view message)
 }
 
 const struct mode modes[MODES] = {
-    [FILL] = {"fill", "/etcdserverpb.KV/Txn", make_fill, has_revision, .writes_one_key = false},
-    [PUT] = {"put", "/etcdserverpb.KV/Put", make_put, has_revision, .writes_one_key = true},
-    [GET] = {"get", "/etcdserverpb.KV/Range", make_get, check_get, .writes_one_key = false},
-    [FIRST] = {"first", "/etcdserverpb.KV/Range", make_get, check_get, .writes_one_key = false},
-    [UPDATE] = {"update", "/etcdserverpb.KV/Txn", make_update, check_update, .writes_one_key = true},
-    [CREATE] = {"create", "/etcdserverpb.KV/Txn", make_create, check_update, .writes_one_key = false},
-    [CHURN] = {"churn", "/etcdserverpb.KV/Txn", make_churn, has_revision, .writes_one_key = false},
-    [LIST] = {"list", "/etcdserverpb.KV/Range", make_page, check_page, .writes_one_key = false},
+    [FILL] = {"fill", {{KV "Txn", make_fill, has_revision, .writes_one_key = false}}},
+    [PUT] = {"put", {{KV "Put", make_put, has_revision, .writes_one_key = true}}},
+    [GET] = {"get", {{KV "Range", make_get, check_get, .writes_one_key = false}}},
+    [FIRST] = {"first", {{KV "Range", make_get, check_get, .writes_one_key = false}}},
+    [UPDATE] = {"update", {{KV "Txn", make_update, check_update, .writes_one_key = true}}},
+    [CREATE] = {"create", {{KV "Txn", make_create, check_update, .writes_one_key = false}}},
+    [CHURN] = {"churn", {{KV "Txn", make_churn, has_revision, .writes_one_key = false}}},
+    [LIST] = {"list", {{KV "Range", make_page, check_page, .writes_one_key = false}}},
 };

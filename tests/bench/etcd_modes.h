@@ -8,6 +8,8 @@
 #define KEY_SIZE 44u
 #define ALL_KEYS "/registry/"
 
+#define STEPS_MAX 3u /* gRPC calls in a sequence */
+
 struct key_name {
     char text[KEY_SIZE + 1];
 };
@@ -25,7 +27,9 @@ struct caller {
     uint64_t began_us;
     uint64_t due_us; /* at a fixed rate, the time of the next call */
     bool is_busy;
-    bool is_right; /* the response */
+    unsigned step;
+    bool is_right;   /* the response to this step */
+    bool has_failed; /* in any step of this sequence */
     unsigned key;
     struct {
         char from[KEY_SIZE + 1]; /* the last key, and the NUL that makes it the next possible one */
@@ -34,11 +38,19 @@ struct caller {
     } list;
 };
 
-struct mode {
-    const char *name, *path;
+/* One gRPC call. */
+struct step {
+    const char *path;
     void (*make_request)(struct caller *c, struct bytes *out);
     bool (*check_response)(struct caller *c, struct view response);
     bool writes_one_key;
+};
+
+/* A caller takes all steps in order, and the sequence counts as one call. It also continues after a
+ * step has failed, so that it leaves no lock or job behind. */
+struct mode {
+    const char *name;
+    struct step steps[STEPS_MAX + 1]; /* up to the first one without a path */
 };
 
 enum { FILL, PUT, GET, FIRST, UPDATE, CREATE, CHURN, LIST, MODES };
