@@ -37,6 +37,11 @@ small|bare-single||bare|put calls=1
 small|put-beside-list|cloud|leader|put|list calls=1
 small|range||leader|get
 small|put-10000-watches||leader|put key_watches=10000
+small|lock-single|cloud|leader|lock calls=1
+small|lock-contended|cloud|leader|lock calls=16 locks=1
+small|edit-single|cloud|leader|edit calls=1
+small|edit|cloud|leader|edit
+small|job-single|cloud|leader|job calls=1
 objects|update-500|cloud|leader|update watches=64 rate=500
 objects|update-64-watches|cloud|leader|update watches=64
 objects|list||leader|list calls=1

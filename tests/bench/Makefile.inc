@@ -18,6 +18,7 @@ EXTRA_PROGRAMS += tests/bench/etcd_load
 check_DATA += tests/bench/etcd_load$(EXEEXT)
 tests_bench_etcd_load_SOURCES = tests/bench/etcd_load.c tests/bench/grpc_client.c tests/bench/grpc_client.h \
 	tests/bench/etcd_modes.c tests/bench/etcd_modes.h tests/bench/etcd_watches.c tests/bench/etcd_watches.h \
+	tests/bench/etcd_holders.c tests/bench/etcd_holders.h \
 	tests/bench/costs.c tests/bench/costs.h tests/bench/transport.c tests/bench/transport.h \
 	tests/bench/cloud_costs.c tests/bench/cloud_costs.h tests/bench/report.c tests/bench/report.h
 tests_bench_etcd_load_LDADD = libetcd.a libwire.a libbase.a $(NGHTTP2_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS)

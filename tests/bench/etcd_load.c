@@ -34,13 +34,18 @@ static const char usage[] =
     "  first   one such Range; prints nothing, and exits with 0 if the response is right\n"
     "  update  Txn as Kubernetes makes it: if mod_revision is as known then Put, else Range\n"
     "  create  Txn that creates a new key at a random place\n"
-    "  churn   Txn that creates or deletes one of twice the keys; get, update and list fail afterwards\n"
+    "  churn   Txn that creates or deletes one of twice the keys; modes that read fail afterwards\n"
     "  list    all keys in pages of 500 at the revision of the first page, again and again\n"
+    "These sequences count as one call:\n"
+    "  edit    Put of a key at random, and Range of the ten keys that differ from it in the last digit\n"
+    "  job     Put at the end of the caller's queue, Range of its first key, and DeleteRange of that\n"
+    "  lock    Lock and Unlock of a lock at random; each caller has its own lease, unless lease=1\n"
     "The calls are concurrent, and are spread over the ports. Options:\n"
     "  warm_up=N      seconds of load before the measurement (1)\n"
     "  count=N        make N calls in all, without a warm-up or a time limit\n"
     "  rate=N         start N calls per second; latency is measured from the time a call was due\n"
     "  skew=1         send nine calls in ten to a tenth of the keys\n"
+    "  locks=N        choose among N locks (10000)\n"
     "  watches=N      watch one of 64 prefixes each, with prev_kv, on one more connection\n"
     "  key_watches=N  likewise, watch each of the first N keys\n"
     "  token=TOKEN    authenticate with this token\n"
@@ -52,10 +57,10 @@ static const char usage[] =
         CLOUD_COSTS_USAGE;
 
 static struct {
-    unsigned keys, value, calls, seconds, watches, key_watches, lease, warm_up, count, rate, skew;
+    unsigned keys, value, calls, seconds, watches, key_watches, lease, warm_up, count, rate, skew, locks;
     unsigned ports[PORTS_MAX], port_count;
     const char *started;
-} options = {.keys = 10000, .value = 256, .calls = 64, .seconds = 4, .warm_up = 1};
+} options = {.keys = 10000, .value = 256, .calls = 64, .seconds = 4, .warm_up = 1, .locks = 10000};
 
 static struct {
     const struct mode *mode;
@@ -63,7 +68,7 @@ static struct {
     struct caller *callers;
     unsigned open_calls;
     uint64_t started_calls, counted_calls;
-    int64_t lease;
+    int64_t granted_lease; /* the latest one */
     bool has_warned;
 } load;
 
@@ -235,10 +240,10 @@ static void lease_received(struct grpc_call *call, struct view message)
 
     (void)call;
     CHECK(pb_decode(etcd_lease_response, message, &response));
-    load.lease = response.ID;
+    load.granted_lease = response.ID;
 }
 
-static void grant_lease(struct grpc_channel *channel)
+static int64_t grant_lease(struct grpc_channel *channel)
 {
     static struct grpc_call call = {.received = lease_received, .ended = preparation_ended};
     struct bytes request = {.limit = BYTES_NO_LIMIT};
@@ -250,6 +255,20 @@ static void grant_lease(struct grpc_channel *channel)
     load.open_calls++;
     grpc_begin(&call, "/etcdserverpb.Lease/LeaseGrant");
     await_preparation();
+    return load.granted_lease;
+}
+
+static void create_callers(int64_t shared_lease)
+{
+    load.callers = xcalloc(options.calls, sizeof *load.callers);
+    for (unsigned i = 0; i < options.calls; i++)
+        load.callers[i] = (struct caller){.number = i, .lease = shared_lease};
+}
+
+static void grant_own_leases(struct grpc_channel *channel)
+{
+    for (unsigned i = 0; i < options.calls; i++)
+        load.callers[i].lease = grant_lease(channel);
 }
 
 static void create_watches(struct grpc_channel *channel)
@@ -293,17 +312,11 @@ static void read_number_option(const char *word)
     const struct {
         const char *start;
         unsigned *value;
-    } known[] = {{"keys=", &options.keys},
-                 {"value=", &options.value},
-                 {"calls=", &options.calls},
-                 {"seconds=", &options.seconds},
-                 {"watches=", &options.watches},
-                 {"warm_up=", &options.warm_up},
-                 {"count=", &options.count},
-                 {"rate=", &options.rate},
-                 {"skew=", &options.skew},
-                 {"lease=", &options.lease},
-                 {"key_watches=", &options.key_watches}};
+    } known[] = {
+        {"keys=", &options.keys},       {"value=", &options.value},     {"calls=", &options.calls},
+        {"seconds=", &options.seconds}, {"watches=", &options.watches}, {"warm_up=", &options.warm_up},
+        {"count=", &options.count},     {"rate=", &options.rate},       {"skew=", &options.skew},
+        {"locks=", &options.locks},     {"lease=", &options.lease},     {"key_watches=", &options.key_watches}};
 
     for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
         if (view_starts_with(view_of_text(word), view_of_text(known[i].start))) {
@@ -362,6 +375,8 @@ static void read_arguments(int count, char **words)
         refuse("calls must be from 1 to the number of keys");
     if (options.value < sizeof(uint64_t) || options.seconds == 0)
         refuse("value must be at least 8, and seconds at least 1");
+    if (options.locks == 0)
+        refuse("locks must be at least 1");
 }
 
 /* ---- main ---- */
@@ -391,11 +406,9 @@ static void start_callers(struct grpc_channel *first)
         load.counts_from_us += options.warm_up * SECOND_US;
         load.ends_us = load.counts_from_us + options.seconds * SECOND_US;
     }
-    load.callers = xcalloc(options.calls, sizeof *load.callers);
     for (unsigned i = 0; i < options.calls; i++) {
         struct caller *c = &load.callers[i];
 
-        c->number = i;
         c->due_us = options.rate > 0 ? now_us + i * SECOND_US / options.rate : 0;
         c->call = (struct grpc_call){
             .channel = channels[i % channel_count], .received = respond_to_received, .ended = step_ended};
@@ -425,18 +438,23 @@ static void measure(void)
 int main(int argc, char **argv)
 {
     struct grpc_channel *channel = NULL;
+    int64_t shared_lease = 0;
 
     read_arguments(argc, argv);
     channel = grpc_connect(options.ports[0]);
     if (options.lease != 0)
-        grant_lease(channel);
+        shared_lease = grant_lease(channel);
     modes_init((struct dataset){.keys = options.keys,
                                 .value_size = options.value,
                                 .callers = options.calls,
-                                .lease = load.lease,
+                                .locks = options.locks,
+                                .lease = shared_lease,
                                 .is_skewed = options.skew != 0});
     if (load.mode == &modes[FIRST])
         return read_once(channel) ? 0 : 1;
+    create_callers(shared_lease);
+    if (load.mode == &modes[LOCK] && shared_lease == 0)
+        grant_own_leases(channel);
     if (load.mode == &modes[UPDATE])
         learn_mod_revisions(channel);
     if (options.watches + options.key_watches > 0)

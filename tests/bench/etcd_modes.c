@@ -1,5 +1,6 @@
 #include "etcd_modes.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -14,6 +15,10 @@
 #define PAGE_KEYS    500
 #define FILL_KEYS    100u /* in one transaction */
 #define SKEW         10u  /* one key in so many is popular, and gets all but one call in so many */
+#define GROUP_KEYS   10u  /* their names differ only in the last digit */
+#define QUEUE_FORMAT "/jobs/%010u/"
+#define JOB_FORMAT   QUEUE_FORMAT "%027" PRIu64 /* as long as the other keys */
+#define LOCK_FORMAT  "/locks/%u"
 
 static struct dataset dataset;
 
@@ -28,6 +33,7 @@ void modes_init(struct dataset wanted)
     dataset = wanted;
     srandom((unsigned)clock_random());
     state.mod_revisions = xcalloc(dataset.keys, sizeof *state.mod_revisions);
+    holders_init(dataset.locks);
     state.value = xmalloc(dataset.value_size);
     for (unsigned i = 0; i < dataset.value_size; i++)
         state.value[i] = (uint8_t)random();
@@ -72,13 +78,26 @@ static int64_t revision_in(struct view header)
     return pb_decode(etcd_header, header, &decoded) ? decoded.revision : 0;
 }
 
-static struct etcd_put_request put_of(unsigned key, struct key_name *name)
+static struct etcd_put_request put_named(struct view name)
 {
     const uint64_t now_us = clock_now_us();
 
     memcpy(state.value, &now_us, sizeof now_us); /* so that no write repeats a value */
     return (struct etcd_put_request){
-        .key = modes_name_of(key, name), .value = view_of(state.value, dataset.value_size), .lease = dataset.lease};
+        .key = name, .value = view_of(state.value, dataset.value_size), .lease = dataset.lease};
+}
+
+static struct etcd_put_request put_of(unsigned key, struct key_name *name)
+{
+    return put_named(modes_name_of(key, name));
+}
+
+/* The last byte of the prefix must be less than 0xff. */
+static struct etcd_range_request range_of_prefix(struct view prefix, struct key_name *end)
+{
+    memcpy(end->text, prefix.data, prefix.size);
+    end->text[prefix.size - 1]++;
+    return (struct etcd_range_request){.key = prefix, .range_end = view_of(end->text, prefix.size)};
 }
 
 static void add_op(struct bytes *txn, const char *branch, const char *kind, const void *request)
@@ -89,7 +108,7 @@ static void add_op(struct bytes *txn, const char *branch, const char *kind, cons
     pb_close(txn, opened);
 }
 
-/* ---- the modes ---- */
+/* ---- single calls ---- */
 
 static void make_fill(struct caller *c, struct bytes *out)
 {
@@ -247,6 +266,165 @@ static bool check_page(struct caller *c, struct view message)
     return true;
 }
 
+/* ---- edits and jobs, which read what they have just written ---- */
+
+static void make_noted_put(struct caller *c, struct view name, struct bytes *out)
+{
+    const struct etcd_put_request put = put_named(name);
+
+    memcpy(&c->put.stamp, put.value.data, sizeof c->put.stamp);
+    pb_encode(out, etcd_put_request, &put);
+}
+
+static bool check_noted_put(struct caller *c, struct view message)
+{
+    struct etcd_put_response response;
+
+    if (!pb_decode(etcd_put_response, message, &response))
+        return false;
+    c->put.revision = revision_in(response.header);
+    return c->put.revision > 0;
+}
+
+static bool shows_noted_put(const struct caller *c, const struct etcd_key_value *record)
+{
+    if (record->mod_revision != c->put.revision)
+        return false;
+    return memcmp(record->value.data, &c->put.stamp, sizeof c->put.stamp) == 0;
+}
+
+static void make_edit(struct caller *c, struct bytes *out)
+{
+    struct key_name name;
+
+    c->key = choose_below(dataset.keys);
+    make_noted_put(c, modes_name_of(c->key, &name), out);
+}
+
+static void make_group_range(struct caller *c, struct bytes *out)
+{
+    struct key_name name, end;
+    const struct view prefix = view_of(modes_name_of(c->key, &name).data, KEY_SIZE - 1);
+    const struct etcd_range_request range = range_of_prefix(prefix, &end);
+
+    pb_encode(out, etcd_range_request, &range);
+}
+
+static bool check_group_range(struct caller *c, struct view message)
+{
+    const unsigned begin = c->key - c->key / KINDS % GROUP_KEYS * KINDS;
+    const unsigned end = MIN(begin + GROUP_KEYS * KINDS, dataset.keys);
+    struct etcd_range_response response;
+    struct etcd_key_value record, edited = {0};
+
+    if (!pb_decode(etcd_range_response, message, &response))
+        return false;
+    if (response.count != howmany(end - begin, KINDS))
+        return false;
+    for (unsigned key = begin; key < end; key += KINDS) {
+        if (!take_record(&response.kvs, &record))
+            return false;
+        if (modes_key_of(record.key) != key)
+            return false;
+        if (key == c->key)
+            edited = record;
+    }
+    if (response.kvs.size > 0)
+        return false;
+    if (edited.mod_revision > c->put.revision) /* by another caller */
+        return edited.mod_revision <= revision_in(response.header);
+    return shows_noted_put(c, &edited);
+}
+
+static void make_job(struct caller *c, struct bytes *out)
+{
+    snprintf(c->own_key.text, sizeof c->own_key.text, JOB_FORMAT, c->number, clock_now_us());
+    make_noted_put(c, view_of_text(c->own_key.text), out);
+}
+
+static void make_queue_range(struct caller *c, struct bytes *out)
+{
+    struct key_name queue, end;
+    struct etcd_range_request range;
+
+    snprintf(queue.text, sizeof queue.text, QUEUE_FORMAT, c->number);
+    range = range_of_prefix(view_of_text(queue.text), &end);
+    range.limit = 1;
+    pb_encode(out, etcd_range_request, &range);
+}
+
+/* The caller has deleted its earlier jobs, so the new one must be the only one. */
+static bool check_queue_range(struct caller *c, struct view message)
+{
+    struct etcd_range_response response;
+    struct etcd_key_value record;
+
+    if (!pb_decode(etcd_range_response, message, &response))
+        return false;
+    if (response.count != 1)
+        return false;
+    if (!take_record(&response.kvs, &record))
+        return false;
+    if (!view_equal(record.key, view_of_text(c->own_key.text)))
+        return false;
+    return shows_noted_put(c, &record);
+}
+
+static void make_job_deletion(struct caller *c, struct bytes *out)
+{
+    pb_encode(out, etcd_delete_request, &(struct etcd_delete_request){.key = view_of_text(c->own_key.text)});
+}
+
+static bool check_job_deletion(struct caller *c, struct view message)
+{
+    struct etcd_delete_response response;
+
+    if (!pb_decode(etcd_delete_response, message, &response))
+        return false;
+    if (response.deleted != 1)
+        return false;
+    return revision_in(response.header) > c->put.revision;
+}
+
+/* ---- locks ---- */
+
+static void make_lock(struct caller *c, struct bytes *out)
+{
+    struct key_name name;
+
+    c->holder.lock = choose_below(dataset.locks);
+    snprintf(name.text, sizeof name.text, LOCK_FORMAT, c->holder.lock);
+    snprintf(c->own_key.text, sizeof c->own_key.text, LOCK_FORMAT "/%" PRIx64, c->holder.lock, (uint64_t)c->lease);
+    pb_encode(out, etcd_lock_request, &(struct etcd_lock_request){.name = view_of_text(name.text), .lease = c->lease});
+}
+
+static bool check_lock(struct caller *c, struct view message)
+{
+    struct etcd_lock_response response;
+
+    if (!pb_decode(etcd_lock_response, message, &response))
+        return false;
+    if (!view_equal(response.key, view_of_text(c->own_key.text)))
+        return false;
+    return holders_note_lock(&c->holder, revision_in(response.header));
+}
+
+static void make_unlock(struct caller *c, struct bytes *out)
+{
+    pb_encode(out, etcd_unlock_request, &(struct etcd_unlock_request){.key = view_of_text(c->own_key.text)});
+}
+
+static bool check_unlock(struct caller *c, struct view message)
+{
+    struct etcd_empty response;
+
+    if (!pb_decode(etcd_empty, message, &response))
+        return false;
+    return holders_note_unlock(&c->holder, revision_in(response.header));
+}
+
+/* ---- the modes ---- */
+
 const struct mode modes[MODES] = {
     [FILL] = {"fill", {{KV "Txn", make_fill, has_revision, .writes_one_key = false}}},
     [PUT] = {"put", {{KV "Put", make_put, has_revision, .writes_one_key = true}}},
@@ -256,4 +434,14 @@ const struct mode modes[MODES] = {
     [CREATE] = {"create", {{KV "Txn", make_create, check_update, .writes_one_key = false}}},
     [CHURN] = {"churn", {{KV "Txn", make_churn, has_revision, .writes_one_key = false}}},
     [LIST] = {"list", {{KV "Range", make_page, check_page, .writes_one_key = false}}},
+    [EDIT] = {"edit",
+              {{KV "Put", make_edit, check_noted_put, .writes_one_key = true},
+               {KV "Range", make_group_range, check_group_range, .writes_one_key = false}}},
+    [JOB] = {"job",
+             {{KV "Put", make_job, check_noted_put, .writes_one_key = false},
+              {KV "Range", make_queue_range, check_queue_range, .writes_one_key = false},
+              {KV "DeleteRange", make_job_deletion, check_job_deletion, .writes_one_key = false}}},
+    [LOCK] = {"lock",
+              {{"/v3lockpb.Lock/Lock", make_lock, check_lock, .writes_one_key = false},
+               {"/v3lockpb.Lock/Unlock", make_unlock, check_unlock, .writes_one_key = false}}},
 };

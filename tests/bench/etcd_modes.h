@@ -2,6 +2,7 @@
 #ifndef BENCH_ETCD_MODES_H
 #define BENCH_ETCD_MODES_H
 
+#include "etcd_holders.h"
 #include "grpc_client.h"
 
 #define KINDS    64u /* prefixes, as Kubernetes has one for each kind of object */
@@ -17,8 +18,9 @@ struct key_name {
 struct dataset {
     unsigned keys, value_size;
     unsigned callers; /* each updates its own share of the keys */
-    int64_t lease;    /* for all Puts, or 0 */
-    bool is_skewed;   /* nine calls in ten go to a tenth of the keys */
+    unsigned locks;
+    int64_t lease;  /* for all Puts, or 0 */
+    bool is_skewed; /* nine calls in ten go to a tenth of the keys */
 };
 
 struct caller {
@@ -36,6 +38,13 @@ struct caller {
         unsigned seen;           /* keys of earlier pages */
         int64_t revision;
     } list;
+    struct {
+        uint64_t stamp; /* the first bytes of the value */
+        int64_t revision;
+    } put;                   /* of an edit or a job, for the Range that follows */
+    struct key_name own_key; /* of a job or a held lock */
+    int64_t lease;           /* for locks */
+    struct holder holder;
 };
 
 /* One gRPC call. */
@@ -53,7 +62,7 @@ struct mode {
     struct step steps[STEPS_MAX + 1]; /* up to the first one without a path */
 };
 
-enum { FILL, PUT, GET, FIRST, UPDATE, CREATE, CHURN, LIST, MODES };
+enum { FILL, PUT, GET, FIRST, UPDATE, CREATE, CHURN, LIST, EDIT, JOB, LOCK, MODES };
 
 extern const struct mode modes[MODES];
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # The loads of scripts/bench/etcd.sh, small and on one member. Their generator checks each answer,
-# so this also tests lists at one revision beside updates, and watches with previous values.
+# so this also tests lists at one revision beside updates, watches with previous values, ranges
+# after writes, and mutual exclusion.
 . "$(dirname "$0")/lib.sh"
 begin 34
 use_memory
@@ -12,6 +13,10 @@ generate() { # MODE [OPTION...]
 
 errors_of() {
     generate "$@" | cut -d ' ' -f 6
+}
+
+counts_of() { # the successful calls and the errors
+    generate "$@" | cut -d ' ' -f 5,6
 }
 
 equals "the first read fails while its key is missing" 1 "$(generate first || echo $?)"
@@ -26,9 +31,22 @@ equals "each page of a list beside updates has its keys and its count" 0 "$(erro
 wait $!
 equals "each update holds, and has one event" 0 "$(<"$dir/errors")"
 equals "keys are written under a lease, with one event per watched key" 0 "$(errors_of put lease=1 key_watches=2000)"
-equals "a load with a count makes exactly that many calls" '100 0' "$(generate put count=100 | cut -d ' ' -f 5,6)"
+equals "a load with a count makes exactly that many calls" '100 0' "$(counts_of put count=100)"
 matches "skewed updates at a fixed rate hold, and do not exceed that rate" '^([1-4]?[0-9]|50)\.[0-9]* .* 0$' \
     "$(generate update rate=50 skew=1 warm_up=0)"
+
+equals "each edit sees its Put, counts once, and has one event" '500 0' "$(counts_of edit count=500 watches=64)"
+equals "an edit may see a later Put of its key" '500 0' "$(counts_of edit count=500 keys=640 skew=1 calls=64)"
+equals "an edit that finds other keys under its prefix is an error" '0 20' "$(counts_of edit count=20 keys=64)"
+equals "each job is the first in its queue, and is deleted" '100 0' "$(counts_of job count=100)"
+check "a job is left in the first queue" curl -sf -m "$patience" --noproxy '*' "http://127.0.0.1:$(port 1)/v3/kv/put" \
+    -d "{\"key\": \"$(printf /jobs/0000000000/0 | base64)\"}"
+equals "a job behind that one is an error" '0 20' "$(counts_of job count=20 calls=1)"
+equals "locks are taken and released" '100 0' "$(counts_of lock count=100)"
+equals "a contended lock has one holder at a time, and no caller waits after the end" 0 "$(errors_of lock locks=1 warm_up=0)"
+matches "callers that share a lease hold a lock together, which is an error" '^[1-9]' \
+    "$(errors_of lock locks=1 lease=1 count=100)"
+
 matches "the baseline without a server makes writes" '^[1-9][0-9]*\.[0-9]* .* 0$' \
     "$("${raftd%/*}/tests/bench/bare_write" "$dir" 1)"
 
