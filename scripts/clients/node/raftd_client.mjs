@@ -105,9 +105,12 @@ function wrongType(name, expected, value) {
   return new TypeError(`${name} must be ${expected}, not ${inspect(value, {depth: 0}).slice(0, 60)}`);
 }
 
-/** @template T @param {T} value @returns {T} */
+/**
+ * Also accepts false, which results from an expression such as `isTemporary && {ttl: 60}`.
+ * @template T @param {T} value @returns {T}
+ */
 function toObject(value, name = 'the options') {
-  if (value === null) return /** @type {T} */ ({});
+  if (value === null || value === false) return /** @type {T} */ ({});
   if (typeof value !== 'object' || Symbol.iterator in Object(value)) throw wrongType(name, 'an object', value);
   return value;
 }
@@ -555,8 +558,8 @@ export class Client {
    * @param {string} prefix @param {{after?: string, limit?: number}} options
    */
   async list(prefix = '', options = {}) {
-    const {after = '', limit} = toObject(options);
-    const query = new URLSearchParams({prefix: toText(prefix, 'the prefix'), after: toText(after, 'after')});
+    const {after, limit} = toObject(options);
+    const query = new URLSearchParams({prefix: toText(prefix, 'the prefix'), after: toText(after ?? '', 'after')});
     if (limit !== undefined) query.set('limit', String(toInteger(limit, 'limit')));
     return parseListing(await this.retry('GET', `/db/?${query}`, LISTING)).map(entryOf);
   }

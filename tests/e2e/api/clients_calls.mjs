@@ -223,6 +223,8 @@ async function types() {
     await client.request('PUT', '/db/js/types', {body});
     assert.equal((await client.get('js/types')).text, await new Response(body).text());
   }
+  assert(await client.put('js/types', '', false));
+  assert.equal((await client.list('js/types', {after: null})).length, 1);
   await client.put('js/types', new Date(0));
   assert.equal((await client.get('js/types')).text, String(new Date(0)));
   await client.request('PUT', '/db/js/types', {headers: {'Transfer-Encoding': 'chunked'}, body: 'ab'});
