@@ -869,6 +869,34 @@ START_TEST(an_old_value_is_found_by_the_shorter_way)
 }
 END_TEST
 
+/* Sets 100 keys in one revision. Their order is rotated by `shift`. */
+static raft_index set_batch(unsigned shift)
+{
+    bytes_reset(&scratch);
+    for (unsigned i = 0; i < 100; i++) {
+        char key[16];
+
+        snprintf(key, sizeof key, "batch %u", (i + shift) % 100);
+        txn_append(&scratch, &(struct txn_step){.kind = TXN_PUT, .key = T(key)});
+    }
+    return apply((struct command){.op = COMMAND_TXN, .value = bytes_view(&scratch)});
+}
+
+START_TEST(an_old_value_is_found_through_large_revisions)
+{
+    const bool keeps_order = _i == 0;
+    const raft_index then = set_batch(0);
+    uint64_t rows = 0;
+
+    for (unsigned i = 0; i < OTHER_CHANGES; i++)
+        set("other", "");
+    for (unsigned i = 0; i < 20; i++)
+        set_batch(keeps_order ? 0 : 7 * i);
+    ck_assert_uint_eq(key_at("batch 90", then, &rows), then);
+    ck_assert_uint_lt(rows, keeps_order ? 1500 : OTHER_CHANGES / 2);
+}
+END_TEST
+
 /* Expects the newest change of the key up to `until`, and returns the work as a number of rows. */
 static uint64_t expect_last_change(const char *key, raft_index until, const char *value)
 {
@@ -1166,6 +1194,7 @@ static void add(TCase *c)
     tcase_add_test(c, a_transaction_reads_the_past_beside_its_own_writes);
     tcase_add_test(c, a_single_key_of_any_size_is_read_with_its_name);
     tcase_add_test(c, an_old_value_is_found_by_the_shorter_way);
+    tcase_add_loop_test(c, an_old_value_is_found_through_large_revisions, 0, 2);
     tcase_add_test(c, the_changes_of_a_key_are_found_without_a_scan);
     tcase_add_test(c, an_undo_beyond_its_bound_changes_nothing);
     tcase_add_test(c, many_changes_are_read_undone_and_deleted_in_pieces);

@@ -231,7 +231,7 @@ _Static_assert(KV_QUEUE_VALUE_MAX + 2 * RECORD_KEY_MAX < (KV_PIECE_PAGES_MAX - 1
  * to be of use, it thus adds at most a quarter to the time of the scan. */
 #define KV_CHANGE_CHAIN_ROWS 64u
 /* Time that the step to another revision takes, as a number of adjacent rows. */
-#define KV_CHANGE_SEEK_ROWS 8u
+#define KV_CHANGE_SEEK_ROWS 5u
 
 /* Maximum number of bookmarks. A bookmark is a key count or a cursor that a paginated read caches
  * for its next page (kv_bookmarks.h). Each paginated listing in progress needs two. */

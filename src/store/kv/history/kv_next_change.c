@@ -16,6 +16,7 @@ struct walk {
     const struct change_search *search;
     struct history_position *unscanned;
     struct history_position chain; /* its next row; the revision is 0 if the chain has ended */
+    uint64_t guess;                /* the number to try first in that revision; 0: none */
     bool has_arrived;
     struct history_row *row; /* that was read last */
 };
@@ -46,24 +47,38 @@ static int scan(struct walk *w)
     return 0;
 }
 
-/* The rows of a revision are in no order, so the chain reads them until it meets the key. */
+/* The chain has met the key's row in its revision. */
+static void pass_link(struct walk *w)
+{
+    const struct history_position at = w->row->position;
+    const raft_index before = w->row->old.revision;
+
+    w->has_arrived = before != 0 && before <= w->search->revision;
+    w->chain = (struct history_position){before < at.revision ? before : 0, 0};
+    w->guess = at.number;
+}
+
+/* The rows of a revision are in no order, so the chain reads them until it meets the key. But it
+ * tries the key's previous number first, since clients often repeat a transaction with new values. */
 static int take_chain_step(struct walk *w)
 {
-    const raft_index revision = w->chain.revision;
-    const int err = kv_rows_take(w->rows, &w->chain, w->row);
+    const bool is_guess = w->guess != 0;
+    struct history_position next = {w->chain.revision, is_guess ? w->guess : w->chain.number};
+    const int err = kv_rows_take(w->rows, &next, w->row);
 
     if (err != 0 && err != ERR_NOT_FOUND)
         return err;
-    if (err == ERR_NOT_FOUND || w->row->position.revision != revision) {
-        w->chain.revision = 0; /* the chain is only a shortcut, so the scan judges such a history */
-        return 0;
-    }
-    if (!view_equal(w->row->key, w->search->key))
-        return 0;
+    w->guess = 0;
 
-    const raft_index before = w->row->old.revision;
-    w->has_arrived = before != 0 && before <= w->search->revision;
-    w->chain = (struct history_position){before < revision ? before : 0, 0};
+    const bool is_in_revision = err == 0 && w->row->position.revision == w->chain.revision;
+    if (is_in_revision && view_equal(w->row->key, w->search->key))
+        pass_link(w);
+    else if (is_guess)
+        return 0;
+    else if (is_in_revision)
+        w->chain = next;
+    else
+        w->chain.revision = 0; /* the chain is only a shortcut, so the scan judges such a history */
     return 0;
 }
 
