@@ -6,6 +6,7 @@
 #include "base/codec.h"
 #include "corrupt.h"
 #include "store/disk/dump_file.h"
+#include "store/kv/kv_private.h"
 #include "store/verify.h"
 #include "store_test.h"
 #include "wire/content.h"
@@ -487,6 +488,58 @@ START_TEST(an_abandoned_restore_leaves_no_leases)
 }
 END_TEST
 
+static uint64_t committed_rows_of_index(void)
+{
+    struct kv_read_txn *t = NULL;
+    uint64_t rows = 0;
+
+    ck_assert_int_eq(kv_store_commit(s), 0);
+    ck_assert_int_eq(kv_read_txn_open(s, &t), 0);
+    ck_assert_int_eq(key_table_count(&t->cursors.index.table, &rows), 0);
+    kv_read_txn_close(t);
+    return rows;
+}
+
+static void lock_and_unlock(void)
+{
+    put(T("lock"), 7);
+    run((struct txn_step){.kind = TXN_DELETE, .key = T("lock")});
+}
+
+START_TEST(the_only_lock_does_not_take_a_page_each_time)
+{
+    struct kv_stats stats;
+
+    upgrade_format();
+    put(T("other"), 0);
+    grant(7);
+    for (unsigned i = 0; i < 1000; i++)
+        lock_and_unlock();
+    ck_assert_uint_eq(committed_rows_of_index(), 0);
+    ck_assert_int_eq(kv_store_stats(s, &stats), 0);
+    ck_assert_uint_lt(stats.bytes_file, 1000 * 1024);
+}
+END_TEST
+
+START_TEST(the_placeholder_of_the_index_is_neither_found_nor_committed)
+{
+    upgrade_format();
+    grant(7);
+    lock_and_unlock();
+    put(T("revoked"), 7);
+    revoke_lease(7);
+    ck_assert_uint_eq(result.deleted, 2);
+    grant(7);
+    put(T("kept"), 7);
+    ck_assert_uint_eq(committed_rows_of_index(), 1);
+
+    run((struct txn_step){.kind = TXN_DELETE, .key = T("kept")});
+    begin_restore();
+    end_restore();
+    ck_assert_uint_eq(committed_rows_of_index(), 0);
+}
+END_TEST
+
 START_TEST(an_old_dump_is_loaded_into_the_table_of_leases)
 {
     struct kv_position as = {.applied = {100, 2}};
@@ -591,6 +644,8 @@ static void add(TCase *t)
     tcase_add_test(t, entries_without_an_envelope_find_the_leases_that_were_moved);
     tcase_add_test(t, a_restore_goes_on_through_the_format_upgrade_whatever_the_snapshots_were);
     tcase_add_test(t, an_abandoned_restore_leaves_no_leases);
+    tcase_add_test(t, the_only_lock_does_not_take_a_page_each_time);
+    tcase_add_test(t, the_placeholder_of_the_index_is_neither_found_nor_committed);
     tcase_add_test(t, an_old_dump_is_loaded_into_the_table_of_leases);
     tcase_add_loop_test(t, the_raising_lease_is_like_any_other_after_the_format_upgrade, 0, 2);
     tcase_add_test(t, a_restore_keeps_creation_and_version);

@@ -88,6 +88,7 @@ static inline bool kv_has_index(const struct kv_state *state)
 /* A table of keys and its index of leases, in one transaction. */
 struct kv_cursors {
     struct key_cursor records, index;
+    bool has_placeholder; /* the index has a row that must not be committed (kv_record.c) */
 };
 
 struct kv_read_txn {
@@ -267,7 +268,9 @@ int kv_record_split(struct view key, const MDB_val *data, struct record *out);
  * index. */
 int kv_record_find_leased(struct kv_cursors *c, uint64_t lease, struct view from, struct view *key);
 /* Updates the lease index for a key whose record changes from `old` to `next`. */
-int kv_record_update_index(struct key_cursor *index, const struct record *old, const struct record *next);
+int kv_record_update_index(struct kv_cursors *c, const struct record *old, const struct record *next);
+/* Completes the updates of the lease index. Call it before the transaction commits. */
+int kv_record_finish_index(struct kv_cursors *c);
 
 /* ---- kv_write_txn.c ---- */
 

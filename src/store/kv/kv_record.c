@@ -30,6 +30,7 @@ void kv_cursors_open(struct kv_cursors *c, struct env *env, MDB_txn *txn, unsign
 
     c->records = (struct key_cursor){.table = {env, txn, table, TAILS + table, 0}};
     c->index = (struct key_cursor){.table = {env, txn, index, TAILS + index, LEASE_SIZE}};
+    c->has_placeholder = false;
 }
 
 void kv_cursors_close(struct kv_cursors *c)
@@ -58,14 +59,50 @@ static bool is_indexed(const struct record *r)
     return r->lease != 0 || r->ttl_ms != 0;
 }
 
-static int remove_from_index(struct key_cursor *index, uint64_t lease, struct view key)
+/* LMDB abandons the page of a table that becomes empty, but still writes it at the commit. A
+ * cluster's only lock would thus cost a page for each use, a third of all its disk writes. So the
+ * index keeps a placeholder until the commit. That sorts before every key of the index, so no
+ * search finds it. */
+#define PLACEHOLDER view_of("", 1)
+
+static int keep_index_page(struct kv_cursors *c)
+{
+    const struct key_table *index = &c->index.table;
+    uint8_t *no_value = NULL;
+    uint64_t rows = 0;
+    int err = env_count(index->env, index->txn, index->heads, &rows);
+
+    if (err != 0 || rows != 1 || c->has_placeholder)
+        return err;
+    err = key_cursor_put(&c->index, PLACEHOLDER, 0, &no_value);
+    c->has_placeholder = err == 0;
+    return err;
+}
+
+int kv_record_finish_index(struct kv_cursors *c)
+{
+    int err = 0;
+
+    if (!c->has_placeholder)
+        return 0;
+    c->has_placeholder = false;
+    err = key_cursor_find(&c->index, PLACEHOLDER);
+    if (err == ERR_NOT_FOUND)
+        return ERR_CORRUPT;
+    return err == 0 ? key_cursor_delete(&c->index) : err;
+}
+
+static int remove_from_index(struct kv_cursors *c, uint64_t lease, struct view key)
 {
     struct index_key buffer;
-    const int err = key_cursor_find(index, index_key(lease, key, &buffer));
+    int err = keep_index_page(c);
 
+    if (err != 0)
+        return err;
+    err = key_cursor_find(&c->index, index_key(lease, key, &buffer));
     if (err == ERR_NOT_FOUND) /* a corrupt record may name a lease that it never had */
         return 0;
-    return err == 0 ? key_cursor_delete(index) : err;
+    return err == 0 ? key_cursor_delete(&c->index) : err;
 }
 
 static int add_to_index(struct key_cursor *index, uint64_t lease, struct view key)
@@ -76,16 +113,16 @@ static int add_to_index(struct key_cursor *index, uint64_t lease, struct view ke
     return key_cursor_put(index, index_key(lease, key, &buffer), 0, &no_value);
 }
 
-int kv_record_update_index(struct key_cursor *index, const struct record *old, const struct record *next)
+int kv_record_update_index(struct kv_cursors *c, const struct record *old, const struct record *next)
 {
     int err = 0;
 
     if (is_indexed(old) == is_indexed(next) && old->lease == next->lease)
         return 0;
     if (is_indexed(old))
-        err = remove_from_index(index, old->lease, next->key);
+        err = remove_from_index(c, old->lease, next->key);
     if (err == 0 && is_indexed(next))
-        err = add_to_index(index, next->lease, next->key);
+        err = add_to_index(&c->index, next->lease, next->key);
     return err;
 }
 

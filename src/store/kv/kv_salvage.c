@@ -114,7 +114,7 @@ static int write_key(struct pass *p, MDB_txn *txn, const struct record *r)
         p->written.keys++;
         err = kv_record_set(&c, r, &p->written.sum);
         if (err == 0 && format_of(p) >= FORMAT_ATTRIBUTES)
-            err = kv_record_update_index(&c.index, &(struct record){.revision = 0}, r);
+            err = kv_record_update_index(&c, &(struct record){.revision = 0}, r);
     }
     kv_cursors_close(&c);
     return err;

@@ -272,6 +272,8 @@ static int commit(struct kv_store *s, int err)
     struct kv_usage usage;
 
     if (err == 0)
+        err = kv_record_finish_index(&s->open.cursors);
+    if (err == 0)
         err = kv_rows_finish(s, &needs_trim);
     if (err == 0)
         err = kv_put_state(s, s->open.txn, &s->open.state);

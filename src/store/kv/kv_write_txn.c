@@ -73,7 +73,7 @@ static int write_key(struct kv_store *s, const struct key_change *change)
 
     s->open.state.records -= s->open.found_hash;
     if (err == 0 && kv_has_index(&s->open.state))
-        err = kv_record_update_index(&s->open.cursors.index, &s->open.found, &change->record);
+        err = kv_record_update_index(&s->open.cursors, &s->open.found, &change->record);
     return err;
 }
 
