@@ -566,6 +566,20 @@ START_TEST(a_listing_shows_unpublished_keys_with_their_leases)
 }
 END_TEST
 
+/* The second listing has too many changes for an overlay. */
+START_TEST(a_stale_listing_never_goes_back)
+{
+    start_with_keys(1);
+    await_published(revisions[KEYS - 1]);
+    forget_scans();
+    put("new/a", "");
+    ck_assert_str_eq(get_body("/db/?prefix=new/&stale", "text/plain"), "new/a\n");
+    put("new/b", letters(KV_OVERLAY_BYTES_MAX));
+    ck_assert_str_eq(get_body("/db/?prefix=new/&stale", "text/plain"), "new/a\nnew/b\n");
+    stop_member();
+}
+END_TEST
+
 /* Without a wake-up each of these would sleep until its limit, and fail. */
 START_TEST(a_commit_wakes_the_reader_that_waits_for_it)
 {
@@ -665,6 +679,6 @@ TEST_MAIN("etcd lists", a_response_in_parts_is_one_message, a_response_in_parts_
           a_range_needs_no_commit_for_writes_of_other_keys, a_range_shows_each_write_of_its_own_keys,
           locks_and_sorted_ranges_need_no_commit,
           a_later_page_has_an_unpublished_revision_whose_keys_have_changed_since,
-          a_listing_shows_unpublished_keys_with_their_leases, a_commit_wakes_the_reader_that_waits_for_it,
-          pages_of_the_past_walk_the_history_once, pages_of_past_folders_walk_the_history_once,
-          a_page_of_the_present_counts_no_keys)
+          a_listing_shows_unpublished_keys_with_their_leases, a_stale_listing_never_goes_back,
+          a_commit_wakes_the_reader_that_waits_for_it, pages_of_the_past_walk_the_history_once,
+          pages_of_past_folders_walk_the_history_once, a_page_of_the_present_counts_no_keys)

@@ -206,8 +206,8 @@ void exchange_peek(struct exchange *x, struct view key, enum service_consistency
  * The request is rejected if the user has lost the permission to read the key by then. Call it only
  * in the event loop. */
 void exchange_wait(struct exchange *x, uint64_t revision, unsigned ms, exchange_callback *next);
-/* Waits until scans (reads of several keys) of the store are as recent as `consistency` requires,
- * without reading any key. Call it only in the event loop. */
+/* Waits until the published store is as recent as `consistency` requires, without reading any key.
+ * Call it only in the event loop. */
 void exchange_barrier(struct exchange *x, enum service_consistency consistency, exchange_callback *next);
 
 #endif

@@ -241,6 +241,9 @@ bool long_read_await_keys(struct long_read *l, struct node *n, enum service_cons
         return true;
     if (r->code != SERVICE_OK)
         return false;
+    /* An earlier stale listing may have shown unpublished changes, which must not vanish again. */
+    if (c == SERVICE_STALE)
+        (void)node_await_published(n, need.index, clock_now_ms() + SERVICE_DEFERRED_MS);
     /* A scan barrier, unlike await_commit, does not fail a stale read while the disk hangs, and
      * extends its deadline while the applier makes progress. */
     return long_read_await(l, n, c, revision, r);

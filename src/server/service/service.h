@@ -249,12 +249,13 @@ void service_call_poll(struct node *n, struct service_call *c);
  * write continues, unless it is waiting for a leader or for space. */
 void service_call_abandon(struct node *n, struct service_call *c);
 
-/* The next five functions wait until the store has published the applied entry `index`, and then
- * read the store in one read transaction. They set the code, text, store_revision and compact
- * revision in *r. `budget` limits their work and time (base/budget.h). The code is TOO_LONG if the
- * budget is exhausted, or if `index` is not published within SERVICE_DEADLINE_MS of the request.
- * service_read_txn and service_read_leased also set r->applied, and append to *output
- * (wire/txn_output.h). */
+/* The next five functions read the store as of the applied entry `index` or later, in one read
+ * transaction. They wait until that entry is published, except as noted.
+ *
+ * They set the code, text, store_revision and compact revision in *r. `budget` limits their work
+ * and time (base/budget.h). The code is TOO_LONG if the budget is exhausted, or if `index` is not
+ * published within SERVICE_DEADLINE_MS of the request. service_read_txn and service_read_leased
+ * also set r->applied, and append to *output (wire/txn_output.h). */
 /* Runs a read-only transaction. `steps` are its encoded operations (wire/txn.h), which must contain
  * no PUT and no DELETE. The function does not wait if the keys of the steps have few unpublished
  * changes. Nor does it wait if the steps read only revisions that are already published; the store

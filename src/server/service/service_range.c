@@ -140,7 +140,7 @@ bool service_range_lease_ttl(struct service_range *range, const struct record *r
     if (record->lease == 0)
         return true;
     if (range->read.overlay != NULL)
-        *ttl_ms = kv_overlay_lease_ttl(range->read.overlay, record->key);
+        *ttl_ms = kv_overlay_lease_ttl(range->read.overlay, record);
     if (*ttl_ms != 0)
         return true;
     key = record_lease_key(record->lease, buffer);

@@ -93,7 +93,9 @@ static size_t list_spans(struct view steps, struct key_span spans[SERVICE_OVERLA
     while (txn_take(&steps, &step)) {
         if (step.kind == TXN_SKIP)
             continue;
-        if (step.is_lease || count == SERVICE_OVERLAY_SPANS_MAX)
+        if (step.is_lease)
+            return 0;
+        if (count == SERVICE_OVERLAY_SPANS_MAX)
             return 0;
         spans[count++] = (struct key_span){step.key, step.end};
     }

@@ -250,7 +250,7 @@ _Static_assert(SNAPSHOT_WINDOW_MIN <= SNAPSHOT_WINDOW_FIRST && SNAPSHOT_WINDOW_F
 /* ---- members ---- */
 
 /* Time that a commit of the store should take (commit_pace.h). On a saturated disk, a write waits
- * for about one commit, and a listing for two. */
+ * for about one commit, and a scan for two. */
 #define PACE_TARGET_MS 40u
 /* The target is at least this multiple of the disk's latency. Otherwise a disk with a high latency
  * would spend all its time on tiny commits. */

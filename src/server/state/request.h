@@ -56,8 +56,8 @@ struct request {
     /* The read's "ticket": the number by which the Raft core identifies a linearizable read
      * (raft_read). */
     uint64_t ticket;
-    /* True if the read is for one key. Such a read can see applied entries before the LMDB commit,
-     * so it need not wait until they are published. */
+    /* True unless the read is a scan. It can then see applied entries before the LMDB commit, so it
+     * need not wait until they are published. */
     bool of_key;
     bool is_local; /* true if the read does not contact the leader, and therefore has no ticket */
     /* True if the read is part of a TTL renewal. Such reads have their own batch, which waits
@@ -127,8 +127,8 @@ struct requests {
     struct request_list local_reads; /* the waiting local reads, in the order of their indexes */
     /* The index that the store must reach for the confirmed reads, or 0 if no read is waiting. */
     raft_index read_needs;
-    /* True if a scan (a read of several keys) is waiting, so that the entry `read_needs` must be
-     * published. For single-key reads, it suffices that the entry is applied. */
+    /* True if a scan is waiting, so that the entry `read_needs` must be published. For other reads,
+     * it suffices that the entry is applied. */
     bool read_is_scan;
     /* The eventcounts that must be signalled because a request has ended, as one bit each. Bit
      * REQUEST_NOTIFIER stands for the event loop. The next node_unlock signals them (task.c). */

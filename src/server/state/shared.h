@@ -153,8 +153,8 @@ struct shared {
          * RAFT_NEVER if there is no such cleanup to do. */
         raft_time trim_at;
         bool needs_trim; /* the result of kv_store_needs_trim */
-        /* The last entry that is visible to single-key reads. Such reads also see most entries that
-         * are applied but not yet published. */
+        /* The last entry that is visible to reads of keys and ranges. Such reads also see most
+         * entries that are applied but not yet published. */
         raft_index readable;
         /* The last entry that the applier has committed to LMDB, so that scans and backups see
          * it. */
@@ -179,8 +179,7 @@ struct shared {
         /* The size of the entries whose results the decider has computed, and that the applier has
          * not applied yet. */
         uint64_t decided_bytes;
-        /* Until this time, the applier expects further scans (reads of several keys), and therefore
-         * commits sooner. */
+        /* Until this time, the applier expects further scans, and therefore commits sooner. */
         raft_time scanning_until;
         /* When the first and the last entry were applied in the open transaction. */
         raft_time unpublished_since, unpublished_last;

@@ -660,7 +660,7 @@ static uint64_t decided_entries(const struct shared *s)
 }
 
 /* Returns the size of the changes by which the decider may extend its lead. The lead leaves space
- * in the next commit, for the entries that a waiting listing needs. */
+ * in the next commit, for the entries that a waiting scan needs. */
 static uint64_t lead_left(const struct shared *s)
 {
     const uint64_t allowed = commit_pace_limit(&s->store.pace) * DECIDED_PERCENT / 100;
@@ -668,7 +668,7 @@ static uint64_t lead_left(const struct shared *s)
     return allowed - MIN(commit_size_of(decided_entries(s), s->store.decided_bytes), allowed);
 }
 
-/* It goes at most DECIDED_MAX entries beyond the applier, because listings wait for that one. Their
+/* It goes at most DECIDED_MAX entries beyond the applier, because scans wait for that one. Their
  * values stay in memory, and under a steady load a larger lead would answer no client sooner. */
 static raft_time decider_due(const struct shared *s, unsigned which)
 {

@@ -48,7 +48,7 @@ static bool commit_is_awaited(const struct shared *s)
     return s->countdowns.search_at > s->store.published;
 }
 
-/* Single-key reads do not see an entry that changes many keys. */
+/* No read sees an entry that changes many keys before its commit. */
 static bool is_small(const struct shared *s)
 {
     return commit_size(s) + s->store.unpublished_history < COMMIT_DEFERRED_BYTES &&

@@ -9,8 +9,8 @@
  *     deferred   Otherwise the transaction stays open for COMMIT_DEFERRED_MS. At the times of a
  *                prompt commit, the applier only records its position (log_store_record_applied).
  *
- * Code that reads the store without waiting for a particular entry must wait for the index
- * store.deferred. It then sees what it would see if all commits were prompt. */
+ * Code that reads the published store without waiting for a particular entry must wait for the
+ * index store.deferred. It then sees what it would see if all commits were prompt. */
 #ifndef SERVER_TASKS_COMMIT_POLICY_H
 #define SERVER_TASKS_COMMIT_POLICY_H
 

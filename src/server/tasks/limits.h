@@ -37,7 +37,7 @@
 #define APPLY_FOLLOWER_MS 10
 /* Maximum number of entries by which the decider task may be ahead of the applier. The decider
  * computes the results of simple writes before the applier has applied them. The limit is needed
- * because listings have to wait until the applier has caught up. */
+ * because scans have to wait until the applier has caught up. */
 #define DECIDED_MAX 2048u
 /* Maximum size of the entries by which the decider may be ahead of the applier, in bytes. */
 #define DECIDED_BYTES_MAX (1u << 20)
@@ -47,7 +47,7 @@
 /* Age at which a small transaction is committed, if nothing needs it earlier (commit_policy.h).
  * It is under a minute, so that a write shows in the commit metrics within that common window. */
 #define COMMIT_DEFERRED_MS 55000
-/* Estimated size from which a transaction is not small. It limits the commit that a listing waits
+/* Estimated size from which a transaction is not small. It limits the commit that a scan waits
  * for, and the entries that a start applies. */
 #define COMMIT_DEFERRED_BYTES (1u << 20)
 /* Idle time after which the applier commits the store's LMDB transaction. */
@@ -56,8 +56,8 @@
  * commit saves most of the disk I/O when the same keys change repeatedly. */
 #define COMMIT_MS 500
 /* A lower age at which the store's LMDB transaction is committed. It applies instead of COMMIT_MS
- * for a while after a scan (a read of several keys) has had to wait for a commit. That halves the
- * p99 latency of repeated listings during small writes. */
+ * for a while after a scan has had to wait for a commit. That halves the p99 latency of
+ * repeated listings of many keys during small writes. */
 #define COMMIT_SCANNING_MS 10
 /* Time for which COMMIT_SCANNING_MS stays in effect after a scan has had to wait. */
 #define COMMIT_SCANNING_PERIOD_MS 200

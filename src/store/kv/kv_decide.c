@@ -21,7 +21,7 @@ struct deciding {
     struct bytes value;       /* of the record that was found last */
 };
 
-/* The recent changes have no order of keys, and no index of leases. So a range is an error, which
+/* The decider reads only single keys, and has no index of leases. So a range is an error, which
  * leaves the entry to the applier. So is a lease, unless a put only asks whether it exists. */
 static int find(void *context, struct view key, unsigned flags, struct record *out)
 {

@@ -132,11 +132,13 @@ static const struct change *change_of(const struct kv_overlay *o, struct view ke
     return &o->changes[index];
 }
 
-uint64_t kv_overlay_lease_ttl(const struct kv_overlay *o, struct view key)
+uint64_t kv_overlay_lease_ttl(const struct kv_overlay *o, const struct record *r)
 {
-    const struct change *change = change_of(o, key);
+    const struct change *change = change_of(o, r->key);
 
-    return change != NULL ? change->lease_ttl_ms : 0;
+    if (change == NULL || change->record.revision != r->revision)
+        return 0;
+    return change->lease_ttl_ms;
 }
 
 /* ---- scans ---- */

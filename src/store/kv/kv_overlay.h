@@ -53,8 +53,8 @@ int kv_overlay_run(struct kv_overlay *o, struct kv_read_txn *t, struct view step
 int kv_overlay_compare(struct kv_overlay *o, struct kv_read_txn *t, struct budget *budget);
 int64_t kv_overlay_growth(const struct kv_overlay *o, struct key_span keys);
 
-/* Returns the full TTL of the lease of a changed key, if the grant of that lease was unpublished.
- * Otherwise it returns 0, and the read transaction has the lease. */
-uint64_t kv_overlay_lease_ttl(const struct kv_overlay *o, struct view key);
+/* Returns the full TTL of the record's lease, if the overlay has the record and the grant of that
+ * lease was unpublished. Otherwise it returns 0, and the read transaction has the lease. */
+uint64_t kv_overlay_lease_ttl(const struct kv_overlay *o, const struct record *r);
 
 #endif

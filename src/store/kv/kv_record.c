@@ -70,10 +70,15 @@ static int keep_index_page(struct kv_cursors *c)
     const struct key_table *index = &c->index.table;
     uint8_t *no_value = NULL;
     uint64_t rows = 0;
-    int err = env_count(index->env, index->txn, index->heads, &rows);
+    int err = 0;
 
-    if (err != 0 || rows != 1 || c->has_placeholder)
+    if (c->has_placeholder)
+        return 0;
+    err = env_count(index->env, index->txn, index->heads, &rows);
+    if (err != 0)
         return err;
+    if (rows != 1)
+        return 0;
     err = key_cursor_put(&c->index, PLACEHOLDER, 0, &no_value);
     c->has_placeholder = err == 0;
     return err;

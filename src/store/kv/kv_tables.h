@@ -1,7 +1,8 @@
 /* kv_tables.h -- the interface through which a command (kv_command.h) accesses records.
  *
- * It has four implementations: the store's open transaction (kv_write_txn.c), a read transaction
- * (kv_read_txn.c), the recent changes during a commit (kv_decide.c), and the simulator's memory. */
+ * It has five implementations: the store's open transaction (kv_write_txn.c), a read transaction
+ * (kv_read_txn.c), one with an overlay (kv_overlay.c), the recent changes during a commit
+ * (kv_decide.c), and the simulator's memory. */
 #ifndef STORE_KV_KV_TABLES_H
 #define STORE_KV_KV_TABLES_H
 

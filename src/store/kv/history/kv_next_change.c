@@ -71,11 +71,13 @@ static int take_chain_step(struct walk *w)
     w->guess = 0;
 
     const bool is_in_revision = err == 0 && w->row->position.revision == w->chain.revision;
-    if (is_in_revision && view_equal(w->row->key, w->search->key))
+    if (is_in_revision && view_equal(w->row->key, w->search->key)) {
         pass_link(w);
-    else if (is_guess)
         return 0;
-    else if (is_in_revision)
+    }
+    if (is_guess)
+        return 0;
+    if (is_in_revision)
         w->chain = next;
     else
         w->chain.revision = 0; /* the chain is only a shortcut, so the scan judges such a history */

@@ -160,9 +160,12 @@ static void jump_back_to(struct kv_replay *r, raft_index revision)
         r->query.end = end;
 }
 
-static bool follows_one_key_back(const struct kv_replay *r)
+/* Whether the query follows a single key backwards, and the row is a change of that key. */
+static bool is_of_followed_key(const struct kv_replay *r, const struct history_row *row)
 {
-    return r->query.newest_first && key_span_is_single(r->query.keys);
+    if (!r->query.newest_first || !key_span_is_single(r->query.keys))
+        return false;
+    return view_equal(row->key, r->query.keys.key);
 }
 
 static void add_item(struct kv_replay *r, const struct history_row *row)
@@ -214,7 +217,7 @@ static int fill_window(struct kv_replay *r)
             add_item(r, &row);
         else if (err != ERR_NOT_FOUND)
             return err;
-        if (!follows_one_key_back(r) || !view_equal(row.key, r->query.keys.key))
+        if (!is_of_followed_key(r, &row))
             continue;
         jump_back_to(r, row.old.revision);
         /* Only a scan finds the changes before a creation, and the reader may not ask for them. */
@@ -405,7 +408,11 @@ static void skip_to_key(struct kv_replay *r)
     if (r->tables->find(r->tables->context, q->keys.key, KV_FIND_VERIFIED, &live) != 0)
         return;
     jump_back_to(r, live.revision);
-    if (!q->newest_first || q->end.revision <= q->begin.revision + 1)
+    if (!q->newest_first)
+        return;
+
+    const bool is_one_revision = q->end.revision <= q->begin.revision + 1;
+    if (is_one_revision)
         return;
 
     const raft_index last = q->end.number == 0 ? q->end.revision - 1 : q->end.revision;
