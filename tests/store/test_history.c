@@ -832,7 +832,7 @@ static const struct {
     {"changed once, at the end", OTHER_CHANGES - 1, OTHER_CHANGES, 0, 300},
     {"changed often, but late", OTHER_CHANGES - 20, 1, 0, 1000},
     {"changed often", 100, 100, 0, 120},
-    {"changed regularly", 2000, 100, 0, 2500},
+    {"changed regularly", 2000, 100, 0, 2040},
     {"deleted and created again", OTHER_CHANGES - 1, OTHER_CHANGES, 5000, 5200},
     {"deleted", OTHER_CHANGES, OTHER_CHANGES, 5000, 5200},
 };

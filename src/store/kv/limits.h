@@ -227,11 +227,12 @@ _Static_assert(KV_QUEUE_VALUE_MAX + 2 * RECORD_KEY_MAX < (KV_PIECE_PAGES_MAX - 1
 #ifndef KV_CHANGE_SCAN_ROWS /* the simulator has few keys */
 #define KV_CHANGE_SCAN_ROWS 256u
 #endif
-/* Number of rows that the search reads along the key's chain in each turn. If the chain is too long
- * to be of use, it thus adds at most a quarter to the time of the scan. */
-#define KV_CHANGE_CHAIN_ROWS 64u
-/* Time that the step to another revision takes, as a number of adjacent rows. */
-#define KV_CHANGE_SEEK_ROWS 5u
+/* Work of the key's chain in each turn, in rows. The search thus takes at most about twice as long
+ * as the scan alone, even if the chain is much longer than expected. */
+#define KV_CHANGE_CHAIN_ROWS 256u
+/* Time that the step to another revision takes, as a number of adjacent rows. Most of it is due to
+ * cache misses. */
+#define KV_CHANGE_SEEK_ROWS 16u
 
 /* Maximum number of bookmarks. A bookmark is a key count or a cursor that a paginated read caches
  * for its next page (kv_bookmarks.h). Each paginated listing in progress needs two. */

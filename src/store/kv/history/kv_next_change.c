@@ -4,8 +4,9 @@
  *     the chain   goes backwards from the current record. A record names the revision of its row,
  *                 and that row names the record before it. It is short if the key changes rarely.
  *
- * Their lengths are not known in advance, so they take turns until one arrives. The scan begins,
- * and has the larger share. With the chain, reads 400 000 changes back are 100 times as fast. */
+ * Their lengths are not known in advance, so they take turns until one arrives. The scan has a head
+ * start as long as the chain is expected to be, so that a key that changes often does not pay for
+ * the chain. Reads 400 000 changes back are 100 times as fast as by the scan alone. */
 #include "store/kv/history/kv_next_change.h"
 
 #include "base/err.h"
@@ -29,6 +30,19 @@ static raft_index start_of_chain(const struct change_search *search)
     if (live == NULL || live->created > search->revision)
         return 0;
     return live->revision;
+}
+
+/* Returns the expected work of the chain, in rows. It assumes that the key's versions are spread
+ * evenly over its lifetime. */
+static double expected_work(const struct change_search *search)
+{
+    const struct record *live = search->live;
+
+    if (start_of_chain(search) <= search->revision)
+        return 0;
+
+    const double share = (double)(live->revision - search->revision) / (double)(live->revision - live->created);
+    return share * (double)(live->version - 1) * KV_CHANGE_SEEK_ROWS;
 }
 
 static int scan(struct walk *w)
@@ -105,11 +119,13 @@ int kv_next_change(const struct kv_rows *rows, const struct change_search *searc
 {
     struct walk w = {
         .rows = rows, .search = search, .unscanned = unscanned, .chain = {start_of_chain(search), 0}, .row = out};
+    double head_start = expected_work(search);
     int err = 0;
 
     while (err == 0 && !w.has_arrived) {
         err = scan(&w);
-        if (err == 0)
+        head_start -= KV_CHANGE_SCAN_ROWS;
+        if (err == 0 && head_start <= 0)
             err = follow_chain(&w);
     }
     return err;
