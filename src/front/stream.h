@@ -8,8 +8,8 @@
  *
  * Sending a piece costs several times as much as producing it. The pieces of many streams are
  * therefore collected in batches, and the event loop lends their sockets to a pool of threads, the
- * pushers, which send in parallel. Two pushers halve the time to deliver a change to 10 000
- * watches. */
+ * pushers, which send in parallel. On two CPUs, they deliver a change to 10 000 watches in a fifth
+ * less time. */
 #ifndef FRONT_STREAM_H
 #define FRONT_STREAM_H
 

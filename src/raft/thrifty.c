@@ -5,8 +5,8 @@
  * confirm a read. The messages and disk writes of the third member are a third of all work, and
  * matter only if one of the other two is late. The leader therefore sends immediately to the voters
  * that respond fastest, and sends larger batches every THRIFTY_MS to the other peers, which are
- * called thrifty. The first append after a pause goes to all voters immediately. Without this
- * optimization, three members on one machine serve up to a sixth fewer requests.
+ * called thrifty. The first append after a pause goes to all voters immediately. With this
+ * optimization, three members on one machine serve up to 13% more writes.
  *
  * A late voter causes that delay only once, because a thrifty voter that has acknowledged more
  * replaces it. After a failed send, no voter is thrifty until responses arrive again.

@@ -8,7 +8,7 @@
  *
  * A commit takes many milliseconds. Meanwhile a second task, the decider, answers from memory
  * (kv_store_decide); the applier then applies those entries without answering again, and the
- * decider goes on during that, too. Without it, p99 of small writes is 3 to 7 times as long.
+ * decider goes on during that, too. Without it, p99 of small writes is 3 to 4 times as long.
  *
  * Entries that left memory are read from the log in `work`, so a member that was away catches up at
  * disk speed. */
