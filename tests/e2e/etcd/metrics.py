@@ -241,7 +241,7 @@ def writes_count_as_flushes_commits_and_entries():
              "etcd_mvcc_db_total_size_in_bytes"]
     with growth(port, *names) as grown:
         Grpc(port).set(fresh(), bytes(100000))
-        Grpc(port).range(key=b"\0", range_end=b"\0", count_only=True)  # a quiet store commits for a listing
+        plain(port, "GET", "/history/?limit=1")  # a quiet store commits for a read of the history
         until(lambda: len(grown()) == len(names))
     same([one for one in PORTS if total(one, "etcd_server_is_leader") == 1], [port])
 

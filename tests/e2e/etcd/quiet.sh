@@ -8,13 +8,14 @@ cd "$dir" || exit 1
 
 recorded() { cksum m"$1"/raftd-data/log.applied 2>/dev/null; }
 has_recorded() { [ "$(recorded "$1")" != "$2" ]; }
-# A member that has just started, or has served a listing, commits promptly.
+# A member that has just started, or has served a read of the history, commits promptly.
 put_deferred() { # N KEY
     local before
     before=$(recorded "$1")
     at 1 put "$2" x >/dev/null && wait_for 1 has_recorded "$1" "$before"
 }
 lists() { look "$1" "/db/?stale" && [[ $body == *"$2"* ]]; }
+has_in_history() { look "$1" "/history/?stale" && [[ $body == *"$2"* ]]; }
 serve() { RAFTD_AUDIT_LOG=audit$1 as_etcd "$1" "$(listing_of 1 2 3)"; }
 
 for n in 1 2 3; do serve $n; done
@@ -23,6 +24,7 @@ eventually "the cluster has three voters" 20 has_voters "$(port 1)" 3
 for n in 1 2; do
     eventually "member $n defers a commit" 20 put_deferred $n key$n
     check "a stale listing has that write" lists $n key$n
+    check "a stale read of the history has that write" has_in_history $n key$n
 done
 
 cp -a m1/raftd-data/log old-log

@@ -388,9 +388,9 @@ def a_slow_sender_and_the_wait_for_a_thread_are_named():
 def a_hung_store_is_named(kind):
     def attempt(hold):
         prefix = fresh()
-        Plain(port).ask("GET", "/db/?prefix=nothing")  # all before it is committed
+        Plain(port).ask("GET", "/history/?prefix=nothing")  # all before it is committed
         with hung(port):
-            Plain(port).set(prefix + b"new")
+            Plain(port).set(prefix + b"new", bytes(300000))  # too large to be listed without a commit
             if kind is Plain:
                 listing = threads.submit(Plain(port).ask, "GET", "/db/?prefix=" + prefix.decode())
             else:

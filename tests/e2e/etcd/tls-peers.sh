@@ -91,8 +91,9 @@ for n in 1 2; do as_etcd $n "$(listing_of 1 2 3)"; done
 as_etcd 3 "$(listing_of 1 2 3)" "${third[@]}"
 eventually "a cluster forms with --peer-crl-file" 20 at 3 put a 1
 await 1 2 3
-# A listing waits for the store's commit, without which the write would not be there after kill -9.
-eventually "member 3 has stored the write" 20 at 3 get --prefix a
+eventually "member 3 has applied the write" 20 at 3 get a
+# A hash waits for the store's commit, without which the write would not be there after kill -9.
+eventually "member 3 has stored the write" 20 at 3 endpoint hashkv
 equals "the peer port accepts a member's certificate" 200 "$(peer_call 1 /cluster/identity --cert third.pem --key third.key)"
 kill9 3
 mv peer.key away.key

@@ -121,7 +121,7 @@ if may_mount; then
             eventually "it starts on a disk without a free byte" 10 ready 2
         fi
         answers DELETE 2 "/db/own-$i" 204
-        answers GET 2 "/db/?prefix=own-" 200
+        answers GET 2 "/history/?prefix=own-&limit=1" 200 # it waits for the store's commit
     done
     stop 2
 

@@ -83,7 +83,7 @@ answers DELETE 4 "/db/?prefix=key-" 200
 eventually "there is space again" 10 has_free_mib 4 24
 
 equals "more overwrites" 100 "$(overwrite 4 100)"
-answers GET 4 "/db/?prefix=same" 200 # a listing waits for their commit, which needs the disk
+answers GET 4 "/history/same?limit=1" 200 # it waits for their commit, which needs the disk
 # Two megabytes are within the disk's reserve: too little for a set, enough to drop the history.
 fill_disk 4 2048
 answers PUT 4 /db/waits 201 -T "$dir/value"
