@@ -53,6 +53,8 @@ export class LockUnavailable extends LockTimeout {}
 export class Untrusted extends NotApplied {}
 /** No connection could be made. */
 class Unreachable extends NotApplied {}
+/** A 408, 429 or 503 that does not come from raftd. */
+class ProxyRefusal extends UnknownOutcome {}
 for (const Kind of [NotApplied, UnknownOutcome, Rejected, Conflict, LockTimeout]) Kind.prototype.name = Kind.name;
 
 export class Entry {
@@ -388,7 +390,7 @@ async function checkStatus(response) {
   const message = `${status} ${await readAll(response)}`.trim();
   // A proxy can send any of these statuses after it has passed the request on.
   const isFromRaftd = 'raftd-error' in response.headers || 'raftd-term' in response.headers;
-  if ([408, 429, 503].includes(status)) throw isFromRaftd ? new NotApplied(message) : new UnknownOutcome(message);
+  if ([408, 429, 503].includes(status)) throw isFromRaftd ? new NotApplied(message) : new ProxyRefusal(message);
   if ([500, 502, 504].includes(status)) throw new UnknownOutcome(message);
   if (status >= 500 && !isFromRaftd) throw new UnknownOutcome(message);
   throw new Rejected(message);
@@ -506,6 +508,7 @@ const conflictPauseMs = (conflicts, attemptMs) => Math.random() * Math.min(1000,
  * Each of `ca`, `cert` and `key` is the name or the contents of a PEM file.
  * @typedef {object} ClientOptions
  * @property {number} [timeout] a call retries for this many seconds, but only if that is safe
+ * @property {boolean} [retryProxyErrors] false: do not repeat a write after a proxy's own 408, 429 or 503
  * @property {string | Uint8Array} [ca] replaces the CAs that Node.js trusts
  * @property {string | Uint8Array} [cert] the client certificate
  * @property {string | Uint8Array} [key] its private key, unless `cert` contains it
@@ -515,7 +518,7 @@ const conflictPauseMs = (conflicts, attemptMs) => Math.random() * Math.min(1000,
 export class Client {
   /** @param {string[]} members @param {string} [token] @param {ClientOptions} options */
   constructor(members, token, options = {}) {
-    const {timeout = 30, ...certificates} = toObject(options);
+    const {timeout = 30, retryProxyErrors = true, ...certificates} = toObject(options);
     if (!Array.isArray(members) || members.length === 0 || !members.every(url => /^https?:\/\//i.test(url)))
       throw new TypeError('members must be an array of URLs such as https://alpha:4001');
     if (token && typeof token !== 'string') throw new TypeError('the token must be a string');
@@ -524,6 +527,7 @@ export class Client {
     /** @type {Record<string, string>} */
     this.headers = token ? {Authorization: `Bearer ${token.trim()}`} : {};
     this.timeout = toNumber(timeout ?? 0, 'timeout');
+    this.retryProxyErrors = Boolean(retryProxyErrors);
     /** @private where the last redirect has led */
     this.leader = '';
     /** @private a leader for which the followers must forward */
@@ -719,15 +723,34 @@ export class Client {
 
   /** @private @param {string} method @param {string} path @param {Options} options */
   async retry(method, path, options, {retried = NotApplied, deadline = this.newDeadline()} = {}) {
+    /** @type {Error[]} repeated attempts that may have been applied */
+    const doubts = [];
+    try {
+      return await this.attemptUntilAnswered(() => this.request(method, path, options), {retried, deadline, doubts});
+    } catch (error) {
+      // A conflict, too, may be due to such an attempt.
+      throw error instanceof UnknownOutcome ? error : doubts[0] ?? error;
+    }
+  }
+
+  /**
+   * @private @param {() => ReturnType<Client['request']>} attempt
+   * @param {{retried: typeof Unavailable, deadline: number, doubts: Error[]}} rules
+   */
+  async attemptUntilAnswered(attempt, {retried, deadline, doubts}) {
     const start = performance.now();
     for (;;) {
       await this.slots.acquire(deadline);
       try {
-        const got = await this.request(method, path, options).finally(() => this.slots.release());
+        const got = await attempt().finally(() => this.slots.release());
         if (got.status === 412) throw new Conflict('a key does not have the expected ETag');
         return got;
       } catch (error) {
-        if (!(error instanceof retried) || performance.now() >= deadline) throw error;
+        if (!(error instanceof retried)) {
+          if (!(error instanceof ProxyRefusal && this.retryProxyErrors)) throw error;
+          doubts.push(error);
+        }
+        if (performance.now() >= deadline) throw error;
         this.checkTrust(start);
         await backOff(error);
       }
@@ -798,7 +821,8 @@ export class Client {
     this.members = [...this.members.filter(other => other !== member), member];
     this.leader = '';
     this.failures.set(member, {error, time: performance.now()});
-    const Otherwise = method === 'GET' ? NotApplied : UnknownOutcome;
+    const OfWrite = error instanceof ProxyRefusal ? ProxyRefusal : UnknownOutcome;
+    const Otherwise = method === 'GET' ? NotApplied : OfWrite;
     const Kind = [Untrusted, Unreachable, NotApplied].find(kind => error instanceof kind) ?? Otherwise;
     return new Kind(`${member}: ${error.message}`);
   }

@@ -65,7 +65,7 @@ equals "the manual's program runs" "tea 1" "$(run manual.py)"
 scenario() { check "$l: $2" run "clients_calls.$l" "$1"; }
 independent_scenarios() {
     MEMBERS=$(plain_url 5) scenario lost "lost responses"
-    MEMBERS=$(plain_url 6) scenario proxy_503 "a proxy's 503 is an unknown outcome"
+    MEMBERS=$(plain_url 6) scenario proxy_503 "a proxy's 503 never counts as not applied"
     scenario shared "the users of one lock take turns"
     scenario try_lock "a lock with timeout 0 fails over"
     scenario fair "a fair lock serves in the order of arrival"

@@ -75,7 +75,9 @@ async function proxy503() {
   assert.equal(await client.increment('js/503/counter', 1, {ttl: 900}), 1);
   assert.equal(await client.increment('js/503/counter'), 2);
   assert((await expiryOf('js/503/counter')).ttl);
-  await assert.rejects(client.put('js/503/put', '1'), /UnknownOutcome.*503/);
+  assert.equal(await client.put('js/503/repeated', '1'), (await client.get('js/503/repeated')).etag);
+  await assert.rejects(client.put('js/503/conditional', '1', {etag: 0}), /UnknownOutcome.*503/);
+  await assert.rejects(connect(MEMBERS, {retryProxyErrors: false}).put('js/503/put', '1'), /UnknownOutcome.*503/);
   assert(await fenceOf('js/503/lock', {timeout: 0}));
   assert(await fenceOf('js/503/lock-fair', {fair: true}));
   assert.deepEqual(await client.list('js/503/lock'), []);

@@ -101,8 +101,11 @@ def proxy_503():
     assert client.increment("py/503/counter", ttl=900) == 1
     assert client.increment("py/503/counter") == 2
     assert expiry_of("py/503/counter")["ttl"]
+    assert client.put("py/503/repeated", "1") == client.get("py/503/repeated").etag
     with raises(raftd.UnknownOutcome, "503"):
-        client.put("py/503/put", "1")
+        client.put("py/503/conditional", "1", etag=0)
+    with raises(raftd.UnknownOutcome, "503"):
+        raftd.Client(MEMBERS, TOKEN, CA, retry_proxy_errors=False).put("py/503/put", "1")
     assert fence_of(raftd.Lock(client, "py/503/lock", 900, timeout=0))
     assert fence_of(raftd.Lock(client, "py/503/lock-fair", 900, fair=True))
     assert client.list("py/503/lock") == []

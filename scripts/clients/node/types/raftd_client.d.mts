@@ -34,6 +34,7 @@ export class Client {
     members: string[];
     headers: Record<string, string>;
     timeout: number;
+    retryProxyErrors: boolean;
     private leader;
     private unreachable;
     private secureContext;
@@ -64,6 +65,7 @@ export class Client {
     private swap;
     private newDeadline;
     private retry;
+    private attemptUntilAnswered;
     private checkTrust;
     private hasLeader;
     private poolOf;
@@ -97,6 +99,7 @@ export type Update = {
 };
 export type ClientOptions = {
     timeout?: number | undefined;
+    retryProxyErrors?: boolean | undefined;
     ca?: string | Uint8Array | undefined;
     cert?: string | Uint8Array | undefined;
     key?: string | Uint8Array | undefined;

@@ -57,6 +57,7 @@ class Untrusted(NotApplied):
 
 class UnknownOutcome(Unavailable):
     """The write may have been applied, or may be applied later."""
+    _is_proxy_refusal = False  # a 408, 429 or 503 that does not come from raftd
 
 
 class Rejected(Exception):
@@ -227,6 +228,16 @@ def _advice_for(error: BaseException | None) -> str | None:
     return None
 
 
+def _proxy_refusal(message: str) -> UnknownOutcome:
+    error = UnknownOutcome(message)
+    error._is_proxy_refusal = True
+    return error
+
+
+def _is_proxy_refusal(error: Exception) -> bool:
+    return isinstance(error, UnknownOutcome) and error._is_proxy_refusal
+
+
 def _failure_of(error: Exception, request: _Request, url: SplitResult) -> Unavailable:
     """Decides whether a failed request may have been applied."""
     message = f"{url.netloc}: {error}"
@@ -239,7 +250,7 @@ def _failure_of(error: Exception, request: _Request, url: SplitResult) -> Unavai
     elif request.is_read or isinstance(error, NotApplied):
         return NotApplied(message)
     else:
-        return UnknownOutcome(message)
+        return _proxy_refusal(message) if _is_proxy_refusal(error) else UnknownOutcome(message)
     failure._unusable = url
     return failure
 
@@ -250,10 +261,12 @@ class Client:
     """Threads may share a client. A call retries for `timeout` seconds, but only if that is safe.
 
     `ca`, `cert` and `key` are paths of PEM files. Omit `key` if it is in the file `cert`.
+    A write is also repeated after a proxy's own 408, 429 or 503, unless `retry_proxy_errors` is False.
     """
 
     def __init__(self, members: builtins.list[str], token: str | None = None, ca: str | None = None,
-                 timeout: float = 30, *, cert: str | None = None, key: str | None = None) -> None:
+                 timeout: float = 30, *, cert: str | None = None, key: str | None = None,
+                 retry_proxy_errors: bool = True) -> None:
         self.members = [_url_of(member) for member in members]
         if not self.members:
             raise ValueError("the list of members is empty")
@@ -265,6 +278,7 @@ class Client:
         self.headers = {"Authorization": "Bearer " + token.strip()} if token else {}
         self.tls = _tls_context_of(ca, cert, key)
         self.timeout = timeout
+        self.retry_proxy_errors = retry_proxy_errors
         self._leader: SplitResult | None = None  # where the last redirect has led
         self._unreachable = ""  # a leader for which the followers must forward
         self._pools: _PerProcess[dict[tuple[str, str], _Pool]] = _PerProcess(dict)
@@ -421,12 +435,31 @@ class Client:
 
     def _retry(self, method: str, path: str, headers: dict[str, str] | None = None, body: bytes | None = None,
                retried: type[Unavailable] = NotApplied) -> Response:
+        doubts: builtins.list[Unavailable] = []  # repeated attempts that may have been applied
+        try:
+            got = self._attempt_until_answered(lambda: self.request(method, path, headers, body), retried, doubts)
+        except (NotApplied, Rejected) as error:
+            if doubts:
+                raise doubts[0] from error
+            raise
+        if got.status != 412:
+            return got
+        if doubts:  # the write may conflict with itself
+            raise doubts[0]
+        raise Conflict("a key does not have the expected ETag")
+
+    def _attempt_until_answered(self, attempt: Callable[[], Response], retried: type[Unavailable],
+                                doubts: builtins.list[Unavailable]) -> Response:
         deadline = time.monotonic() + self.timeout
         unusable: dict[SplitResult, NotApplied] = {}
         while True:
             try:
-                got = self.request(method, path, headers, body)
-            except retried as error:
+                return attempt()
+            except Unavailable as error:
+                if not isinstance(error, retried):
+                    if not (self.retry_proxy_errors and _is_proxy_refusal(error)):
+                        raise
+                    doubts.append(error)
                 if isinstance(error, NotApplied) and error._unusable:
                     unusable[error._unusable] = error
                     self._check_trust(unusable)
@@ -435,10 +468,6 @@ class Client:
                 if time.monotonic() >= deadline:
                     raise
                 back_off(error)
-                continue
-            if got.status == 412:
-                raise Conflict("a key does not have the expected ETag")
-            return got
 
     def _check_trust(self, unusable: dict[SplitResult, NotApplied]) -> None:
         """Reports a wrong certificate once no member is left to try, because waiting will not help."""
@@ -600,7 +629,7 @@ def _check_status(got: http.client.HTTPResponse) -> None:
     is_from_raftd = "Raftd-Error" in got.headers or "Raftd-Term" in got.headers
     if got.status in (408, 429, 503):
         # A proxy may send these after it has passed the request on.
-        raise NotApplied(message) if is_from_raftd else UnknownOutcome(message)
+        raise NotApplied(message) if is_from_raftd else _proxy_refusal(message)
     if got.status in (500, 502, 504):
         raise UnknownOutcome(message)
     if got.status >= 500 and not is_from_raftd:
