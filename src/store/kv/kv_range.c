@@ -15,7 +15,7 @@ struct kv_range {
     struct kv_bookmarks *bookmarks; /* NULL: it takes and leaves none */
     struct kv_range_query query;    /* its keys are views of `bounds` */
     struct bytes bounds;
-    /* The revision of its bookmarks: its own, or else the newest that was published at its start. */
+    /* The revision of its bookmarks: its own, or else the newest published one at its start. */
     raft_index base;
     struct kv_past *cursor;    /* NULL only while it opens */
     struct kv_version version; /* that the cursor has read last */

@@ -24,8 +24,8 @@
 struct kv_range_query {
     struct key_span keys; /* for a single key, the three flags below must be false */
     raft_index revision;  /* must not be compacted */
-    /* Required if `revision` is above the store's revision in the transaction. The overlay must have
-     * these keys, must be able to serve the revision, and must outlive the range. */
+    /* Required if `revision` is above the store's revision in the transaction. The overlay must
+     * have these keys, must be able to serve the revision, and must outlive the range. */
     struct kv_overlay *overlay;
     bool descends;
     /* True to count the keys when the range is opened. That scans all of them, unless a bookmark

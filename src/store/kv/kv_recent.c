@@ -34,7 +34,7 @@ struct place {
 
 /* ---- the skip list ---- */
 
-/* Returns the first item that is not less than `name`, or NULL. Sets *out to the place before it. */
+/* Returns the first item that is not less than `name`, or NULL. *out is the place before it. */
 static struct item *seek(struct kv_recent *r, struct record_name name, struct place *out)
 {
     struct item **next = r->first;

@@ -73,7 +73,7 @@ static void pass_link(struct walk *w)
 }
 
 /* The rows of a revision are in no order, so the chain reads them until it meets the key. But it
- * tries the key's previous number first, since clients often repeat a transaction with new values. */
+ * tries the key's previous number first, since clients often repeat a transaction. */
 static int take_chain_step(struct walk *w)
 {
     const bool is_guess = w->guess != 0;

@@ -4,8 +4,8 @@
  *     former      the old records with such a revision, in the rows after R
  *
  * The cursor merges the two. Rows are not in the order of keys, so it walks them all, and sorts the
- * first of the former keys that it finds. When these are used up it walks again. A single key has at
- * most one former record, which kv_next_change finds. */
+ * first of the former keys that it finds. When these are used up it walks again. A single key has
+ * at most one former record, which kv_next_change finds. */
 #include "store/kv/history/kv_past.h"
 
 #include <stdlib.h>
