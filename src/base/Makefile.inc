@@ -6,6 +6,8 @@ libbase_a_SOURCES = \
 	src/base/advice.h \
 	src/base/audit_log.c \
 	src/base/audit_log.h \
+	src/base/backup_command.c \
+	src/base/backup_command.h \
 	src/base/budget.c \
 	src/base/budget.h \
 	src/base/bytes.c \

@@ -146,4 +146,16 @@ _Static_assert(SD_NOTIFY_SEND_MS < 1000, "it is given as tv_usec");
  * clock rate of some processors; on a Xeon it slowed lists of small values by up to a tenth. */
 #define CHECKSUM_DISPATCH_MIN 1024u
 
+/* ---- the program that uploads backups (backup_command.h) ---- */
+
+/* Maximum time for which a shutdown waits for the killed -backup-command to exit. */
+#define BACKUP_COMMAND_STOP_MS 200u
+/* Size of one read of the output of -backup-command, in bytes. */
+#define BACKUP_COMMAND_PIECE_BYTES 4096u
+/* Maximum number of reads of the command's output in one check. This many reads suffice to empty a
+ * full pipe. */
+#define BACKUP_COMMAND_PIECES_MAX 16u
+/* Maximum number of bytes of the command's last output line that are kept for an error message. */
+#define BACKUP_COMMAND_LINE_SIZE 200u
+
 #endif

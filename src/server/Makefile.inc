@@ -136,8 +136,6 @@ libserver_a_SOURCES = \
 	src/server/tasks/applier.c \
 	src/server/tasks/audit.c \
 	src/server/tasks/audit.h \
-	src/server/tasks/backup_command.c \
-	src/server/tasks/backup_command.h \
 	src/server/tasks/backup_queue.c \
 	src/server/tasks/backup_queue.h \
 	src/server/tasks/backup_task.c \

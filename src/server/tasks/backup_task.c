@@ -9,12 +9,12 @@
 #include <sys/param.h>
 
 #include "base/advice.h"
+#include "base/backup_command.h"
 #include "base/clock.h"
 #include "base/logger.h"
 #include "base/options.h"
 #include "server/state/shared.h"
 #include "server/task.h"
-#include "server/tasks/backup_command.h"
 #include "server/tasks/backup_queue.h"
 #include "server/tasks/limits.h"
 #include "store/backup_directory.h"

@@ -222,15 +222,6 @@ _Static_assert(RECORD_KEY_MAX < COMMAND_PART_MAX / EXPIRER_KEYS_MAX, "an entry h
 /* Minimum timeout of -backup-command. The program is killed after this time or after -backup-every,
  * whichever is longer. */
 #define BACKUP_COMMAND_LIMIT_MIN_MS 60000u
-/* Maximum time for which a shutdown waits for the killed -backup-command to exit. */
-#define BACKUP_COMMAND_STOP_MS 200u
-/* Size of one read of the output of -backup-command, in bytes. */
-#define BACKUP_COMMAND_PIECE_BYTES 4096u
-/* Maximum number of reads of the command's output in one check. This many reads suffice to empty a
- * full pipe. */
-#define BACKUP_COMMAND_PIECES_MAX 16u
-/* Maximum number of bytes of the command's last output line that are kept for an error message. */
-#define BACKUP_COMMAND_LINE_SIZE 200u
 
 /* ---- recorder, which writes the Raft core's inputs to a file (-record) ---- */
 

@@ -1,4 +1,4 @@
-#include "server/tasks/backup_command.h"
+#include "base/backup_command.h"
 
 #include <errno.h>
 #include <fcntl.h>

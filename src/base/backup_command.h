@@ -1,18 +1,19 @@
-/* backup_command.h -- runs the program of -backup-command once, as a child process.
+/* backup_command.h -- runs an upload program once, as a child process, for raftd's -backup-command
+ * or for the -command of raftctl archive. Below, "raftd" stands for either caller.
  *
  * No shell is involved. The program runs in its own session, with raftd's environment and none of
  * raftd's file descriptors. These functions never block for long, so a slow program delays neither
  * a backup nor a shutdown. If raftd exits first, even because of SIGKILL, the program's process
  * group is killed. */
-#ifndef SERVER_TASKS_BACKUP_COMMAND_H
-#define SERVER_TASKS_BACKUP_COMMAND_H
+#ifndef BASE_BACKUP_COMMAND_H
+#define BASE_BACKUP_COMMAND_H
 
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 
 #include "base/err.h"
-#include "server/tasks/limits.h"
+#include "base/limits.h"
 
 struct backup_command {
     const char *program; /* a path, or a name in PATH */
