@@ -24,6 +24,8 @@ raftctl_SOURCES = \
 	src/ctl/backup/backup.c \
 	src/ctl/backup/backup_file.c \
 	src/ctl/backup/backup_file.h \
+	src/ctl/backup/draft.c \
+	src/ctl/backup/draft.h \
 	src/ctl/backup/from.c \
 	src/ctl/backup/from.h \
 	src/ctl/backup/restore.c \

@@ -1,19 +1,14 @@
-/* The subcommand backup. It writes a draft beside the user's file, and renames the draft only when
- * it is whole and on the disk. So an older backup survives every failure. */
+/* The subcommand backup: downloads a new or a scheduled backup, and verifies it. */
 #include <endian.h>
 #include <err.h>
-#include <errno.h>
-#include <fcntl.h>
-#include <libgen.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/checksum.h"
+#include "ctl/backup/draft.h"
 #include "ctl/backup/scheduled.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
@@ -25,43 +20,6 @@
 #include "ctl/limits.h"
 #include "wire/dump.h"
 #include "wire/reader.h"
-
-struct draft {
-    char path[PATH_MAX];
-    FILE *file;
-    struct progress progress;
-};
-
-/* Ends the process after a system call on the file `name` has failed. */
-static _Noreturn void draft_fail(struct draft *draft, const char *name)
-{
-    const int cause = errno;
-
-    progress_end(&draft->progress);
-    warnx("%s: %s", name, strerror(cause));
-    unlink(draft->path);
-    exit(EXIT_LOCAL_ERROR);
-}
-
-static void draft_open(struct draft *draft, const char *target)
-{
-    *draft = (struct draft){.progress = {.label = "saving", .unit = PROGRESS_BYTES}};
-    snprintf(draft->path, sizeof draft->path, "%s.XXXXXX", target);
-    int fd = mkstemp(draft->path);
-    if (fd < 0)
-        err(EXIT_LOCAL_ERROR, "%s", target);
-    draft->file = fdopen(fd, "w");
-    if (draft->file == NULL)
-        draft_fail(draft, target);
-}
-
-static void draft_append(void *context, struct view piece)
-{
-    struct draft *draft = context;
-
-    if (fwrite(piece.data, 1, piece.size, draft->file) != piece.size || fflush(draft->file) != 0)
-        draft_fail(draft, draft->path);
-}
 
 /* A dump ends with the checksum of all bytes before it (wire/dump.h). No more is read of it, so
  * that the format of a later release is saved, too. */
@@ -89,7 +47,7 @@ static bool are_whole_lines(struct view lines)
     return is_whole;
 }
 
-static bool draft_is_whole(const struct draft *draft, const struct arguments *args)
+static bool draft_is_whole(const struct backup_draft *draft, const struct arguments *args)
 {
     struct spool written;
 
@@ -97,28 +55,6 @@ static bool draft_is_whole(const struct draft *draft, const struct arguments *ar
     const bool is_whole = args->lines ? are_whole_lines(written.content) : is_whole_dump(written.content);
     spool_close(&written);
     return is_whole;
-}
-
-static void sync_directory_of(const char *path)
-{
-    char copy[PATH_MAX]; /* dirname changes its argument */
-
-    snprintf(copy, sizeof copy, "%s", path);
-    const char *directory = dirname(copy);
-    int fd = open(directory, O_RDONLY);
-    if (fd < 0 || fsync(fd) != 0)
-        err(EXIT_LOCAL_ERROR, "%s", directory);
-    close(fd);
-}
-
-static void draft_commit(struct draft *draft, const char *target)
-{
-    if (fsync(fileno(draft->file)) != 0)
-        draft_fail(draft, target);
-    if (rename(draft->path, target) != 0)
-        draft_fail(draft, target);
-    fclose(draft->file);
-    sync_directory_of(target);
 }
 
 /* A rename would replace a device, a pipe or a link, where the user meant to write into it. */
@@ -131,10 +67,10 @@ static bool may_be_replaced(const char *target)
     return lstat(target, &old) != 0 || S_ISREG(old.st_mode);
 }
 
-static struct http_request request_into(struct draft *draft, const struct ctl *ctl)
+static struct http_request request_into(struct backup_draft *draft, const struct ctl *ctl)
 {
     return (struct http_request){
-        .take = draft_append,
+        .take = backup_draft_append,
         .context = draft,
         .progress = &draft->progress,
         .limit_ms = MAX(ctl->client.options.timeout_ms, BACKUP_SILENCE_MIN_MS),
@@ -153,23 +89,23 @@ static void warn_of_missing_users(const struct ctl *ctl, const char *target)
 static void save_present(struct ctl *ctl, const char *target)
 {
     struct client *client = &ctl->client;
-    struct draft draft;
+    struct backup_draft draft;
 
-    draft_open(&draft, target);
+    backup_draft_open(&draft, target);
     struct request r = {.http = request_into(&draft, ctl)};
     http_set_path(&r.http, "/backup?stale=%d", ctl->args.stale);
     enum outcome outcome = client_request(client, &r);
     http_request_clear(&r.http);
     progress_end(&draft.progress);
     if (outcome != OUTCOME_DONE) {
-        unlink(draft.path);
+        backup_draft_discard(&draft);
         client_exit(client, outcome);
     }
     if (!draft_is_whole(&draft, &ctl->args)) {
-        unlink(draft.path);
+        backup_draft_discard(&draft);
         errx(EXIT_NOT_APPLIED, "the backup was truncated or altered in transit: %s is unchanged", target);
     }
-    draft_commit(&draft, target);
+    backup_draft_commit(&draft, target);
     warn_of_missing_users(ctl, target);
 }
 
@@ -179,21 +115,20 @@ static void save_present(struct ctl *ctl, const char *target)
 static bool fetch(struct ctl *ctl, const json_t *backup, const char *target)
 {
     const struct http_response *response = &ctl->client.response;
-    struct draft draft;
+    struct backup_draft draft;
 
-    draft_open(&draft, target);
+    backup_draft_open(&draft, target);
     struct http_request get = request_into(&draft, ctl);
     http_set_path(&get, "/backups/%s", field_text(backup, "name"));
     client_request_member(&ctl->client, scheduled_server(backup), &get);
     http_request_clear(&get);
     progress_end(&draft.progress);
     if (response->status == HTTP_OK && draft_is_whole(&draft, &ctl->args)) {
-        draft_commit(&draft, target);
+        backup_draft_commit(&draft, target);
         warn_of_missing_users(ctl, target);
         return true;
     }
-    fclose(draft.file);
-    unlink(draft.path);
+    backup_draft_discard(&draft);
     warnx("the backup of revision %ld at %s is skipped: %s", field_number(backup, "revision"),
           field_text(backup, "client"),
           response->status == HTTP_OK ? "it is incomplete or corrupt" : response->why.text);

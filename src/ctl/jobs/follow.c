@@ -10,7 +10,6 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/param.h>
-#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -26,34 +25,6 @@
 
 /* Pending instances merge into one. Its value is the index of the watcher's server. */
 #define WAKE_SIGNAL SIGURG
-
-/* ---- child processes ---- */
-
-/* As fork. The child ends with raftctl, and keeps the terminal's signals blocked. */
-static pid_t fork_child(void)
-{
-    const pid_t parent = getpid();
-    const pid_t child = fork();
-    sigset_t term;
-
-    if (child != 0)
-        return child;
-    signal(SIGTERM, SIG_DFL);
-    sigemptyset(&term);
-    sigaddset(&term, SIGTERM);
-    sigprocmask(SIG_UNBLOCK, &term, NULL);
-    if (prctl(PR_SET_PDEATHSIG, SIGTERM) != 0 || getppid() != parent)
-        _exit(EXIT_LOCAL_ERROR);
-    return 0;
-}
-
-static void stop_child(pid_t child)
-{
-    if (child == 0)
-        return;
-    kill(child, SIGTERM);
-    waitpid(child, NULL, 0);
-}
 
 void follow_update_at(struct follow *f, uint64_t due_ms)
 {
@@ -118,7 +89,7 @@ static void start_missing_watchers(struct follow *f)
     for (int i = 0; i < f->prefix_count; i++) {
         if (f->watchers[i] != 0)
             continue;
-        const pid_t child = fork_child();
+        const pid_t child = job_fork();
         if (child == 0)
             watch_prefix(&f->ctl->client, f->prefixes[i]);
         if (child > 0)
@@ -149,7 +120,7 @@ static void start_update(struct follow *f)
     (void)client_reread_credentials(&f->ctl->client.options);
     f->due_ms = JOB_NO_DEADLINE;
     f->splay_ms = clock_random() % (f->ctl->args.splay_ms + 1);
-    const pid_t child = fork_child();
+    const pid_t child = job_fork();
     if (child == 0) {
         dup2(f->messages_fd, STDERR_FILENO);
         f->update(f);
@@ -287,9 +258,9 @@ struct follow_event follow_next(struct follow *f)
 
 void follow_close(struct follow *f)
 {
-    stop_child(f->updater);
+    job_stop_child(f->updater);
     for (int i = 0; i < f->prefix_count; i++)
-        stop_child(f->watchers[i]);
+        job_stop_child(f->watchers[i]);
     free(f->watchers);
     bytes_clear(&f->messages);
     bytes_clear(&f->output);

@@ -81,6 +81,31 @@ pid_t job_start(char **command, char **variables, enum job_session session)
     return job;
 }
 
+pid_t job_fork(void)
+{
+    const pid_t parent = getpid();
+    const pid_t child = fork();
+    sigset_t term;
+
+    if (child != 0)
+        return child;
+    signal(SIGTERM, SIG_DFL);
+    sigemptyset(&term);
+    sigaddset(&term, SIGTERM);
+    sigprocmask(SIG_UNBLOCK, &term, NULL);
+    if (prctl(PR_SET_PDEATHSIG, SIGTERM) != 0 || getppid() != parent)
+        _exit(EXIT_LOCAL_ERROR);
+    return 0;
+}
+
+void job_stop_child(pid_t child)
+{
+    if (child == 0)
+        return;
+    kill(child, SIGTERM);
+    waitpid(child, NULL, 0);
+}
+
 int job_exit_status(int wait_status)
 {
     return WIFEXITED(wait_status) ? WEXITSTATUS(wait_status) : EXIT_SIGNAL_BASE + WTERMSIG(wait_status);

@@ -24,6 +24,10 @@ void job_set_key(const char *key, uint64_t etag);
 /* Starts `command` with the environment `variables` and no blocked signals. A script without "#!"
  * is run by sh. Returns the process ID, or prints an error and returns JOB_NOT_STARTED. */
 pid_t job_start(char **command, char **variables, enum job_session session);
+/* Like fork(2), for a child that runs raftctl's own code. The child ends with raftctl, and keeps
+ * the terminal's signals blocked. job_stop_child ends and reaps such a child, unless it is 0. */
+pid_t job_fork(void);
+void job_stop_child(pid_t child);
 /* Converts a status from waitpid(2) to an exit status, as a shell does. */
 int job_exit_status(int wait_status);
 
