@@ -4,8 +4,9 @@
 #include "api/api.h"
 #include "api/handlers.h"
 
-#define WATCH       "prefix, after, limit, stale, at, watch, since"
-#define LISTING     WATCH ", folders, contains, preview"
+#define KEYS        "prefix, after, limit, stale, at, watch, since"
+#define WATCH       KEYS ", details"
+#define LISTING     KEYS ", folders, contains, preview"
 #define HISTORY     "prefix, revision, since, until, user, kind, before, limit, summary, keys, previous, stale"
 #define UNDO        "revision, prefix, all, to, by, seen, dry-run, diff, limit"
 #define RECONFIGURE "dry-run, force"

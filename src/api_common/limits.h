@@ -53,6 +53,9 @@ _Static_assert(FORWARD_HTTP_RESPONSE_SAFE_BYTES < FORWARD_HTTP_RESPONSE_MAX_BYTE
 #define FEED_SKIPPED_MAX 256u
 /* Interval at which an idle watch is sent the current revision. Tests shorten it. */
 #define API_WATCH_PROGRESS_MS 10000
+/* The same interval for a watch with details, at which it also checks for a change of users. An
+ * archive thus knows, to about a second, up to which time it is complete. */
+#define API_WATCH_DETAILS_MS 1000u
 
 /* ---- memory for watches ---- */
 

@@ -65,6 +65,7 @@ libwire_a_SOURCES = \
 	src/wire/old/old_lease.h \
 	src/wire/old/old_rules.c \
 	src/wire/old/old_rules.h \
+	src/wire/origin.h \
 	src/wire/protobuf.c \
 	src/wire/protobuf.h \
 	src/wire/reader.c \

@@ -9,8 +9,9 @@
 #include "base/codec.h"
 #include "wire/limits.h"
 
-/* A change is these numbers, with seven bits in a byte, then the key, the previous value, and a
- * value that its entry does not have. The list never leaves the process. */
+/* A change is these numbers, with seven bits in a byte, then its origin unless it shares one, the
+ * grant if the key has a lease, the key, the previous value, and a value that its entry does not
+ * have. The list never leaves the process. */
 enum {
     KIND_AND_FLAGS,
     PLACE, /* of its entry among those of the list */
@@ -23,6 +24,7 @@ enum {
     VALUE_SIZE,
     VALUE_AT,
     NUMBER,
+    ORIGIN_DISTANCE, /* from a shared origin to the start of this change; 0: it has its own */
 
     /* Only with HAS_PREVIOUS. */
     PREVIOUS_AGE,         /* the revision less that of the previous record */
@@ -35,10 +37,113 @@ enum {
 };
 enum { HAD_TTL = 1, IS_LEASE = 2, KEEPS_REVISION = 4, HAS_PREVIOUS = 8, LACKS_PREVIOUS = 16, KIND_FACTOR = 32 };
 
+#define ORIGIN_AND_GRANT_MAX (6 * VARINT_MAX + 3 * ORIGIN_TEXT_MAX)
+
 static unsigned count_of_numbers(uint64_t flags)
 {
     return (flags & HAS_PREVIOUS) != 0 ? NUMBERS : PREVIOUS_AGE;
 }
+
+/* As codec_take_varint, without its checks: changes_add has written these bytes. */
+static inline uint64_t take_number(const uint8_t **at)
+{
+    uint64_t number = 0;
+
+    if (**at < 0x80) /* most numbers */
+        return *(*at)++;
+    for (unsigned shift = 0;; shift += 7) {
+        uint8_t byte = *(*at)++;
+
+        number |= (uint64_t)(byte & 0x7f) << shift;
+        if (byte < 0x80)
+            return number;
+    }
+}
+
+/* ---- origins and grants ---- */
+
+struct lease_grant lease_grant_of(const struct record *lease)
+{
+    if (lease->value.size > ORIGIN_TEXT_MAX) /* only an edited backup has such an owner */
+        return (struct lease_grant){.revision = 0};
+    return (struct lease_grant){.revision = lease->revision, .ttl_ms = lease->ttl_ms, .owner = lease->value};
+}
+
+static uint8_t *put_text(uint8_t *p, struct view text)
+{
+    CHECK(text.size <= ORIGIN_TEXT_MAX);
+    p += codec_put_varint(p, text.size);
+    if (text.size == 0)
+        return p;
+    return mempcpy(p, text.data, text.size);
+}
+
+static inline struct view take_text(const uint8_t **at)
+{
+    const size_t size = take_number(at);
+    const struct view text = view_of(*at, size);
+
+    *at += size;
+    return text;
+}
+
+static uint8_t *put_origin(uint8_t *p, const struct origin *origin)
+{
+    p = mempcpy(p, &origin->time_ms, sizeof origin->time_ms);
+    p = put_text(p, origin->user);
+    return put_text(p, origin->client);
+}
+
+static inline struct origin take_origin(const uint8_t **at)
+{
+    struct origin origin;
+
+    memcpy(&origin.time_ms, *at, sizeof origin.time_ms);
+    *at += sizeof origin.time_ms;
+    origin.user = take_text(at);
+    origin.client = take_text(at);
+    return origin;
+}
+
+static inline struct origin origin_at(const struct changes *c, size_t offset)
+{
+    const uint8_t *p = c->list.data + offset;
+
+    return take_origin(&p);
+}
+
+/* Returns the ORIGIN_DISTANCE of the next change that is added. */
+static size_t distance_to_origin(const struct changes *c, const struct origin *origin)
+{
+    if (c->last_origin_at == 0)
+        return 0;
+
+    const struct origin last = origin_at(c, c->last_origin_at);
+    if (last.time_ms != origin->time_ms)
+        return 0;
+    if (!view_equal(last.user, origin->user) || !view_equal(last.client, origin->client))
+        return 0;
+    return c->list.size - c->last_origin_at;
+}
+
+static uint8_t *put_grant(uint8_t *p, const struct lease_grant *grant)
+{
+    p += codec_put_varint(p, grant->revision);
+    p += codec_put_varint(p, grant->ttl_ms);
+    return put_text(p, grant->owner);
+}
+
+static struct lease_grant take_grant(const uint8_t **at)
+{
+    struct lease_grant grant;
+
+    grant.revision = take_number(at);
+    grant.ttl_ms = take_number(at);
+    grant.owner = take_text(at);
+    return grant;
+}
+
+/* ---- the list ---- */
 
 struct changes *changes_new(raft_index first)
 {
@@ -94,6 +199,7 @@ void changes_add(struct changes *c, const struct key_change *change, const struc
                            [VALUE_SIZE] = r->value.size,
                            [VALUE_AT] = in_entry ? at : 0,
                            [NUMBER] = change->number,
+                           [ORIGIN_DISTANCE] = distance_to_origin(c, &change->origin),
                            [PREVIOUS_AGE] = r->revision - previous->revision,
                            [PREVIOUS_CREATED_AGE] = previous->revision - previous->created,
                            [PREVIOUS_VERSION] = previous->version,
@@ -108,10 +214,16 @@ void changes_add(struct changes *c, const struct key_change *change, const struc
         c->unlisted = r->revision;
         return;
     }
-    p = bytes_reserve(&c->list, VARINT_MAX * NUMBERS + r->key.size);
+    p = bytes_reserve(&c->list, VARINT_MAX * NUMBERS + ORIGIN_AND_GRANT_MAX + r->key.size);
 #pragma GCC unroll 32 /* most numbers take fewer instructions than a round of the loop */
     for (unsigned i = 0; i < count; i++)
         p += codec_put_varint(p, n[i]);
+    if (n[ORIGIN_DISTANCE] == 0) {
+        c->last_origin_at = (size_t)(p - c->list.data);
+        p = put_origin(p, &change->origin);
+    }
+    if (r->lease != 0)
+        p = put_grant(p, &change->grant);
     p = mempcpy(p, r->key.data, r->key.size);
     c->list.size = (size_t)(p - c->list.data);
     bytes_append(&c->list, previous->value.data, n[PREVIOUS_SIZE]);
@@ -160,22 +272,6 @@ void changes_unref(struct changes *c)
     free(c);
 }
 
-/* As codec_take_varint, without its checks: changes_add has written these bytes. */
-static inline uint64_t take_number(const uint8_t **at)
-{
-    uint64_t number = 0;
-
-    if (**at < 0x80) /* most numbers */
-        return *(*at)++;
-    for (unsigned shift = 0;; shift += 7) {
-        uint8_t byte = *(*at)++;
-
-        number |= (uint64_t)(byte & 0x7f) << shift;
-        if (byte < 0x80)
-            return number;
-    }
-}
-
 /* Its value follows the key of the change. */
 static struct record previous_of(const uint64_t n[NUMBERS], const struct record *changed)
 {
@@ -203,6 +299,8 @@ bool changes_next(const struct changes *c, size_t *offset, struct key_change *ou
 #pragma GCC unroll 32 /* as in changes_add */
     for (unsigned i = KIND_AND_FLAGS + 1; i < count_of_numbers(n[KIND_AND_FLAGS]); i++)
         n[i] = take_number(&p);
+    out->origin = n[ORIGIN_DISTANCE] == 0 ? take_origin(&p) : origin_at(c, *offset - n[ORIGIN_DISTANCE]);
+    out->grant = n[LEASE] != 0 ? take_grant(&p) : (struct lease_grant){.revision = 0};
     out->kind = (enum key_event)(n[KIND_AND_FLAGS] / KIND_FACTOR);
     out->had_ttl = (n[KIND_AND_FLAGS] & HAD_TTL) != 0;
     out->keeps_revision = (n[KIND_AND_FLAGS] & KEEPS_REVISION) != 0;

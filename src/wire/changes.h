@@ -2,10 +2,10 @@
  * applier produces a list for each batch of entries. The lists serve watches, requests that wait
  * for a key to change, TTL expiry, and reads of changes that are not published yet.
  *
- * The list stores the key of each change, the previous value, and about 20 further bytes. It does
- * not copy the new value, but refers to it in the log entry. One thread fills a list. After that,
- * only two fields change: the atomic reference count, and the index in `search`, which only one
- * thread may use. */
+ * The list stores the key of each change, the previous value, and about 20 further bytes.
+ * Consecutive changes with the same origin share one copy of it. The list does not copy the new
+ * value, but refers to it in the log entry. One thread fills a list. After that, only two fields
+ * change: the atomic reference count, and the index in `search`, which only one thread may use. */
 #ifndef WIRE_CHANGES_H
 #define WIRE_CHANGES_H
 
@@ -15,9 +15,21 @@
 #include "base/bytes.h"
 #include "raft/raft.h"
 #include "wire/entry.h"
+#include "wire/origin.h"
 #include "wire/record.h"
 
 enum key_event { KEY_SET, KEY_DELETED, KEY_EXPIRED };
+
+/* The grant of the lease to which a change attaches its key. The history has no leases, so this is
+ * how a watch learns of them. */
+struct lease_grant {
+    raft_index revision; /* the revision of the lease's record; 0: the grant is unknown */
+    uint64_t ttl_ms;
+    struct view owner; /* at most ORIGIN_TEXT_MAX bytes */
+};
+
+/* Returns the grant that a lease's record describes. Its owner points into the record. */
+struct lease_grant lease_grant_of(const struct record *lease);
 
 struct key_change {
     enum key_event kind;
@@ -38,6 +50,8 @@ struct key_change {
      * `lacks_previous` is true. */
     struct record previous;
     bool lacks_previous; /* true if a previous record existed, but the list omits it */
+    struct origin origin;
+    struct lease_grant grant; /* all zeros unless record.lease is set */
 };
 
 /* An index of a long change list by key. It lets a reader that wants only a few keys skip the other
@@ -70,6 +84,7 @@ struct changes {
     struct change_counts counts; /* including the changes that are missing from the list */
     /* The encoded changes, to be read with changes_next. */
     struct bytes list;
+    size_t last_origin_at; /* the offset of the last origin in `list`; 0: it has none */
     /* The records that the transactions among these entries have read (txn_output.h). They are kept
      * until the applier has delivered the results to the waiting requests. */
     struct bytes outputs;

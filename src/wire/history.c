@@ -9,11 +9,6 @@
 #define FIRST_ROW_BYTES 32u
 #define OLD_BYTES       48u
 
-size_t origin_size(const struct origin *o)
-{
-    return 8 + 1 + 1 + o->user.size + o->client.size;
-}
-
 int history_position_compare(struct history_position a, struct history_position b)
 {
     if (a.revision != b.revision)

@@ -14,32 +14,8 @@
 #include "wire/changes.h"
 #include "wire/limits.h"
 #include "wire/metadata.h"
+#include "wire/origin.h"
 #include "wire/record.h"
-
-/* When a revision was made, and by whom. */
-struct origin {
-    uint64_t time_ms;   /* Unix time, by the leader's wall clock; 0: unknown */
-    struct view user;   /* empty if the cluster has no users, or if raftd itself made the change */
-    struct view client; /* the client's address, without the port; empty: raftd itself */
-};
-
-static inline void origin_walk(struct codec *c, struct origin *o)
-{
-    uint8_t user_size = 0, client_size = 0;
-
-    if (!c->decoding) {
-        codec_require(c, o->user.size <= ORIGIN_TEXT_MAX && o->client.size <= ORIGIN_TEXT_MAX);
-        user_size = (uint8_t)o->user.size;
-        client_size = (uint8_t)o->client.size;
-    }
-    codec_u64(c, &o->time_ms);
-    codec_u8(c, &user_size);
-    codec_u8(c, &client_size);
-    codec_bytes(c, &o->user, user_size);
-    codec_bytes(c, &o->client, client_size);
-}
-
-size_t origin_size(const struct origin *o); /* returns the encoded size */
 
 /* A position in the history. Rows are ordered by position. A position may also lie where no row
  * exists. */

@@ -42,23 +42,6 @@ static void advance(struct history_response *h)
 
 /* ---- lines ---- */
 
-static void append_text_field(struct bytes *out, const char *name, struct view text)
-{
-    if (text.size == 0)
-        return;
-    bytes_printf(out, ",\"%s\":\"", name);
-    text_json_escape(out, text);
-    bytes_append_char(out, '"');
-}
-
-static void append_origin(struct bytes *out, const struct origin *origin)
-{
-    if (origin->time_ms != 0)
-        bytes_printf(out, ",\"time\":\"%s\"", timestamp_of(origin->time_ms).text);
-    append_text_field(out, "user", origin->user);
-    append_text_field(out, "client", origin->client);
-}
-
 /* Ends the object of a record, and its line. */
 static void end_record(struct history_response *h, const struct record *r)
 {
@@ -84,7 +67,7 @@ static void append_change(struct history_response *h)
     const struct history_change *change = &h->change;
 
     jsonl_append_head(h->out, &change->record);
-    append_origin(h->out, &change->origin);
+    jsonl_append_origin(h->out, &change->origin);
     if (h->query.with_previous && history_record_is_unknown(&change->previous))
         bytes_append_text(h->out, ",\"previous_compacted\":true");
     else if (h->query.with_previous && record_exists(&change->previous))
@@ -111,7 +94,7 @@ static void append_revision(struct history_response *h)
     uint64_t counts[CHANGE_KINDS] = {0};
 
     bytes_printf(h->out, "{\"revision\":%" PRIu64, revision);
-    append_origin(h->out, &h->change.origin);
+    jsonl_append_origin(h->out, &h->change.origin);
     while (h->has_change && h->change.position.revision == revision) {
         counts[change_kind_of(h->change.kind, h->change.previous.revision)]++;
         bytes_reset(&first_key);

@@ -139,6 +139,17 @@ static bool take_since(struct exchange *x)
     return false;
 }
 
+/* Sets x->watch_has_details. A listing has no details, because a key's origin may be compacted. */
+static bool take_details(struct exchange *x)
+{
+    if (!exchange_flag(x, "details", &x->watch_has_details))
+        return false;
+    if (!x->watch_has_details || query_has(x->head->query, "since"))
+        return true;
+    response_send_invalid(x->request, "details needs since=N: use the Raftd-Index of a backup or a listing");
+    return false;
+}
+
 void api_watch_get(struct exchange *x)
 {
     enum service_consistency consistency;
@@ -154,6 +165,8 @@ void api_watch_get(struct exchange *x)
         response_send_invalid(x->request, "a watch takes prefix, since and stale, not after or limit");
         return;
     }
+    if (!take_details(x))
+        return;
     if (!take_since(x) || !exchange_prefix(x) || !access_may(x, PERMISSION_READ, x->key))
         return;
     if (!query_has(x->head->query, "since"))

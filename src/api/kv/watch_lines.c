@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "api/exchange/exchange.h"
 #include "api/limits.h"
@@ -13,6 +14,18 @@
 #include "base/clock.h"
 #include "wire/changes.h"
 #include "wire/jsonl/jsonl.h"
+
+/* What a watch with the parameter `details` adds to its revision lines. */
+struct details {
+    bool are_wanted;
+    bool has_named_cluster;
+    /* The client has all changes up to this time, by the cluster's clock; 0: unknown. */
+    uint64_t time_ms;
+    /* The state of the users as of the last check, and whether the client has yet to learn it. */
+    struct auth_metadata auth;
+    bool is_auth_new;
+    uint64_t auth_check_ms; /* when the next check is due */
+};
 
 struct watcher {
     struct watch watch;
@@ -27,6 +40,7 @@ struct watcher {
     bool is_broken;       /* it has ended where no stream may: within a line or a revision */
     /* How much of a value it has sent; 0: it is between lines. The feed keeps the value. */
     struct jsonl_value line;
+    struct details details;
     uint8_t prefix[];
 };
 
@@ -52,7 +66,61 @@ static bool progress_is_due(const struct watcher *w)
 
 static void postpone_progress(struct watcher *w)
 {
-    w->progress_ms = w->api->loop->now_ms + w->api->options.watch_progress_ms;
+    unsigned interval_ms = w->api->options.watch_progress_ms;
+
+    if (w->details.are_wanted)
+        interval_ms = MIN(interval_ms, API_WATCH_DETAILS_MS);
+    w->progress_ms = w->api->loop->now_ms + interval_ms;
+}
+
+/* ---- details ---- */
+
+/* A change of users is no change of keys, so the feed does not report it. */
+static void check_auth(struct watcher *w)
+{
+    struct details *d = &w->details;
+
+    d->auth_check_ms = w->api->loop->now_ms + API_WATCH_DETAILS_MS;
+    if (!users_may(w->api->users, &w->user, PERMISSION_ADMIN, NO_KEY))
+        return;
+
+    const struct auth_metadata auth = feed_reach(feed_of(w)).metadata.auth;
+    if (auth.revision != d->auth.revision || auth.is_on != d->auth.is_on)
+        d->is_auth_new = true;
+    d->auth = auth;
+}
+
+static void append_cluster(struct watcher *w, struct bytes *out)
+{
+    struct service_stamp stamp;
+
+    service_stamp(w->api->node, &stamp);
+    bytes_printf(out, ",\"cluster\":%" PRIu64, stamp.cluster);
+    w->details.has_named_cluster = true;
+}
+
+static void append_detailed_revision(struct watcher *w, struct bytes *out)
+{
+    struct details *d = &w->details;
+
+    if (w->api->loop->now_ms >= d->auth_check_ms)
+        check_auth(w);
+    bytes_printf(out, "{\"revision\":%" PRIu64, w->watch.index);
+    if (!d->has_named_cluster)
+        append_cluster(w, out);
+    jsonl_append_origin(out, &(struct origin){.time_ms = d->time_ms});
+    if (d->is_auth_new)
+        bytes_printf(out, ",\"auth_revision\":%" PRIu64 ",\"auth_enabled\":%s", d->auth.revision,
+                     d->auth.is_on ? "true" : "false");
+    d->is_auth_new = false;
+    bytes_append_text(out, "}\n");
+}
+
+/* Without a leader, this member cannot tell that nothing has changed. */
+static void note_idle(struct watcher *w)
+{
+    if (w->details.are_wanted && service_allows(w->api->node, USE_WATCH, NULL))
+        w->details.time_ms = clock_wall_ms();
 }
 
 /* ---- lines ---- */
@@ -71,10 +139,19 @@ static void append_value(struct watcher *w, const struct key_change *change, str
         feed_put_back(feed_of(w), &w->watch);
 }
 
+static void append_head(struct watcher *w, const struct key_change *change, struct bytes *out)
+{
+    jsonl_append_head(out, &change->record);
+    if (!w->details.are_wanted)
+        return;
+    jsonl_append_details(out, change);
+    w->details.time_ms = change->origin.time_ms;
+}
+
 static void append_change(struct watcher *w, const struct key_change *change, struct bytes *out)
 {
     if (!is_within_line(w))
-        jsonl_append_head(out, &change->record);
+        append_head(w, change, out);
     switch (change->kind) {
     case KEY_SET:
         append_value(w, change, out);
@@ -90,7 +167,10 @@ static void append_change(struct watcher *w, const struct key_change *change, st
 
 static void append_revision(struct watcher *w, struct bytes *out)
 {
-    watch_lines_append_revision(out, w->watch.index);
+    if (w->details.are_wanted)
+        append_detailed_revision(w, out);
+    else
+        watch_lines_append_revision(out, w->watch.index);
     postpone_progress(w);
     w->has_ended = w->is_to_end;
 }
@@ -132,9 +212,14 @@ static enum feed_result append_next(struct watcher *w, struct bytes *out)
         append_revision(w, out);
         break;
     case FEED_SKIPPED:
-    case FEED_IDLE:
         if (w->watch.open == 0 && progress_is_due(w))
             append_revision(w, out);
+        break;
+    case FEED_IDLE:
+        if (progress_is_due(w)) {
+            note_idle(w);
+            append_revision(w, out);
+        }
         break;
     case FEED_WAITING:
         note_waiting(w, out);
@@ -153,6 +238,8 @@ static bool make_piece(struct watcher *w, uint64_t until_us, struct bytes *out)
 {
     const bool may_read = is_allowed(w);
 
+    if (w->details.are_wanted && !w->details.has_named_cluster)
+        append_detailed_revision(w, out);
     /* A line that does not fit fills the piece, so no other follows it. */
     while (out->size < WATCH_PIECE_BYTES && !w->has_ended) {
         enum feed_result result;
@@ -214,7 +301,9 @@ static void *begin(struct http_request *request, struct stream *stream)
     w->meter = x->watch_meter;
     x->watch_meter = NULL;
     snprintf(w->ip, sizeof w->ip, "%s", http_request_ip(request));
-    postpone_progress(w);
+    w->details.are_wanted = x->watch_has_details;
+    if (!w->details.are_wanted) /* otherwise an idle watch tells its time at once */
+        postpone_progress(w);
     watches_add(&w->api->watches, &w->watch);
     return w;
 }

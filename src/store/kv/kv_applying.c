@@ -24,6 +24,20 @@ int kv_applying_find(struct kv_applying *a, struct view key, unsigned flags, str
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 
+int kv_applying_note_lease(struct kv_applying *a, uint64_t id)
+{
+    uint8_t buffer[RECORD_LEASE_KEY_SIZE];
+    struct lease_grant *grant = &a->lease.grant;
+    struct record lease;
+    const int err = kv_applying_find(a, record_lease_key(id, buffer), KV_FIND_LEASE, &lease);
+
+    a->lease.id = id;
+    *grant = lease_grant_of(&lease);
+    if (grant->owner.size > 0)
+        grant->owner.data = memcpy(a->lease.owner, grant->owner.data, grant->owner.size);
+    return err;
+}
+
 static void note_previous(const struct kv_applying *a, const struct record *old, struct key_change *change)
 {
     if (!record_exists(old) || old->is_lease)
@@ -84,7 +98,7 @@ static void tell_observer(struct kv_applying *a, enum key_event kind, const stru
 
 static int write_change(struct kv_applying *a, enum key_event kind, const struct record *old, const struct record *next)
 {
-    struct key_change change = {.kind = kind, .had_ttl = old->ttl_ms != 0, .record = *next};
+    struct key_change change = {.kind = kind, .had_ttl = old->ttl_ms != 0, .record = *next, .origin = a->origin};
     int err = 0;
 
     CHECK(a->entry != NULL); /* a transaction that only reads changes nothing */
@@ -94,6 +108,8 @@ static int write_change(struct kv_applying *a, enum key_event kind, const struct
 
     if (!next->is_lease)
         change.number = a->changed_keys++;
+    if (next->lease != 0 && next->lease == a->lease.id)
+        change.grant = a->lease.grant;
     note_previous(a, old, &change);
 
     /* The change is listed first, because each write may overwrite or free the value of `old`. */

@@ -32,6 +32,12 @@ struct kv_applying {
     uint64_t observed;     /* changes that tables->observer has been told */
     struct origin origin;
     uint64_t history_limit; /* the history's size limit in bytes, as recorded in the entry */
+    /* The result of kv_applying_note_lease. The grant's owner points into `owner`. */
+    struct {
+        uint64_t id;
+        struct lease_grant grant;
+        uint8_t owner[ORIGIN_TEXT_MAX];
+    } lease;
 };
 
 /* Records that the command needs a key, lease or revision that does not exist: sets its outcome to
@@ -41,6 +47,9 @@ int kv_applying_lacks(struct kv_applying *a, enum command_absence what);
 /* Looks up a key like `find` of struct kv_tables, but an absent key is not an error. *out is all
  * zeros if the key is absent, and after an error. */
 int kv_applying_find(struct kv_applying *a, struct view key, unsigned flags, struct record *out);
+/* Looks up the grant of a lease, which the change list then has for each key that is set with this
+ * lease. Call it before kv_applying_find. A missing lease is not an error. */
+int kv_applying_note_lease(struct kv_applying *a, uint64_t id);
 /* These functions set or delete the key that kv_applying_find has looked up last, and add the
  * change to the change list. `old` is the record that kv_applying_find returned. In `next`, the new
  * record, the caller sets only key, value, lease and TTL. The functions pass on any error from

@@ -183,6 +183,24 @@ static int choose_steps(struct kv_applying *a, struct view steps, struct chosen 
 
 /* ---- the second pass: what each step does ---- */
 
+/* Notes the lease that a PUT's key will have, for watches. */
+static int note_lease_of_put(struct kv_applying *a, const struct txn_step *step)
+{
+    struct record next = {.lease = step->lease};
+
+    if (a->tables->write == NULL) /* no watch reads the changes of such tables */
+        return 0;
+    if (step->keeps_lease) {
+        const int err = kv_applying_find(a, step->key, among(step), &next);
+
+        if (err != 0)
+            return err;
+    }
+    if (next.lease == 0)
+        return 0;
+    return kv_applying_note_lease(a, next.lease);
+}
+
 static int run_put(struct kv_applying *a, const struct txn_step *step)
 {
     struct record next = {.key = step->key,
@@ -192,8 +210,10 @@ static int run_put(struct kv_applying *a, const struct txn_step *step)
                           .is_lease = step->is_lease};
     struct bytes kept = {.limit = ENTRY_PAYLOAD_MAX}; /* the write may move the original */
     struct record old;
-    int err = kv_applying_find(a, step->key, among(step), &old);
+    int err = note_lease_of_put(a, step);
 
+    if (err == 0)
+        err = kv_applying_find(a, step->key, among(step), &old);
     if (err != 0)
         return err;
     if (step->keeps_value) {

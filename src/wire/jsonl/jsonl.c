@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "base/text.h"
+#include "base/timestamp.h"
 #include "wire/base64.h"
 #include "wire/key.h"
 #include "wire/old/old_lease.h"
@@ -37,6 +38,46 @@ void jsonl_append_lease_ttl(struct bytes *out, uint64_t ttl_ms)
 {
     if (ttl_ms != 0)
         bytes_printf(out, ",\"lease_ttl\":%" PRIu64, seconds_rounded_up(ttl_ms));
+}
+
+static void append_text_field(struct bytes *out, const char *name, struct view text)
+{
+    if (text.size == 0)
+        return;
+    bytes_printf(out, ",\"%s\":\"", name);
+    text_json_escape(out, text);
+    bytes_append_char(out, '"');
+}
+
+void jsonl_append_origin(struct bytes *out, const struct origin *origin)
+{
+    if (origin->time_ms != 0)
+        bytes_printf(out, ",\"time\":\"%s\"", timestamp_of(origin->time_ms).text);
+    append_text_field(out, "user", origin->user);
+    append_text_field(out, "client", origin->client);
+}
+
+static void append_grant(struct bytes *out, const struct lease_grant *grant)
+{
+    bytes_printf(out, ",\"lease_etag\":%" PRIu64, grant->revision);
+    jsonl_append_lease_ttl(out, grant->ttl_ms);
+    append_text_field(out, "lease_owner", grant->owner);
+}
+
+void jsonl_append_details(struct bytes *out, const struct key_change *change)
+{
+    const struct record *r = &change->record;
+
+    jsonl_append_origin(out, &change->origin);
+    if (change->kind != KEY_SET)
+        return;
+    bytes_printf(out, ",\"created\":%" PRIu64 ",\"version\":%" PRIu64, r->created, r->version);
+    if (r->ttl_ms != 0)
+        bytes_printf(out, ",\"ttl_ms\":%" PRIu64, r->ttl_ms);
+    if (r->lease != 0)
+        bytes_printf(out, ",\"lease\":%" PRIu64, r->lease);
+    if (change->grant.revision != 0)
+        append_grant(out, &change->grant);
 }
 
 /* A piece ends after a whole character, or after the three bytes of a group of base64. */

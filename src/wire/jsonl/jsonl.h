@@ -22,6 +22,8 @@
 #define WIRE_JSONL_JSONL_H
 
 #include "base/bytes.h"
+#include "wire/changes.h"
+#include "wire/origin.h"
 #include "wire/reader.h"
 #include "wire/record.h"
 
@@ -56,6 +58,11 @@ void jsonl_append_head(struct bytes *out, const struct record *r);
 /* Appends the field "lease_ttl" with the TTL that the key's lease was granted with, unless `ttl_ms`
  * is 0. Call it after jsonl_append_head. */
 void jsonl_append_lease_ttl(struct bytes *out, uint64_t ttl_ms);
+/* These functions also append fields after jsonl_append_head. jsonl_append_origin writes "time",
+ * "user" and "client", as far as they are known. jsonl_append_details writes those, and all that a
+ * backup would have of the change's key and lease (raftd-http(7), Details of changes). */
+void jsonl_append_origin(struct bytes *out, const struct origin *origin);
+void jsonl_append_details(struct bytes *out, const struct key_change *change);
 bool jsonl_append_value(struct bytes *out, struct jsonl_value *v, size_t max);
 void jsonl_append_header(struct bytes *out, enum jsonl_format format, uint64_t cluster, uint64_t index, uint64_t term,
                          enum auth_mode auth);

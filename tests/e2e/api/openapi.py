@@ -176,6 +176,8 @@ def many_keys():
     call("putKey", 201, key="brief", ttl="1s")
     expect(call("getActivity").body["watches"], "the watch is not listed")
     expect(any(line.get("expired") for line in watch), "the watch reports no expiry")
+    watch = call("listKeys", watch=True, since=seen, details=True).body
+    expect(any(line.get("ttl_ms") for line in watch), "the watch has no details")
 
 
 def history():

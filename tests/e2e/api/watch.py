@@ -137,6 +137,59 @@ def kinds(*urls):
             Watch(url, "k/", since).expect([line for line in lines + expiry if line["etag"] > since])
 
 
+def gateway(url, method, **fields):
+    answer = send(url, "POST", "/v3/" + method, json.dumps(fields).encode())
+    same(200, answer.status)
+    return json.loads(answer.read())
+
+
+def details(url):
+    """A watch that is up to date knows every lease; one that reads the history, those that exist."""
+    def put_leased(key, **fields):
+        return int(gateway(url, "kv/put", key=base64.b64encode(key).decode(), **fields)["header"]["revision"])
+
+    def grant(lease, ttl):
+        gateway(url, "lease/grant", ID=lease, TTL=ttl)
+        return {"lease": lease, "lease_ttl": ttl, "lease_etag": revision_of(url, "GET", "/db/?limit=1")}
+
+    def begin():
+        watch = Watch(url, "d/&details", since)
+        first = watch.line()
+        same((since, cluster, False), (first["revision"], first["cluster"], first["auth_enabled"]))
+        return watch
+
+    def expect(watch, lines):
+        got = watch.take(len(lines))
+        history = map(json.loads, send(url, "GET", "/history/?prefix=d/").read().splitlines())
+        origins = {line["etag"]: {name: line[name] for name in ("time", "client")} for line in history}
+        same([{**line, **origins[line["etag"]]} for line in lines], got)
+
+    cluster = json.loads(send(url, "GET", "/cluster").read())["cluster"]
+    since = put(url, "d", b"")["etag"]
+    current = begin()
+    first = revision_of(url, "PUT", "/db/d/a?ttl=3600.5s")
+    lines = [{"key": "d/a", "etag": first, "created": first, "version": 1, "ttl": 3601, "ttl_ms": 3600500, "value": ""}]
+    lasting, reused = grant(71, 3600), grant(72, 7200)
+    for version, fields in (2, {"lease": 71}), (3, {"ignore_lease": True}):
+        lines.append({"key": "d/a", "etag": put_leased(b"d/a", **fields), "created": first, "version": version,
+                      "value": "", **lasting})
+    at = put_leased(b"d/b", lease=72)
+    brief = {"key": "d/b", "etag": at, "created": at, "version": 1, "value": "", "lease": 72}
+    at = int(gateway(url, "lease/revoke", ID=72)["header"]["revision"])
+    deletion = {"key": "d/b", "etag": at, "deleted": True}
+    grant(72, 60)
+    expect(current, lines + [{**brief, **reused}, deletion])
+
+    idle = current.line()
+    eventually(lambda: current.line()["time"] > idle["time"])
+    revision_of(url, "POST", "/users/add", b'{"name":"web"}')
+    eventually(lambda: "auth_revision" in current.line())
+
+    for _ in range(300):  # a new watch that is so far behind reads the history
+        put(url, "filler", b"")
+    expect(begin(), lines + [brief, deletion])
+
+
 def newest(url, *others):
     """A follower applies an entry later than the leader answers it, so it is behind here."""
     for other in others * 5:

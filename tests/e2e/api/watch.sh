@@ -45,7 +45,7 @@ all=("$(url 1)" "$(url 2)" "$(url 3)")
 
 # ---- requests ----
 
-for query in since=1 'watch=0&since=1' watch=2 'watch&'{since=,since=x,since=-1,limit=1,after=a,prefix=%z,recursive,snice=1}; do
+for query in since=1 'watch=0&since=1' watch=2 'watch&'{since=,since=x,since=-1,limit=1,after=a,prefix=%z,recursive,snice=1,details}; do
     answers GET 2 "/db/?$query" 400
 done
 matches "the right name is given" since "$body"
@@ -70,6 +70,7 @@ check "500 watches get their changes, and end when their clients leave" "${clien
 
 start 4 -log-max-entries 400
 eventually "a member with a short log is ready" 10 ready 4
+check "a watch with details has attributes, leases, origins and times" "${clients[@]}" details "$(url 4)"
 check "large values come whole, also with HTTP/1.0" "${clients[@]}" large "$(url 4)"
 check "a reader that pauses misses nothing, and holds up no other" "${clients[@]}" paused "$(url 4)"
 check "one that falls behind the log goes on" "${clients[@]}" behind_log "$(url 4)"

@@ -56,6 +56,7 @@ def reads_of_store(consistency):
         get(f"/db/?prefix=kept/&at=2100-01-01T00:00:00Z&{consistency}", KEY),
         get(f"/db/?prefix=kept/a&watch&{consistency}", VALUE),
         get(f"/db?prefix=w/&watch&since=5&{consistency}"),
+        get(f"/db/?prefix=w/&watch&since=5&details&{consistency}"),
         get(f"/history/kept/a?previous&limit=1&{consistency}"),
         get(f"/history/?prefix=w/&summary&before=9&{consistency}"),
         get(f"/history/?revision=5&keys&{consistency}"),

@@ -136,20 +136,43 @@ static bool is_wanted(void *walk, struct history_position place, struct view key
 
 /* ---- the list ---- */
 
-static void add_change(struct catch_up_batch *e, const struct history_change *from)
+/* The history has no leases, so the grant stays unknown if the lease has ended since the change. */
+static int find_grant(struct kv_read_txn *t, struct key_change *change)
 {
-    struct key_change change = {.kind = from->kind, .record = from->record, .number = from->position.number};
+    uint8_t buffer[RECORD_LEASE_KEY_SIZE];
+    struct record lease;
+    const int err = kv_read_txn_get_lease(t, record_lease_key(change->record.lease, buffer), &lease);
 
+    if (err == ERR_NOT_FOUND)
+        return 0;
+    if (err != 0)
+        return err;
+
+    const bool has_reused_id = lease.revision > change->record.revision;
+    if (!has_reused_id)
+        change->grant = lease_grant_of(&lease);
+    return 0;
+}
+
+static int add_change(struct kv_read_txn *t, struct catch_up_batch *e, const struct history_change *from)
+{
+    struct key_change change = {
+        .kind = from->kind, .record = from->record, .number = from->position.number, .origin = from->origin};
+    const int err = change.record.lease != 0 ? find_grant(t, &change) : 0;
+
+    if (err != 0)
+        return err;
     if (!e->with_previous)
         change.lacks_previous = record_exists(&from->previous);
     else if (!history_record_is_unknown(&from->previous))
         change.previous = from->previous;
     changes_add(e->list, &change, NULL);
     CHECK(e->list->unlisted == 0);
+    return 0;
 }
 
 /* Sets e->end, which stays HISTORY_END if no row is left. */
-static int fill_list(struct catch_up_batch *e, struct kv_replay *replay)
+static int fill_list(struct kv_read_txn *t, struct catch_up_batch *e, struct kv_replay *replay)
 {
     struct history_change change;
     struct history_position rest;
@@ -158,9 +181,10 @@ static int fill_list(struct catch_up_batch *e, struct kv_replay *replay)
     e->end = HISTORY_END;
     while (e->list->list.size < e->bytes_max) {
         err = kv_replay_next(replay, &change);
+        if (err == 0)
+            err = add_change(t, e, &change);
         if (err != 0)
             break;
-        add_change(e, &change);
     }
     if (err != 0 && err != ERR_NOT_FOUND)
         return err;
@@ -181,7 +205,7 @@ static int walk_rows(struct kv_read_txn *t, struct budget *budget, struct catch_
                                         .with_previous = e->with_previous,
                                         .rows_max = e->rows_max};
     struct kv_replay *replay = kv_replay_open(t, budget, &query);
-    const int err = fill_list(e, replay);
+    const int err = fill_list(t, e, replay);
 
     if (history_position_compare(w->given_up_at, e->end) < 0)
         e->end = w->given_up_at;
