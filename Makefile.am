@@ -61,7 +61,7 @@ uninstall-hook:
 	for name in $(profilenames); do rm -f '$(DESTDIR)$(profiledir)'/$$name; done
 	-rmdir '$(DESTDIR)$(profiledir)'
 
-# The service, its user and its directories. systemd searches these paths under /usr and /usr/local.
+# The services, their user and directories. systemd searches these paths under /usr and /usr/local.
 unitdir = $(prefix)/lib/systemd/system
 sysusersdir = $(prefix)/lib/sysusers.d
 tmpfilesdir = $(prefix)/lib/tmpfiles.d
@@ -69,12 +69,14 @@ install-data-local:
 	$(MKDIR_P) '$(DESTDIR)$(unitdir)' '$(DESTDIR)$(sysusersdir)' '$(DESTDIR)$(tmpfilesdir)'
 	sed 's|^ExecStart=/usr/bin|ExecStart=$(bindir)|' $(srcdir)/scripts/debian/raftd.service \
 		>'$(DESTDIR)$(unitdir)/raftd.service'
-	chmod 644 '$(DESTDIR)$(unitdir)/raftd.service'
+	sed 's|^ExecStart=/usr/bin|ExecStart=$(bindir)|' $(srcdir)/scripts/debian/raftd.raftd-archive.service \
+		>'$(DESTDIR)$(unitdir)/raftd-archive.service'
+	chmod 644 '$(DESTDIR)$(unitdir)/raftd.service' '$(DESTDIR)$(unitdir)/raftd-archive.service'
 	$(INSTALL_DATA) $(srcdir)/scripts/debian/raftd.sysusers '$(DESTDIR)$(sysusersdir)/raftd.conf'
 	$(INSTALL_DATA) $(srcdir)/scripts/debian/raftd.tmpfiles '$(DESTDIR)$(tmpfilesdir)/raftd.conf'
 uninstall-local:
-	rm -f '$(DESTDIR)$(unitdir)/raftd.service' '$(DESTDIR)$(sysusersdir)/raftd.conf' \
-		'$(DESTDIR)$(tmpfilesdir)/raftd.conf'
+	rm -f '$(DESTDIR)$(unitdir)/raftd.service' '$(DESTDIR)$(unitdir)/raftd-archive.service' \
+		'$(DESTDIR)$(sysusersdir)/raftd.conf' '$(DESTDIR)$(tmpfilesdir)/raftd.conf'
 
 EXTRA_DIST += \
 	.ci/run \
@@ -84,6 +86,7 @@ EXTRA_DIST += \
 	scripts/alerts/test-outages.yml \
 	scripts/alerts/test.yml \
 	scripts/arm64.sh \
+	scripts/bench/archive.sh \
 	scripts/bench/etcd-clusters.sh \
 	scripts/bench/etcd-tables.awk \
 	scripts/bench/etcd.sh \

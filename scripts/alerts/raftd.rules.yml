@@ -107,6 +107,19 @@ groups:
         expr: raftd_condition{code=~"backup_fails|backup_command_fails"} == 1
         for: 10m
         annotations: {summary: "{{ $labels.instance }} reports {{ $labels.code }}: see raftctl status for the cause"}
+      # These metrics come from the file archive.prom of raftctl archive, through the node exporter.
+      # The file outlasts the archiver, so the first alert also covers an archiver that has stopped.
+      - alert: RaftdArchiveBehind
+        expr: time() - raftd_archive_newest_timestamp_seconds > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "the archive {{ $labels.directory }} on {{ $labels.instance }} is behind: see the log of raftctl archive"}
+      - alert: RaftdArchiveFails
+        expr: raftd_archive_base_failures > 0
+          or (raftd_archive_uploads_waiting > 0 and time() - raftd_archive_uploads_oldest_timestamp_seconds > 600)
+        for: 15m
+        labels: {severity: warning}
+        annotations: {summary: "the archive {{ $labels.directory }} on {{ $labels.instance }} cannot take a base or upload: see the log of raftctl archive"}
       - alert: RaftdHistoryShort
         expr: raftd_condition{code=~"history_cut_for_.*"} == 1
         for: 1m

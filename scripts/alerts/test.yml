@@ -239,6 +239,26 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: raftd, instance: a, code: backup_fails}
             exp_annotations: {summary: "a reports backup_fails: see raftctl status for the cause"}
+  - name: an archive that has stopped, and one whose uploads fail
+    interval: 1m
+    input_series:
+      - {series: 'raftd_archive_newest_timestamp_seconds{job="node",instance="v",directory="/a"}', values: 0+60x20 1200x40}
+      - {series: 'raftd_archive_base_failures{job="node",instance="v",directory="/a"}', values: 0x60}
+      - {series: 'raftd_archive_uploads_waiting{job="node",instance="v",directory="/a"}', values: 0x20 1x40}
+      - {series: 'raftd_archive_uploads_oldest_timestamp_seconds{job="node",instance="v",directory="/a"}', values: 0x20 1200x40}
+    alert_rule_test:
+      - {alertname: RaftdArchiveBehind, eval_time: 25m, exp_alerts: []}
+      - {alertname: RaftdArchiveFails, eval_time: 35m, exp_alerts: []}
+      - alertname: RaftdArchiveBehind
+        eval_time: 35m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: node, instance: v, directory: /a}
+            exp_annotations: {summary: "the archive /a on v is behind: see the log of raftctl archive"}
+      - alertname: RaftdArchiveFails
+        eval_time: 50m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: node, instance: v, directory: /a}
+            exp_annotations: {summary: "the archive /a on v cannot take a base or upload: see the log of raftctl archive"}
   - name: a broken link raises one alert, without a further delay
     interval: 1m
     input_series:

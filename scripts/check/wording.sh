@@ -13,8 +13,11 @@ set -eu
 check_code() {
     local retired='(\b|_)anew|archiver|changeover|damag|leap|outlook|spoil|stranger|_look_ms|enum right|http_reply'
     local released='(kv|PATH|")[.]damaged|records_damaged_total|the log leaps|"leaped"|leap second'
+    # The archiver is the process of raftctl archive. The server has no such task.
+    local of_raftctl='^(src/ctl/|tests/[^:]*(archiv|kubernetes))'
 
-    grep -rnIiE "$retired" src tests --exclude-dir=corpus | sed -E "s/$released//g" | grep -iE "$retired" || return 0
+    grep -rnIiE "$retired" src tests --exclude-dir=corpus | sed -E "s/$released//g; \\,$of_raftctl,s/archiver//gI" |
+        grep -iE "$retired" || return 0
     echo "replace these terms with: again, backup task, format upgrade, corrupt, revision bump, preview," \
         "unauthenticated client, poll, permission, response"
     return 1

@@ -1,5 +1,35 @@
 bin_PROGRAMS += raftctl
 raftctl_SOURCES = \
+	src/ctl/archive/archive.c \
+	src/ctl/archive/archive_name.c \
+	src/ctl/archive/archive_name.h \
+	src/ctl/archive/archiver.h \
+	src/ctl/archive/bases.c \
+	src/ctl/archive/catalogue.c \
+	src/ctl/archive/catalogue.h \
+	src/ctl/archive/change_file.c \
+	src/ctl/archive/change_file.h \
+	src/ctl/archive/change_index.c \
+	src/ctl/archive/change_index.h \
+	src/ctl/archive/change_line.c \
+	src/ctl/archive/change_line.h \
+	src/ctl/archive/change_writer.c \
+	src/ctl/archive/change_writer.h \
+	src/ctl/archive/continuity.c \
+	src/ctl/archive/follower.c \
+	src/ctl/archive/from_archive.c \
+	src/ctl/archive/from_archive.h \
+	src/ctl/archive/lease_index.c \
+	src/ctl/archive/lease_index.h \
+	src/ctl/archive/metrics.c \
+	src/ctl/archive/moment.c \
+	src/ctl/archive/moment.h \
+	src/ctl/archive/rebuild.c \
+	src/ctl/archive/rebuild.h \
+	src/ctl/archive/retention.c \
+	src/ctl/archive/retention.h \
+	src/ctl/archive/retry.c \
+	src/ctl/archive/uploads.c \
 	src/ctl/args/command_line.c \
 	src/ctl/args/command_line.h \
 	src/ctl/args/confirm.c \

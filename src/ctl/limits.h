@@ -9,11 +9,13 @@
 #include "api_common/limits.h"
 #include "auth/limits.h"
 #include "base/limits.h"
+#include "etcd_files/limits.h"
 #include "front/limits.h"
 #include "net/limits.h"
 #include "raft/limits.h"
 #include "server/limits.h"
 #include "server/service/limits.h"
+#include "store/disk/limits.h"
 #include "wire/limits.h"
 
 /* ---- servers ---- */
@@ -238,6 +240,71 @@ _Static_assert(RECORD_TTL_MIN_MS <= LOCK_DEFAULT_TTL_MS, "a member takes the def
 /* Bytes that raftctl leaves unused in the environment, because Linux also counts the paths of the
  * program and its interpreter against that limit. */
 #define RUN_EXEC_RESERVE_BYTES 16384
+
+/* ---- raftctl archive ---- */
+
+#define ARCHIVE_DAY_MS (UINT64_C(24) * 60 * 60 * 1000)
+/* Defaults of -every and -keep. The archiver needs about 100 bytes of memory for each file, and the
+ * defaults keep at most 43200 files. */
+#define ARCHIVE_DEFAULT_EVERY_MS 60000
+#define ARCHIVE_DEFAULT_KEEP_MS  (30 * ARCHIVE_DAY_MS)
+/* Minimum of -every. */
+#define ARCHIVE_EVERY_MIN_MS 1000
+/* Age of the newest base at which the next one is taken, if a key has changed. */
+#define ARCHIVE_BASE_EVERY_MS ARCHIVE_DAY_MS
+/* Maximum time for which the main loop waits for input. */
+#define ARCHIVE_TICK_MS 100
+/* Minimum interval between two flushes of the change file. */
+#define ARCHIVE_FLUSH_MS 200
+/* Interval at which the archiver checks for due bases, uploads and expired files. */
+#define ARCHIVE_CHORES_MS 250
+/* Maximum time that one such check spends on removing files, besides one large file. */
+#define ARCHIVE_REMOVAL_MS 50
+/* Minimum interval between two versions of the metrics file. */
+#define ARCHIVE_METRICS_MS 1000
+/* Interval at which the archiver lists its directory, to notice files that others have removed. */
+#define ARCHIVE_RESCAN_MS (10 * 60 * 1000)
+/* Maximum time for which the watch may receive nothing before the archiver reconnects. */
+#define ARCHIVE_SILENCE_MAX_MS CLIENT_RESPONSE_MS
+/* Delay before the next watch after a failure, and between two bases. */
+#define ARCHIVE_RETRY_MS 1000
+/* First delay after a failed base or upload, and after a base for a change of users. Each further
+ * one doubles it, up to the three maximums below. */
+#define ARCHIVE_BACKOFF_MIN_MS       5000
+#define ARCHIVE_BASE_RETRY_MAX_MS    (10 * 60 * 1000)
+#define ARCHIVE_COMMAND_RETRY_MAX_MS 60000
+#define ARCHIVE_USERS_PAUSE_MAX_MS   (60 * 60 * 1000)
+/* Time after which -command is killed. It equals the default for -backup-command. */
+#define ARCHIVE_COMMAND_MS (60 * 60 * 1000)
+/* Maximum bytes of the watch that are read at a time. */
+#define ARCHIVE_PIECE_BYTES 16384
+/* Maximum size of a watch's line that is not a change. A longer one ends the watch. */
+#define ARCHIVE_OTHER_LINE_BYTES 4096
+/* Bytes of changes in memory at which they are written to the file, even within a revision. */
+#define ARCHIVE_PENDING_BYTES (1u << 20)
+/* A base fails rather than leave less space for changes than this many bytes, or than the disk's
+ * size divided by the second number. */
+#define ARCHIVE_RESERVE_BYTES (256u << 20)
+#define ARCHIVE_RESERVE_SHARE 20
+
+_Static_assert(ARCHIVE_TICK_MS + ARCHIVE_FLUSH_MS < 1000, "a change is flushed within a second");
+_Static_assert(API_WATCH_DETAILS_MS < ARCHIVE_SILENCE_MAX_MS, "an idle watch is not taken for a broken one");
+
+/* ---- raftctl backup -archive ---- */
+
+/* Bytes of keys that a rebuild sorts in memory at a time. It needs as much again for leases. */
+#define REBUILD_SORT_BYTES (16u << 20)
+/* A time up to this long after the end of the archive gives its newest moment. A later time fails,
+ * because the archiver may have missed changes. */
+#define REBUILD_TOLERANCE_MS 3000
+/* TTL of a lease that had ended before the archiver received its keys, so that the TTL is unknown.
+ * The keys must expire, but a client that still holds the lease gets time to renew it. */
+#define REBUILD_GUESSED_TTL_MS 60000
+/* Maximum number of times that a rebuild lists the directory, if that changes meanwhile. */
+#define REBUILD_LISTINGS_MAX 10
+
+_Static_assert(API_WATCH_DETAILS_MS + ARCHIVE_TICK_MS + ARCHIVE_FLUSH_MS < REBUILD_TOLERANCE_MS,
+               "the archive of a running archiver always has the present time");
 
 /* ---- raftctl init ---- */
 

@@ -3,6 +3,10 @@
 check_PROGRAMS += tests/ctl/test_advice
 tests_ctl_test_advice_SOURCES = tests/ctl/test_advice.c src/ctl/client/advice.c src/ctl/io/shell.c
 tests_ctl_test_advice_LDADD = $(base_test_libs)
+check_PROGRAMS += tests/ctl/test_archive
+tests_ctl_test_archive_SOURCES = tests/ctl/test_archive.c src/ctl/archive/archive_name.c src/ctl/archive/catalogue.c \
+	src/ctl/archive/change_file.c src/ctl/archive/change_writer.c src/ctl/archive/moment.c src/ctl/archive/retention.c
+tests_ctl_test_archive_LDADD = libstore.a $(wire_test_libs)
 check_PROGRAMS += tests/ctl/test_diff
 tests_ctl_test_diff_SOURCES = tests/ctl/test_diff.c src/ctl/io/diff.c src/ctl/io/visible.c
 tests_ctl_test_diff_LDADD = $(base_test_libs)

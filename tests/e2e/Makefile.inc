@@ -35,6 +35,7 @@ tests/e2e/backups/faults.log tests/e2e/backups/hung-directory.log: tests/e2e/too
 tests/e2e/etcd/log-outputs.log tests/e2e/server/audit-file.log: tests/e2e/tools/iofault.so$(EXEEXT)
 tests/e2e/api/txn.log tests/e2e/backups/command.log tests/e2e/backups/schedule.log: tests/nemesis/clock.so$(EXEEXT)
 tests/e2e/backups/faults.log tests/e2e/backups/long-weekend.log: tests/nemesis/clock.so$(EXEEXT)
+tests/e2e/archive/moments.log: tests/nemesis/clock.so$(EXEEXT)
 tests/e2e/backups/schedule.log: tests/e2e/tools/corrupt_store$(EXEEXT)
 
 # A wall clock that is wrong; likewise.
@@ -67,7 +68,7 @@ tests_e2e_tools_power_disk_SOURCES = tests/e2e/tools/power_disk.c tests/e2e/tool
 tests_e2e_tools_power_disk_CFLAGS = $(AM_CFLAGS) $(FUSE_CFLAGS)
 tests_e2e_tools_power_disk_LDADD = $(FUSE_LIBS) libbase.a $(XXHASH_LIBS)
 endif
-tests/e2e/store/power-cut.log tests/e2e/store/cloud-disk.log: $(POWER_DISK)
+tests/e2e/archive/faults.log tests/e2e/store/power-cut.log tests/e2e/store/cloud-disk.log: $(POWER_DISK)
 
 # The route table, for comparison with the OpenAPI description.
 EXTRA_PROGRAMS += tests/e2e/tools/print_routes

@@ -15,7 +15,7 @@
 #include "wire/changes.h"
 #include "wire/jsonl/jsonl.h"
 
-/* What a watch with the parameter `details` adds to its revision lines. */
+/* The fields that a watch with the parameter `details` adds to its revision lines. */
 struct details {
     bool are_wanted;
     bool has_named_cluster;

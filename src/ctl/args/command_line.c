@@ -520,7 +520,23 @@ static void parse_flags(const struct user_input *typed, struct arguments *args)
 
 static bool asks_server(const struct subcommand *s, const struct user_input *typed)
 {
-    return (s->traits & NEEDS_NO_SERVER) == 0 && !option_is_given(typed, OPTION_FROM);
+    if ((s->traits & NEEDS_NO_SERVER) != 0)
+        return false;
+    return !option_is_given(typed, OPTION_FROM) && !option_is_given(typed, OPTION_ARCHIVE);
+}
+
+static void parse_archive_options(const struct user_input *typed, struct arguments *args)
+{
+    args->archive = parse_word(typed, OPTION_ARCHIVE);
+    args->upload_command = parse_word(typed, OPTION_COMMAND);
+    if (option_is_given(typed, OPTION_EVERY))
+        args->every_ms = parse_time_ms(typed, OPTION_EVERY);
+    if (!option_is_given(typed, OPTION_KEEP))
+        return;
+    /* "30" and "1M" are more likely meant as days and months, and would remove the archive. */
+    if (text_consists_of(typed->values[OPTION_KEEP], "0123456789. M"))
+        errx(EXIT_USAGE, "-keep takes a time with a unit, such as 30d or 12h, not \"%s\"", typed->values[OPTION_KEEP]);
+    args->keep_ms = parse_time_ms(typed, OPTION_KEEP);
 }
 
 static void parse_values(const struct subcommand *s, const struct user_input *typed, struct arguments *args,
@@ -630,6 +646,7 @@ const struct subcommand *command_line_parse(int argc, char **argv, const struct 
     args->name = form->name;
     parse_flags(&typed, args);
     parse_values(form, &typed, args, client);
+    parse_archive_options(&typed, args);
     parse_login(form, &typed, args, client);
     return form;
 }

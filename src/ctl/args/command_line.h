@@ -54,6 +54,10 @@ struct arguments {
     char *invocation;
     struct when at, to; /* "" if not given */
 
+    const char *archive;        /* NULL if not given */
+    const char *upload_command; /* the value of -command; NULL if not given */
+    uint64_t every_ms, keep_ms; /* 0 if not given */
+
     bool finish, cancel;
     struct amount requests, write_bytes, watches;
 };

@@ -2,6 +2,7 @@
  * each new option takes abbreviations away that scripts may use. */
 #include "ctl/args/options.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -38,7 +39,8 @@ const struct ctl_option ctl_options[OPTION_COUNT] = {
     [OPTION_FORMAT] = {"format", "FORMAT", .text = "the file's format: env, json, yaml or consul"},
     [OPTION_DOCUMENT] = {"document", "N", .text = "the YAML document to import; the first is 1"},
     [OPTION_GITIGNORE] = {"gitignore", NULL, .text = "skip the files that git ignores"},
-    [OPTION_EXCLUDE] = {"exclude", "GLOB", .text = "skip matching files and directories; repeatable"},
+    [OPTION_EXCLUDE] = {"exclude", "GLOB", .text = "skip matching files and directories; repeatable",
+                        .keeps_abbreviations = true},
     [OPTION_INCLUDE_TTL] = {"include-ttl", NULL, .text = "also export keys that have a TTL or a lease"},
     [OPTION_ALLOW] = {"allow", "NAME", .text = "let a key set this reserved variable; repeatable"},
     [OPTION_KEEP_CASE] = {"keep-case", NULL, .text = "do not convert variable names to upper case"},
@@ -71,7 +73,11 @@ const struct ctl_option ctl_options[OPTION_COUNT] = {
     [OPTION_ROUND_TRIPS] = {"round-trips", NULL, .text = "show the round trip from the leader to each member"},
     [OPTION_OUT] = {"out", "FILE", .text = "write the token to this new file"},
     [OPTION_LINES] = {"lines", NULL, .text = "write JSON Lines, which other tools can read"},
-    [OPTION_LIST] = {"list", NULL, .text = "list the scheduled backups"},
+    [OPTION_LIST] = {"list", NULL, .text = "list the scheduled backups, or an archive's periods"},
+    [OPTION_ARCHIVE] = {"archive", "DIR", .text = "use this archive instead of the cluster"},
+    [OPTION_EVERY] = {"every", "TIME", .text = "close a file of changes after TIME; default: 1m"},
+    [OPTION_KEEP] = {"keep", "TIME", .text = "keep every moment of this period; default: 30d"},
+    [OPTION_COMMAND] = {"command", "PROGRAM", .text = "run PROGRAM with each closed file, to upload it"},
     [OPTION_DIR] = {"dir", "DIR", .text = "the cluster directory; default: raftd-cluster"},
     [OPTION_ALIAS] = {"alias", "HOST,...", .text = "additional host names for the member certificates"},
     [OPTION_LEARNER] = {"learner", NULL, .text = "the new members join as learners (non-voting members)"},
@@ -132,6 +138,8 @@ static enum option_id find_option(struct view name)
     for (enum option_id id = 0; id < OPTION_COUNT; id++) {
         const struct view full = view_of_text(ctl_options[id].name);
 
+        if (id == OPTION_KEEP) /* see means_keep */
+            continue;
         if (view_equal(full, name))
             return id;
         if (!view_starts_with(full, name))
@@ -148,12 +156,24 @@ static enum option_id find_option(struct view name)
     return begun_count == 1 ? begun : OPTION_NONE;
 }
 
+/* -keep is also an abbreviation of -keep-case, which is older, and takes no value. */
+static bool means_keep(const char *word, const char *next, const struct user_input *typed)
+{
+    if (!view_equal(option_name_in(word), view_of_text(ctl_options[OPTION_KEEP].name)))
+        return false;
+    if (typed->word_count > 0)
+        return strcmp(typed->words[0], "run") != 0;
+    if (strchr(word, '=') != NULL)
+        return true;
+    return next != NULL && isdigit((unsigned char)next[0]);
+}
+
 /* Takes the option from the front of *rest, and its value. */
 static enum option_error read_option(char ***rest, struct user_input *typed)
 {
     const char *word = *(*rest)++;
     const char *equals = strchr(word, '=');
-    enum option_id id = find_option(option_name_in(word));
+    enum option_id id = means_keep(word, **rest, typed) ? OPTION_KEEP : find_option(option_name_in(word));
 
     if (id == OPTION_NONE)
         return OPTION_ERROR_UNKNOWN;

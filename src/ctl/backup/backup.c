@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "base/checksum.h"
+#include "ctl/archive/from_archive.h"
 #include "ctl/backup/draft.h"
 #include "ctl/backup/scheduled.h"
 #include "ctl/client/fields.h"
@@ -171,6 +172,8 @@ int run_backup(struct ctl *ctl)
 
     if (!may_be_replaced(target))
         errx(EXIT_USAGE, "%s is not a regular file", target);
+    if (ctl->args.archive != NULL)
+        return from_archive_save(&ctl->args, target);
     if (ctl->args.before_when.text[0] != '\0' || ctl->args.revision != 0)
         return save_scheduled(ctl, target);
     save_present(ctl, target);

@@ -8,6 +8,7 @@
 #include <sys/param.h>
 
 #include "base/check.h"
+#include "ctl/archive/from_archive.h"
 #include "ctl/client/fields.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
@@ -166,7 +167,7 @@ static bool repeats_last(const json_t *backups, size_t i)
     return i > 0 && strcmp(name, field_text(json_array_get(backups, i - 1), "name")) == 0;
 }
 
-int run_backup_list(struct ctl *ctl)
+static int list_scheduled(struct ctl *ctl)
 {
     json_auto_t *backups = scheduled_find(ctl);
     const int highest_width = snprintf(NULL, 0, "%ld", field_number(json_array_get(backups, 0), "revision"));
@@ -185,4 +186,11 @@ int run_backup_list(struct ctl *ctl)
         }
     }
     return EXIT_DONE;
+}
+
+int run_backup_list(struct ctl *ctl)
+{
+    if (ctl->args.archive != NULL)
+        return from_archive_list(&ctl->args);
+    return list_scheduled(ctl);
 }

@@ -44,7 +44,7 @@ exports() {
     curl -s -m $((2 * slow)) --cacert "$dir/cert" -u :token "https://localhost:$(port 3)/metrics" >"$dir/metrics"
     grep -q "^$1[ {]" "$dir/metrics"
 }
-mapfile -t names < <(grep -oE 'raftd_[a-z_]+' "$top/scripts/alerts/raftd.rules.yml" | sort -u)
+mapfile -t names < <(grep -oE 'raftd_[a-z_]+' "$top/scripts/alerts/raftd.rules.yml" | grep -v _archive_ | sort -u)
 check "the rules name metrics" test "${#names[@]}" -gt 10
 for name in "${names[@]}"; do
     eventually "$name exists" 10 exports "$name"
@@ -63,7 +63,7 @@ exported() { # FILE...
         }' "$@" | sort -u
 }
 documented() {
-    sed -nE '/^\.It /{ s/^\.It Li //; s/ Pq / /; s/ by / /; s/,//g; p; }' "$top/man/raftd-metrics.7" | sort
+    sed -nE '/^\.It Li /{ s/^\.It Li //; s/ Pq / /; s/ by / /; s/,//g; p; }' "$top/man/raftd-metrics.7" | sort
 }
 exported "$dir/metrics" "$dir/metrics-with-peer" >"$dir/exported"
 equals "raftd-metrics(7) has each metric" "" "$(comm -23 "$dir/exported" <(documented))"

@@ -65,6 +65,8 @@ for kept in -c -ti -to; do # abbreviations of release 0.2.0
 done
 gives 64 'token does not take -revision' token a -re 5 # and one of 0.3.0
 gives 64 'token does not take -in-parts' token a -in # and of 0.5.0
+for kept in -keep -kee; do gives 64 'run: missing -- COMMAND' run $kept -prefix a; done # and of 0.7.0
+gives 64 'token does not take -exclude' token a -e b
 gives 64 'did you mean -json' get a -format json
 gives 64 'get does not take -to' get a -to 10m
 while IFS='|' read -r typed error; do
@@ -130,6 +132,13 @@ for example in "${examples[@]}"; do
         # shellcheck disable=SC2086 # a list of words
         in_background watched ${line#raftctl }
         eventually "$example" 10 grep -q app/watched watched
+        stop_writers
+        continue
+    fi
+    if [[ $line == 'raftctl archive '* ]]; then # nor does this
+        # shellcheck disable=SC2086 # a list of words
+        in_background archived ${line#raftctl }
+        eventually "$example" 10 grep -q 'saved a base' archived.log
         stop_writers
         continue
     fi

@@ -1,0 +1,139 @@
+/* archiver.h -- the parts of raftctl archive, which archive.c runs in one loop.
+ *
+ * The main process never waits for the network. Child processes receive the watch, download a
+ * base, and run -command, so none of these delays another. The directory is the only durable
+ * state: after any failure, a part waits, and then continues as a new archiver would. */
+#ifndef CTL_ARCHIVE_ARCHIVER_H
+#define CTL_ARCHIVE_ARCHIVER_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/types.h>
+
+#include "base/backup_command.h"
+#include "base/bytes.h"
+#include "base/err.h"
+#include "ctl/archive/catalogue.h"
+#include "ctl/archive/change_writer.h"
+#include "ctl/client/client.h"
+
+/* Prints a message unless it repeats *last, which then holds it. */
+void archiver_report(struct why *last, const char *message);
+
+/* The delay before something is tried again, which doubles each time. */
+struct backoff {
+    uint64_t due_ms;   /* by clock_now_ms; 0: at once */
+    uint64_t delay_ms; /* the last delay; 0: none yet */
+};
+void backoff_extend(struct backoff *b, uint64_t max_ms);
+
+/* ---- continuity.c: whether the cluster still has the history that the archive has ---- */
+
+enum continuity {
+    CONTINUITY_PRESUMED, /* the archive's last change is in the history, or is too old for it */
+    CONTINUITY_BROKEN,   /* the cluster has another change at that revision, or none */
+    CONTINUITY_UNCHECKED /* no server has responded; client->response says why */
+};
+/* It waits for the network. The writer's file must be open, and have no unfinished revision. */
+enum continuity continuity_check(const struct change_writer *w, struct client *client);
+
+/* ---- follower.c: from the watch to the change files ---- */
+
+struct watch_report;
+
+struct follower {
+    struct client *client;
+    struct change_writer writer;
+    uint64_t every_ms;
+
+    pid_t child; /* receives the watch; 0: none */
+    int pipe;    /* from the child; -1: none */
+    struct watch_report *report;
+    struct bytes line;                      /* the beginning of a line */
+    bool is_in_change;                      /* the writer has the beginning of a long change */
+    bool has_begun;                         /* the watch's first line has been accepted */
+    bool must_restart;                      /* the watch is of no further use */
+    bool has_followed;                      /* a watch has begun since the start */
+    bool needs_series;                      /* the next watch begins a new series */
+    uint64_t servers_behind;                /* a bit for each server that is behind the archive */
+    unsigned refusals;                      /* consecutive servers that have refused the request */
+    uint64_t watch_ms, flush_ms, rotate_ms; /* when each is due, by clock_now_ms */
+    struct why problem, write_problem;      /* the last messages about the watch and the disk */
+
+    /* The cluster's time and archiver_users_state, from the current watch. 0: not yet known. */
+    uint64_t time_ms, users_state;
+};
+
+/* Returns a number that rises with each change of users. Enabling authentication is the only
+ * change that keeps the auth revision. */
+static inline uint64_t archiver_users_state(uint64_t auth_revision, bool is_enabled)
+{
+    return 2 * auth_revision + (is_enabled ? 1 : 0);
+}
+
+void follower_init(struct follower *f, struct client *client, struct catalogue *catalogue, uint64_t every_ms);
+/* Reads from f->pipe, which must be readable. */
+void follower_receive(struct follower *f);
+/* Does what is due. Exits if every server refuses the first watch. */
+void follower_tend(struct follower *f);
+/* Returns whether the open change file continues `period`, which may be NULL. */
+bool follower_continues(const struct follower *f, const struct period *period);
+/* Ends the watch, closes the change file, and frees all memory. */
+void follower_stop(struct follower *f);
+
+/* ---- bases.c: takes a base when one is due ---- */
+
+struct bases {
+    struct client *client;
+    struct catalogue *catalogue;
+    pid_t child;       /* downloads a base; 0: none */
+    unsigned failures; /* since the last success */
+    struct backoff retry;
+    struct backoff users; /* limits the rate of bases for changes of users */
+    /* The newest base has at least this state of the users, and the running download the second. */
+    uint64_t saved_users_state, pending_users_state;
+};
+
+/* Removes what an interrupted download has left. */
+void bases_init(struct bases *b, struct client *client, struct catalogue *catalogue);
+/* Returns whether a download has just succeeded, so that the catalogue must be read again. */
+bool bases_collect(struct bases *b);
+/* `newest` is the newest period of the archive, or NULL. */
+void bases_tend(struct bases *b, const struct follower *f, const struct period *newest);
+void bases_stop(struct bases *b);
+
+/* ---- uploads.c: passes each closed file to -command ---- */
+
+enum { UPLOAD_KINDS = ARCHIVE_CLOSED + 1 };
+
+struct uploads {
+    const struct catalogue *catalogue;
+    struct backup_command command; /* without a program, nothing is uploaded */
+    /* The last uploaded file of each kind. A base sorts before the change files that were closed
+     * during its download, so one position would not suffice. */
+    struct archive_name done[UPLOAD_KINDS];
+    struct archive_name running;
+    struct backoff retry[UPLOAD_KINDS];
+    struct why problem;
+};
+
+void uploads_init(struct uploads *u, const struct catalogue *catalogue, const char *program);
+void uploads_tend(struct uploads *u);
+bool uploads_is_waiting(const struct uploads *u, const struct archive_name *name);
+struct archive_metrics;
+/* Sets the metrics about uploads. */
+void uploads_describe(const struct uploads *u, struct archive_metrics *m);
+void uploads_stop(struct uploads *u);
+
+/* ---- metrics.c: the metrics file ---- */
+
+struct archive_metrics {
+    struct archive_point newest; /* the newest moment that can be rebuilt; all zeros: none */
+    uint64_t oldest_ms, base_ms; /* the times of the oldest moment and the newest base */
+    uint64_t gaps, base_failures;
+    uint64_t uploads_waiting;
+    uint64_t oldest_waiting_ms; /* the time of the oldest of those files; 0: there is none */
+};
+int archive_metrics_write(const char *directory, const struct archive_metrics *m, struct why *why);
+
+#endif

@@ -1,0 +1,242 @@
+/* A base is an ordinary backup. A child process downloads, verifies and names it. */
+#include <err.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/param.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "ctl/archive/archiver.h"
+#include "ctl/io/exit_status.h"
+#include "ctl/io/output.h"
+#include "ctl/jobs/job.h"
+#include "ctl/limits.h"
+#include "store/disk/dump_file.h"
+#include "store/disk/file.h"
+#include "wire/reader.h"
+
+static struct path path_of_draft(const struct bases *b)
+{
+    return path_add(b->catalogue->directory, "/archive.draft");
+}
+
+/* ---- the child ---- */
+
+struct download {
+    const char *directory;
+    struct dump_file *file;
+    struct bytes piece;
+};
+
+static _Noreturn void fail(const char *cause)
+{
+    warnx("cannot take a base, and will try again: %s", cause);
+    _exit(EXIT_NOT_APPLIED);
+}
+
+static void fail_unless_written(const struct download *d, int err)
+{
+    struct why why;
+
+    if (err == 0)
+        return;
+    why_set(&why, 0, "%s: %s", d->directory, err_text(err));
+    fail(why.text);
+}
+
+static void take_piece(void *download, struct view piece)
+{
+    struct download *d = download;
+
+    bytes_append(&d->piece, piece.data, piece.size);
+    if (d->piece.size >= DUMP_FILE_PIECE)
+        fail_unless_written(d, dump_file_append(d->file, &d->piece, NULL));
+}
+
+/* The reserve keeps a base that does not fit from taking the space of the change files. */
+static void download(struct download *d, struct client *client)
+{
+    const struct request get = {
+        .http = {.path = "/backup", .take = take_piece, .context = d, .limit_ms = BACKUP_SILENCE_MIN_MS}};
+
+    dump_file_set_reserve(d->file, MIN(ARCHIVE_RESERVE_BYTES, dir_disk_size(d->directory) / ARCHIVE_RESERVE_SHARE));
+    fail_unless_written(d, dump_file_create_new(d->file));
+    if (client_request(client, &get) != OUTCOME_DONE)
+        fail(client->response.why.text);
+    fail_unless_written(d, dump_file_append(d->file, &d->piece, NULL));
+}
+
+/* Completes *name, which has the series, and a time at which the cluster had no later state. */
+static void verify(const struct download *d, struct archive_name *name)
+{
+    struct reader *in = dump_file_reader(d->file);
+    struct record record;
+    bool has_more = dump_read_header(in);
+
+    while (has_more)
+        has_more = reader_next(in, &record);
+    if (!in->ended)
+        fail("the backup was truncated or altered in transit");
+    if (in->header.cluster != name->cluster)
+        fail("the server belongs to another cluster");
+    name->first = in->header.metadata.store_revision;
+    name->last.revision = in->header.position.index;
+    name->last.time_ms = MAX(name->last.time_ms, in->header.metadata.latest_ms);
+    name->count = in->keys;
+    reader_free(in);
+}
+
+static _Noreturn void run_child(const struct bases *b, const struct follower *f)
+{
+    struct download d = {.directory = b->catalogue->directory,
+                         .file = dump_file_new(path_of_draft(b).text),
+                         .piece.limit = BYTES_NO_LIMIT};
+    struct archive_name name = {.kind = ARCHIVE_BASE,
+                                .series_ms = f->writer.name.series_ms,
+                                .cluster = f->writer.name.cluster,
+                                .last.time_ms = f->time_ms};
+
+    for (unsigned i = 0; i < b->failures % b->client->options.server_count; i++)
+        client_next_server(b->client);
+    download(&d, b->client);
+    verify(&d, &name);
+    fail_unless_written(&d, dump_file_publish(d.file, archive_name_path(d.directory, &name).text));
+    warnx("saved a base of revision %" PRIu64 ", with %s", name.first, output_keys(name.count).text);
+    if (b->client->response.leaves_out_users)
+        warnx("the base contains only keys: to include users, roles and rate limits, run as an administrator");
+    _exit(EXIT_DONE);
+}
+
+/* ---- when a base is due ---- */
+
+/* Returns 0 if the base cannot be read. A backup without users shows no auth revision. */
+static uint64_t read_users_state(const struct bases *b, const struct archive_name *base)
+{
+    struct dump_file *file = dump_file_new(archive_name_path(b->catalogue->directory, base).text);
+    uint64_t state = 0;
+
+    if (dump_file_open(file, NULL) == 0) {
+        struct reader *in = dump_file_reader(file);
+        const struct auth_metadata *auth = &in->header.metadata.auth;
+
+        if (dump_read_header(in))
+            state = archiver_users_state(MAX(auth->revision, AUTH_FIRST_REVISION), auth->is_on);
+        reader_free(in);
+    }
+    dump_file_free(file);
+    return state;
+}
+
+/* While the users keep changing, the pause doubles, or the bases would fill the disk. */
+static bool is_due_for_users(struct bases *b, const struct follower *f, const struct archive_name *base)
+{
+    const uint64_t now_ms = clock_now_ms();
+
+    if (f->users_state <= b->saved_users_state || now_ms < b->users.due_ms)
+        return false;
+    b->saved_users_state = MAX(b->saved_users_state, read_users_state(b, base));
+    if (f->users_state <= b->saved_users_state)
+        return false;
+
+    const bool were_quiet = now_ms > b->users.due_ms + ARCHIVE_USERS_PAUSE_MAX_MS;
+    if (were_quiet)
+        b->users.delay_ms = 0;
+    backoff_extend(&b->users, ARCHIVE_USERS_PAUSE_MAX_MS);
+    return true;
+}
+
+static bool has_changes_after(const struct follower *f, const struct archive_name *base)
+{
+    const struct catalogue *c = f->writer.catalogue;
+
+    if (f->writer.flushed.changes > 0 && f->writer.flushed.point.revision > base->last.revision)
+        return true;
+    for (size_t i = 0; i < c->count; i++) {
+        const struct archive_name *name = &c->entries[i].name;
+        const bool has_changes = name->kind == ARCHIVE_CLOSED && name->count > 0;
+
+        if (has_changes && archive_name_shares_series(name, base) && name->last.revision > base->last.revision)
+            return true;
+    }
+    return false;
+}
+
+/* A base whose time is far ahead comes from a wrong clock, and must not postpone the next one. */
+static bool is_due_by_age(const struct follower *f, const struct archive_name *base)
+{
+    const uint64_t distance_ms = MAX(f->time_ms, base->last.time_ms) - MIN(f->time_ms, base->last.time_ms);
+
+    return distance_ms >= ARCHIVE_BASE_EVERY_MS && has_changes_after(f, base);
+}
+
+static bool is_due(struct bases *b, const struct follower *f, const struct period *newest)
+{
+    if (!follower_continues(f, newest))
+        return true;
+
+    const struct archive_name *base = &b->catalogue->entries[newest->last_base].name;
+    return is_due_by_age(f, base) || is_due_for_users(b, f, base);
+}
+
+/* ---- the parent ---- */
+
+void bases_init(struct bases *b, struct client *client, struct catalogue *catalogue)
+{
+    *b = (struct bases){.client = client, .catalogue = catalogue};
+    (void)file_remove(path_of_draft(b).text);
+}
+
+static void note_failure(struct bases *b)
+{
+    (void)file_remove(path_of_draft(b).text);
+    b->failures++;
+    backoff_extend(&b->retry, ARCHIVE_BASE_RETRY_MAX_MS);
+}
+
+bool bases_collect(struct bases *b)
+{
+    int status = 0;
+
+    if (b->child == 0 || waitpid(b->child, &status, WNOHANG) == 0)
+        return false;
+    b->child = 0;
+    if (job_exit_status(status) != EXIT_DONE) {
+        note_failure(b);
+        return false;
+    }
+    b->failures = 0;
+    b->retry = (struct backoff){.due_ms = clock_now_ms() + ARCHIVE_RETRY_MS};
+    b->saved_users_state = b->pending_users_state;
+    return true;
+}
+
+void bases_tend(struct bases *b, const struct follower *f, const struct period *newest)
+{
+    const bool knows_cluster_time = f->has_begun && f->time_ms != 0;
+
+    if (b->child != 0 || !knows_cluster_time || clock_now_ms() < b->retry.due_ms)
+        return;
+    if (!is_due(b, f, newest))
+        return;
+    b->pending_users_state = f->users_state;
+
+    const pid_t child = job_fork();
+    if (child == 0)
+        run_child(b, f);
+    if (child > 0) {
+        b->child = child;
+        return;
+    }
+    warn("cannot start a process to take a base; retrying");
+    note_failure(b);
+}
+
+void bases_stop(struct bases *b)
+{
+    job_stop_child(b->child);
+    b->child = 0;
+    (void)file_remove(path_of_draft(b).text);
+}

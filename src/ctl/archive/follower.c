@@ -1,0 +1,499 @@
+/* A child process makes one attempt to watch, and copies the response to a pipe. The lines of
+ * changes go to the change file unparsed. A revision line tells that the revision is whole. */
+#include <err.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/param.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "base/text.h"
+#include "base/timestamp.h"
+#include "ctl/archive/archiver.h"
+#include "ctl/client/fields.h"
+#include "ctl/io/exit_status.h"
+#include "ctl/jobs/job.h"
+#include "ctl/limits.h"
+#include "wire/jsonl/json_line.h"
+
+enum watch_end {
+    WATCH_INTERRUPTED,   /* the child was stopped */
+    WATCH_ENDED,         /* the watch had begun */
+    WATCH_UNAVAILABLE,   /* no server has responded in time */
+    WATCH_REFUSED,       /* a server has refused the request */
+    WATCH_COMPACTED,     /* the history lacks the next changes */
+    WATCH_SERVER_BEHIND, /* the server's cluster has not reached the archive's revision */
+    WATCH_OTHER_HISTORY  /* the cluster's history contradicts the archive */
+};
+
+/* How the attempt ended. It lies in memory that the child shares with its parent. */
+struct watch_report {
+    enum watch_end end;
+    struct http_response response;
+    unsigned server;
+};
+
+/* ---- the child ---- */
+
+static void copy_to_pipe(void *pipe, struct view piece)
+{
+    while (piece.size > 0) {
+        const ssize_t written = TEMP_FAILURE_RETRY(write(*(const int *)pipe, piece.data, piece.size));
+
+        if (written < 0)
+            _exit(EXIT_LOCAL_ERROR);
+        piece = view_of(piece.data + written, piece.size - (size_t)written);
+    }
+}
+
+static enum watch_end end_of(const struct client *client, enum outcome outcome)
+{
+    if (outcome == OUTCOME_DONE)
+        return WATCH_ENDED;
+    if (client->response.status != HTTP_GONE)
+        return outcome == OUTCOME_REFUSED ? WATCH_REFUSED : WATCH_UNAVAILABLE;
+
+    json_auto_t *error = fields_parse(&client->body);
+    return field_exists(error, "floor") ? WATCH_COMPACTED : WATCH_SERVER_BEHIND;
+}
+
+static enum watch_end watch_since(struct client *client, uint64_t revision, int pipe)
+{
+    struct request r = {.http = {.take = copy_to_pipe, .context = &pipe, .limit_ms = ARCHIVE_SILENCE_MAX_MS}};
+
+    http_set_path(&r.http, "/db/?watch&details&since=%" PRIu64, revision);
+    const enum outcome outcome = client_request(client, &r);
+    http_request_clear(&r.http);
+    return end_of(client, outcome);
+}
+
+/* A new series begins at the present revision, and its base follows. In the other order, a
+ * compaction during a long download could keep the watch from ever beginning. */
+static enum watch_end watch_from_now(struct client *client, int pipe)
+{
+    const enum outcome outcome = client_request(client, &(struct request){.http.path = "/db/?limit=1"});
+
+    if (outcome != OUTCOME_DONE)
+        return end_of(client, outcome);
+    return watch_since(client, client->response.index, pipe);
+}
+
+static enum watch_end resume_watch(const struct follower *f, int pipe)
+{
+    switch (continuity_check(&f->writer, f->client)) {
+    case CONTINUITY_PRESUMED:
+        break;
+    case CONTINUITY_BROKEN:
+        return WATCH_OTHER_HISTORY;
+    case CONTINUITY_UNCHECKED:
+        return WATCH_UNAVAILABLE;
+    }
+    return watch_since(f->client, f->writer.flushed.point.revision, pipe);
+}
+
+static _Noreturn void run_child(const struct follower *f, int pipe)
+{
+    const enum watch_end end = f->needs_series ? watch_from_now(f->client, pipe) : resume_watch(f, pipe);
+
+    f->report->response = f->client->response;
+    f->report->server = f->client->current;
+    f->report->end = end;
+    _exit(EXIT_DONE);
+}
+
+/* ---- series ---- */
+
+/* Returns the name of the open file that continues the newest series. */
+static struct archive_name find_open_name(const struct catalogue *c)
+{
+    const struct archive_name *last = &c->entries[c->count - 1].name;
+    struct archive_name open = {.kind = ARCHIVE_OPEN, .series_ms = last->series_ms, .cluster = last->cluster};
+    bool has_changes = false;
+
+    for (size_t i = 0; i < c->count; i++) {
+        const struct archive_name *name = &c->entries[i].name;
+
+        if (name->kind == ARCHIVE_BASE || !archive_name_shares_series(name, last))
+            continue;
+        open.first = MAX(open.first, name->last.revision);
+        has_changes = true;
+    }
+    if (!has_changes)
+        open.first = last->last.revision;
+    open.last.revision = open.first;
+    return open;
+}
+
+static void resume_from_directory(struct follower *f)
+{
+    struct change_writer *w = &f->writer;
+
+    w->err = catalogue_read(w->catalogue, &w->why);
+    if (w->err != 0)
+        return;
+    if (w->catalogue->count == 0) {
+        f->needs_series = true;
+        return;
+    }
+
+    const struct archive_name name = find_open_name(w->catalogue);
+    change_writer_open(w, &name);
+    /* An archiver that is restarted often must still close its files. */
+    f->rotate_ms = w->flushed.changes > 0 ? 0 : clock_now_ms() + f->every_ms;
+}
+
+static void begin_series(struct follower *f, uint64_t cluster, uint64_t revision)
+{
+    struct change_writer *w = &f->writer;
+    const struct catalogue *c = w->catalogue;
+    struct archive_name name = {.kind = ARCHIVE_OPEN,
+                                .series_ms = clock_wall_ms() / 1000 * 1000,
+                                .cluster = cluster,
+                                .first = revision,
+                                .last.revision = revision};
+
+    if (change_writer_is_open(w)) {
+        name.series_ms = MAX(name.series_ms, w->name.series_ms + 1000);
+        change_writer_end_series(w);
+    }
+    if (c->count > 0)
+        name.series_ms = MAX(name.series_ms, c->entries[c->count - 1].name.series_ms + 1000);
+    if (w->err != 0)
+        return;
+    change_writer_open(w, &name);
+    f->needs_series = false;
+    f->rotate_ms = clock_now_ms() + f->every_ms;
+}
+
+static void give_up_series(struct follower *f, const char *cause)
+{
+    if (f->needs_series)
+        return;
+    warnx("the archive has a gap after revision %" PRIu64 ", and continues with a new base: %s",
+          f->writer.flushed.point.revision, cause);
+    f->needs_series = true;
+}
+
+/* One such server may be a stray one, such as a member that has lost its data, while the real
+ * cluster is only down. A restored or recovered cluster has a higher revision instead. */
+static void note_server_behind(struct follower *f)
+{
+    const struct client_options *options = &f->client->options;
+
+    f->servers_behind |= UINT64_C(1) << f->report->server;
+    if (f->servers_behind == (UINT64_C(1) << options->server_count) - 1) {
+        give_up_series(f, "the servers belong to a new cluster, or were rolled back");
+        return;
+    }
+    archiver_report(
+        &f->problem,
+        "some servers belong to a new cluster, so the archive waits for the others; to archive the new cluster, "
+        "give -servers only its members");
+    f->watch_ms = clock_now_ms() + ARCHIVE_RETRY_MS;
+}
+
+/* ---- lines ---- */
+
+enum { REVISION, CLUSTER, TIME, AUTH_REVISION, AUTH_ENABLED, FIELDS };
+static const char *const field_names[FIELDS] = {"revision", "cluster", "time", "auth_revision", "auth_enabled"};
+
+static void take_first_line(struct follower *f, uint64_t cluster, uint64_t revision)
+{
+    if (!f->needs_series && cluster != f->writer.name.cluster)
+        give_up_series(f, "the cluster was replaced");
+
+    const bool is_news = !f->has_followed || f->needs_series || f->problem.text[0] != '\0';
+    if (f->needs_series)
+        begin_series(f, cluster, revision);
+    if (f->writer.err != 0)
+        return;
+    if (is_news)
+        warnx("following cluster %" PRIu64 " from revision %" PRIu64, cluster, revision);
+    f->problem.text[0] = '\0';
+    f->has_begun = true;
+    f->has_followed = true;
+    f->servers_behind = 0;
+    f->refusals = 0;
+}
+
+static void take_revision(struct follower *f, const struct json_line_field *fields, uint64_t revision)
+{
+    const bool has_new_changes = f->writer.changes > f->writer.flushed.changes;
+
+    if (revision < f->writer.flushed.point.revision) {
+        f->must_restart = true;
+        return;
+    }
+    if (fields[TIME].kind == LINE_STRING)
+        (void)timestamp_parse(fields[TIME].text, &f->time_ms, NULL);
+    if (f->time_ms != 0 || has_new_changes)
+        change_writer_mark(&f->writer, (struct archive_point){revision, f->time_ms});
+}
+
+/* Other lines, such as "gone", need no action: the next attempt learns the cause. */
+static void take_other_line(struct follower *f, struct view line)
+{
+    struct json_line_field fields[FIELDS] = {{.kind = LINE_ABSENT}};
+    uint8_t texts[ARCHIVE_OTHER_LINE_BYTES];
+    struct json_line json = {.names = field_names, .fields = fields, .count = FIELDS, .known = FIELDS, .texts = texts};
+    uint64_t revision = 0;
+    uint64_t number = 0;
+
+    CHECK(line.size <= sizeof texts);
+    if (!json_line_parse(&json, text_trim(line, "\n")) || !json_line_number(&fields[REVISION], &revision))
+        return;
+    if (json_line_number(&fields[AUTH_REVISION], &number))
+        f->users_state = archiver_users_state(number, view_equal(fields[AUTH_ENABLED].text, view_of_text("true")));
+    if (f->has_begun)
+        take_revision(f, fields, revision);
+    else if (json_line_number(&fields[CLUSTER], &number))
+        take_first_line(f, number, revision);
+    else
+        f->must_restart = true;
+}
+
+/* `part` ends at a newline, or where the received bytes do. */
+static void take_part_of_line(struct follower *f, struct view part)
+{
+    const bool ends_line = part.data[part.size - 1] == '\n';
+
+    if (f->is_in_change) {
+        change_writer_add(&f->writer, part);
+        f->is_in_change = !ends_line;
+        return;
+    }
+    bytes_append(&f->line, part.data, part.size);
+
+    const struct view line = bytes_view(&f->line);
+    if (f->has_begun && change_file_is_change(line)) {
+        change_writer_add(&f->writer, line);
+        f->is_in_change = !ends_line;
+    } else if (line.size > ARCHIVE_OTHER_LINE_BYTES || change_file_is_change(line)) {
+        f->must_restart = true;
+    } else if (ends_line) {
+        take_other_line(f, line);
+    } else {
+        return;
+    }
+    bytes_reset(&f->line);
+}
+
+static void take_piece(struct follower *f, struct view piece)
+{
+    while (piece.size > 0 && !f->must_restart && f->writer.err == 0) {
+        const uint8_t *newline = memchr(piece.data, '\n', piece.size);
+        const size_t size = newline != NULL ? (size_t)(newline - piece.data) + 1 : piece.size;
+
+        take_part_of_line(f, view_of(piece.data, size));
+        piece = view_of(piece.data + size, piece.size - size);
+    }
+}
+
+/* ---- the attempts ---- */
+
+static void start_watch(struct follower *f)
+{
+    int ends[2];
+
+    f->watch_ms = clock_now_ms() + ARCHIVE_RETRY_MS;
+    if (pipe2(ends, O_CLOEXEC) != 0) {
+        archiver_report(&f->problem, "cannot create a pipe for the watch; retrying");
+        return;
+    }
+    (void)client_reread_credentials(&f->client->options);
+    f->report->end = WATCH_INTERRUPTED;
+
+    const pid_t child = job_fork();
+    if (child == 0)
+        run_child(f, ends[1]);
+    close(ends[1]);
+    if (child < 0) {
+        archiver_report(&f->problem, "cannot start a process for the watch; retrying");
+        close(ends[0]);
+        return;
+    }
+    f->child = child;
+    f->pipe = ends[0];
+}
+
+static void end_watch(struct follower *f)
+{
+    if (f->child == 0)
+        return;
+    job_stop_child(f->child);
+    close(f->pipe);
+    f->child = 0;
+    f->pipe = -1;
+    bytes_reset(&f->line);
+    f->is_in_change = false;
+    f->has_begun = false;
+    f->must_restart = false;
+    f->time_ms = 0;
+    f->users_state = 0;
+    if (change_writer_is_open(&f->writer))
+        change_writer_discard_partial(&f->writer);
+    if (f->report->end != WATCH_INTERRUPTED)
+        f->client->current = f->report->server;
+    client_next_server(f->client);
+    f->watch_ms = clock_now_ms() + WATCH_RESUME_PAUSE_US / 1000;
+}
+
+static void report_failure(struct follower *f)
+{
+    struct why message;
+
+    why_set(&message, 0, "cannot watch, and will keep trying: %s", f->report->response.why.text);
+    archiver_report(&f->problem, message.text);
+    f->watch_ms = clock_now_ms() + ARCHIVE_RETRY_MS;
+}
+
+/* Later refusals are retried, because the credentials may be in the middle of a rotation. */
+static void note_refusal(struct follower *f)
+{
+    struct http_response *response = &f->report->response;
+
+    if (response->status == HTTP_BAD_REQUEST)
+        why_set(&response->why, 0, "an archive requires raftd 0.8.0 or later on the members");
+    if (f->has_followed) {
+        report_failure(f);
+        return;
+    }
+    f->refusals++;
+    if (f->refusals < f->client->options.server_count)
+        return;
+    f->client->response = *response;
+    client_exit(f->client, OUTCOME_REFUSED);
+}
+
+/* The new series begins at the server that has ended the old one. */
+static void note_gap(struct follower *f, const char *cause)
+{
+    f->client->current = f->report->server;
+    give_up_series(f, cause);
+}
+
+static void note_end(struct follower *f)
+{
+    switch (f->report->end) {
+    case WATCH_INTERRUPTED:
+    case WATCH_ENDED:
+        break;
+    case WATCH_UNAVAILABLE:
+        f->refusals = 0;
+        report_failure(f);
+        break;
+    case WATCH_REFUSED:
+        note_refusal(f);
+        break;
+    case WATCH_COMPACTED:
+        note_gap(f, "the cluster's history does not have the next changes, after a compaction or a restore");
+        break;
+    case WATCH_SERVER_BEHIND:
+        note_server_behind(f);
+        break;
+    case WATCH_OTHER_HISTORY:
+        note_gap(f, "the cluster lacks the archive's last change, so it was rolled back or replaced");
+        break;
+    }
+}
+
+void follower_receive(struct follower *f)
+{
+    uint8_t piece[ARCHIVE_PIECE_BYTES];
+    const ssize_t size = TEMP_FAILURE_RETRY(read(f->pipe, piece, sizeof piece));
+
+    if (size > 0) {
+        take_piece(f, view_of(piece, (size_t)size));
+        return;
+    }
+    end_watch(f);
+    note_end(f);
+}
+
+static void tend_file(struct follower *f)
+{
+    struct change_writer *w = &f->writer;
+    const uint64_t now_ms = clock_now_ms();
+
+    if (w->has_mark && now_ms >= f->flush_ms) {
+        const bool has_changes = w->mark.changes > w->flushed.changes;
+
+        change_writer_flush(w);
+        f->flush_ms = now_ms + ARCHIVE_FLUSH_MS;
+        if (has_changes && w->err == 0 && f->write_problem.text[0] != '\0') {
+            warnx("changes are being written again");
+            f->write_problem.text[0] = '\0';
+        }
+    }
+    if (w->flushed.changes > 0 && now_ms >= f->rotate_ms && change_writer_rotate(w))
+        f->rotate_ms = now_ms + f->every_ms;
+}
+
+static void recover_from_write_error(struct follower *f)
+{
+    struct why message;
+
+    if (f->writer.err == ERR_FORMAT)
+        errx(EXIT_REFUSED, "%s", f->writer.why.text);
+    why_set(&message, 0, "%s; retrying", f->writer.why.text);
+    archiver_report(&f->write_problem, message.text);
+    end_watch(f);
+    change_writer_abandon(&f->writer);
+    f->watch_ms = clock_now_ms() + ARCHIVE_RETRY_MS;
+}
+
+void follower_tend(struct follower *f)
+{
+    struct change_writer *w = &f->writer;
+    const bool wants_watch = f->child == 0 && clock_now_ms() >= f->watch_ms;
+
+    if (f->must_restart)
+        end_watch(f);
+    if (wants_watch && !change_writer_is_open(w) && w->err == 0)
+        resume_from_directory(f);
+    if (change_writer_is_open(w))
+        tend_file(f);
+    if (w->err != 0)
+        recover_from_write_error(f);
+    else if (wants_watch)
+        start_watch(f);
+}
+
+bool follower_continues(const struct follower *f, const struct period *period)
+{
+    const struct change_writer *w = &f->writer;
+
+    if (period == NULL || !change_writer_is_open(w))
+        return false;
+    if (!archive_name_shares_series(&w->catalogue->entries[period->first_base].name, &w->name))
+        return false;
+    return w->name.first <= period->end.revision;
+}
+
+void follower_init(struct follower *f, struct client *client, struct catalogue *catalogue, uint64_t every_ms)
+{
+    void *shared = mmap(NULL, sizeof *f->report, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+
+    CHECK_ALLOC(shared != MAP_FAILED);
+    *f = (struct follower){
+        .client = client, .every_ms = every_ms, .pipe = -1, .report = shared, .line.limit = BYTES_NO_LIMIT};
+    change_writer_init(&f->writer, catalogue);
+}
+
+void follower_stop(struct follower *f)
+{
+    end_watch(f);
+    if (change_writer_is_open(&f->writer))
+        (void)change_writer_rotate(&f->writer);
+    if (f->writer.err != 0)
+        warnx("%s", f->writer.why.text);
+    change_writer_clear(&f->writer);
+    bytes_clear(&f->line);
+    munmap(f->report, sizeof *f->report);
+}

@@ -1,0 +1,356 @@
+/* The rules of an archive: names, periods, the choice of a moment, retention, and the change file
+ * after a crash. tests/e2e/archive/moments.sh runs the commands. */
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "../suite.h"
+#include "base/text.h"
+#include "ctl/archive/catalogue.h"
+#include "ctl/archive/change_writer.h"
+#include "ctl/archive/moment.h"
+#include "ctl/archive/retention.h"
+#include "ctl/limits.h"
+
+#define COUNT(array) (int)(sizeof(array) / sizeof *(array))
+#define HOUR_MS      UINT64_C(3600000)
+
+/* ---- names ---- */
+
+START_TEST(a_name_has_one_spelling)
+{
+    static const char *const valid[] = {
+        "20270103T115500Z-c7-r0000000000000010-r0000000000000012-20270103T115601.250Z-k3.dump",
+        "20270103T115500Z-c7-r0000000000000010-r0000000000000090-20270103T115700.000Z-k80.jsonl",
+        "20270103T115500Z-c7-r0000000000000090-open.jsonl", "20270103T115501Z-c7-r0000000000000001-open.jsonl"};
+    static const char *const invalid[] = {
+        "",
+        "archive.prom",
+        "20270103T115500Z-c7-r90-open.jsonl",
+        "20270103T115500Z-c7-r0000000000000090-open.jsonl.gz",
+        "20271303T115500Z-c7-r0000000000000090-open.jsonl",
+        "20270103T115500Z-c7-r0000000000000012-r0000000000000010-20270103T115601.250Z-k3.dump",
+        "raftd-20261227T101300Z-c7-n1-r10-k3-alpha.dump"};
+    struct archive_name names[COUNT(valid)], ignored;
+
+    for (int i = 0; i < COUNT(valid); i++)
+        ck_assert_msg(archive_name_parse(valid[i], &names[i]), "%s", valid[i]);
+    for (int i = 1; i < COUNT(valid); i++) {
+        ck_assert_int_lt(strcmp(valid[i - 1], valid[i]), 0);
+        ck_assert_int_lt(archive_name_compare(&names[i - 1], &names[i]), 0);
+    }
+    ck_assert_int_eq(names[0].kind, ARCHIVE_BASE);
+    ck_assert_uint_eq(names[0].last.time_ms, names[0].series_ms + 61250);
+    for (int i = 0; i < COUNT(invalid); i++)
+        ck_assert_msg(!archive_name_parse(invalid[i], &ignored), "%s", invalid[i]);
+}
+
+/* ---- catalogues ---- */
+
+/* A word is a base "bFIRST-LAST@HOUR", a change file "cFIRST-LAST@HOUR", an empty base "e...", or
+ * an open file "oFIRST-FIRST@0". "/" begins a new series, and "//" one of another cluster. */
+static struct catalogue catalogue_of(const char *words)
+{
+    struct catalogue c = {.directory = "."};
+    struct archive_name name = {.series_ms = 1000, .cluster = 1};
+
+    for (struct view rest = view_of_text(words); rest.size > 0;) {
+        const struct view word = text_cut(&rest, ' ');
+        const char kind = (char)word.data[0];
+        char *end = NULL;
+
+        if (kind == '/') {
+            name.series_ms += 1000;
+            name.cluster += word.size - 1;
+            continue;
+        }
+        name.first = strtoull((const char *)word.data + 1, &end, 10);
+        name.last.revision = strtoull(end + 1, &end, 10);
+        name.last.time_ms = HOUR_MS * strtoull(end + 1, &end, 10);
+        name.kind = strchr("be", kind) != NULL ? ARCHIVE_BASE : ARCHIVE_CLOSED;
+        if (kind == 'o')
+            name.kind = ARCHIVE_OPEN;
+        name.count = strchr("bc", kind) != NULL ? 1 : 0;
+        catalogue_add(&c, &name);
+    }
+    return c;
+}
+
+static void append_word(struct bytes *out, char kind, uint64_t first, struct archive_point last)
+{
+    bytes_printf(out, "%s%c%" PRIu64 "-%" PRIu64 "@%" PRIu64, out->size > 0 ? " " : "", kind, first, last.revision,
+                 last.time_ms / HOUR_MS);
+}
+
+static void expect_text(struct bytes *text, const char *expected)
+{
+    bytes_append_char(text, '\0');
+    ck_assert_str_eq((const char *)text->data, expected);
+    bytes_clear(text);
+}
+
+/* A period is its first revision and its end, after a letter for the gap before it. */
+static const char *const period_cases[][2] = {
+    {"c5-9@1 o9-9@0", ""},
+    {"b10-12@1", "p10-12@1"},
+    {"c8-20@2 b10-12@1 c20-30@3", "p10-30@3"},  /* the first file began before the base */
+    {"b10-12@1 c12-20@2", "p10-20@2"},          /* or at the base's last entry */
+    {"c1-5@1 c8-20@3 b10-12@2", "p10-20@3"},    /* files before the base do not matter */
+    {"b10-12@1 c13-20@2", "p10-12@1"},          /* the first file is missing */
+    {"b10-10@1 c10-20@2 c30-40@4", "p10-20@2"}, /* a later one is */
+    {"b10-10@1 c10-20@2 c30-40@4 b35-35@3", "p10-20@2 f35-40@4"},
+    {"b10-10@1 c10-20@2 b20-25@5 c25-40@6", "p10-40@6"}, /* the missing file changed no key */
+    {"b10-10@1 c10-10@9", "p10-10@9"},                   /* the cluster was idle */
+    {"b10-10@1 c10-20@2 / b20-20@3", "p10-20@2 w20-20@3"},
+    {"b10-10@1 c10-20@2 // c1-15@4 b2-2@3", "p10-20@2 x2-15@4"},
+};
+
+START_TEST(periods_follow_from_names)
+{
+    struct catalogue c = catalogue_of(period_cases[_i][0]);
+    const struct periods periods = catalogue_periods(&c);
+    struct bytes text = {.limit = BYTES_NO_LIMIT};
+
+    for (size_t i = 0; i < periods.count; i++)
+        append_word(&text, "pfwx"[periods.all[i].gap], periods.all[i].begin.revision, periods.all[i].end);
+    expect_text(&text, period_cases[_i][1]);
+    free(periods.all);
+    catalogue_clear(&c);
+}
+
+#define DAYS "b10-12@1 c10-20@2 c20-30@3 b25-25@3 c30-40@4 / c60-70@7 b62-62@6 o70-70@0"
+/* The result is the base with the revision at which the changes end, or the nearest periods. */
+static const struct {
+    const char *files;
+    struct moment wanted;
+    const char *result;
+} moment_cases[] = {
+    {DAYS, {MOMENT_NEWEST, 0}, "b62-70@6"},
+    {DAYS, {MOMENT_REVISION, 9}, ">10-40@4"},
+    {DAYS, {MOMENT_REVISION, 10}, "b10-10@1"},
+    {DAYS, {MOMENT_REVISION, 24}, "b10-24@1"},
+    {DAYS, {MOMENT_REVISION, 25}, "b25-25@3"},
+    {DAYS, {MOMENT_REVISION, 41}, "<10-40@4 >62-70@7"},
+    {DAYS, {MOMENT_REVISION, 61}, "<10-40@4 >62-70@7"},
+    {DAYS, {MOMENT_REVISION, 71}, "<62-70@7"},
+    {DAYS, {MOMENT_TIME, 3 * HOUR_MS - 1}, "b10-40@1"},
+    {DAYS, {MOMENT_TIME, 4 * HOUR_MS}, "b25-40@3"},
+    {DAYS, {MOMENT_TIME, 4 * HOUR_MS + 1}, "<10-40@4 >62-70@7"},
+    {DAYS, {MOMENT_TIME, 7 * HOUR_MS + REBUILD_TOLERANCE_MS}, "b62-70@6"},
+    {DAYS, {MOMENT_TIME, 7 * HOUR_MS + REBUILD_TOLERANCE_MS + 1}, "<62-70@7"},
+    /* Files beyond the last period show that it is not the newest moment. */
+    {"b10-10@1 c10-20@2 o30-30@0", {MOMENT_NEWEST, 0}, "<10-20@2"},
+    {"b10-10@1 c10-20@2 o30-30@0", {MOMENT_TIME, 2 * HOUR_MS + 1}, "<10-20@2"},
+    {"b10-10@1 c10-20@2 / c30-40@4", {MOMENT_NEWEST, 0}, "<10-20@2"},
+    /* A second archiver of the cluster has run for a short time. */
+    {"b10-10@1 c10-50@5 / b20-20@2 c20-30@3", {MOMENT_NEWEST, 0}, "b10-50@1"},
+    /* A time needs no more files than the second one that ends later. */
+    {"b1-1@1 c1-2@2 c2-3@3 c3-4@4 c4-5@5", {MOMENT_TIME, 2 * HOUR_MS}, "b1-4@1"},
+    /* An empty cluster is not the newest moment, unless it is the only one. */
+    {"b10-10@1 c10-20@2 // e1-2@3 o2-2@0", {MOMENT_NEWEST, 0}, "b10-20@1"},
+    {"b10-10@1 c10-20@2 // e1-2@3 c2-15@4", {MOMENT_NEWEST, 0}, "b1-15@3"},
+    {"b10-10@1 c10-20@2 // e1-2@3", {MOMENT_TIME, 3 * HOUR_MS}, "b1-2@3"},
+    {"e1-2@3", {MOMENT_NEWEST, 0}, "b1-2@3"},
+};
+
+START_TEST(a_moment_has_a_base_or_neighbours)
+{
+    struct catalogue c = catalogue_of(moment_cases[_i].files);
+    const struct periods periods = catalogue_periods(&c);
+    const struct moment_choice choice = moment_choose(&c, &periods, moment_cases[_i].wanted);
+    struct bytes text = {.limit = BYTES_NO_LIMIT};
+
+    if (choice.period != NULL) {
+        const struct archive_name *base = &c.entries[choice.plan.base].name;
+
+        append_word(&text, 'b', base->first, (struct archive_point){choice.plan.limit.revision, base->last.time_ms});
+    }
+    if (choice.period == NULL && choice.earlier != NULL)
+        append_word(&text, '<', choice.earlier->begin.revision, choice.earlier->end);
+    if (choice.period == NULL && choice.later != NULL)
+        append_word(&text, '>', choice.later->begin.revision, choice.later->end);
+    expect_text(&text, moment_cases[_i].result);
+    free(periods.all);
+    catalogue_clear(&c);
+}
+
+/* The files that expire at hour 100, if the moments from hour 50 on are kept. */
+static const char *const retention_cases[][2] = {
+    {"b10-10@1 c10-20@2", ""},
+    {"b10-10@1 c10-20@49 b20-20@51", ""},
+    {"b10-10@1 c10-20@2 c20-30@60 b25-25@50 b30-30@60", "b10-10@1 c10-20@2"},
+    {"b10-10@1 c10-20@2 b20-20@3 c20-20@70", "b10-10@1 c10-20@2"},
+    {"b10-10@1 c10-20@2 / b30-30@99", ""}, /* the archiver was stopped for long */
+    {"b10-10@1 c10-20@2 / b30-30@40", "b10-10@1 c10-20@2"},
+    {"b10-10@1 c10-20@2 // b30-30@3 b40-40@4", "b30-30@3"},
+    {"b10-10@1 c10-20@2 / b5-5@3 b40-40@4", "b5-5@3"},       /* the disks were rolled back */
+    {"b10-10@1 c10-20@60 b20-20@60 c20-30@70 b30-30@2", ""}, /* a clock was behind */
+    {"b10-10@1 b20-20@900 b30-30@3", "b10-10@1 b20-20@900"}, /* a clock was ahead */
+};
+
+START_TEST(only_files_that_no_kept_moment_needs_expire)
+{
+    struct catalogue c = catalogue_of(retention_cases[_i][0]);
+    struct bytes text = {.limit = BYTES_NO_LIMIT};
+    bool has_expired[16];
+
+    retention_select(&c, (struct retention){.now_ms = 100 * HOUR_MS, .keep_ms = 50 * HOUR_MS}, has_expired);
+    for (size_t i = 0; i < c.count; i++) {
+        const struct archive_name *name = &c.entries[i].name;
+
+        if (has_expired[i])
+            append_word(&text, "bco"[name->kind], name -> first, name -> last);
+    }
+    expect_text(&text, retention_cases[_i][1]);
+    catalogue_clear(&c);
+}
+
+/* ---- the change file ---- */
+
+static const struct archive_name open_name = {
+    .kind = ARCHIVE_OPEN, .series_ms = 1000, .cluster = 7, .first = 10, .last.revision = 10};
+static char directory[PATH_MAX];
+static struct catalogue catalogue;
+static struct change_writer writer;
+
+static void open_writer(void)
+{
+    snprintf(directory, sizeof directory, "%s/archive.XXXXXX", scratch_directory());
+    ck_assert_ptr_nonnull(mkdtemp(directory));
+    catalogue = (struct catalogue){.directory = directory};
+    change_writer_init(&writer, &catalogue);
+    change_writer_open(&writer, &open_name);
+}
+
+static void remove_directory(void)
+{
+    ck_assert_int_eq(writer.err, 0);
+    change_writer_clear(&writer);
+    catalogue_clear(&catalogue);
+    ck_assert_int_eq(file_remove_tree(directory, NULL), 0);
+}
+
+static void add_changes(unsigned count)
+{
+    for (unsigned i = 0; i < count; i++)
+        change_writer_add(&writer, view_of_text("{\"key\":\"a\",\"etag\":11,\"deleted\":true}\n"));
+}
+
+static uint64_t flush_at(uint64_t revision)
+{
+    change_writer_mark(&writer, (struct archive_point){revision, 1000 * revision});
+    change_writer_flush(&writer);
+    return writer.flushed.end;
+}
+
+static size_t load_file(char *text, size_t size)
+{
+    const int loaded = file_load(archive_name_path(directory, &open_name).text, text, size);
+
+    ck_assert_int_ge(loaded, 0);
+    return (size_t)loaded;
+}
+
+/* Returns the revision at which a new archiver continues a file with this content. */
+static uint64_t resume_with(const char *text, size_t size)
+{
+    change_writer_abandon(&writer);
+    ck_assert_int_eq(file_save(archive_name_path(directory, &open_name).text, text, size), 0);
+    change_writer_open(&writer, &open_name);
+    ck_assert_int_eq(writer.err, 0);
+    return writer.flushed.point.revision;
+}
+
+/* Format 1 is frozen, and raftd-protocol(7) specifies these bytes. */
+START_TEST(the_format_is_frozen)
+{
+    char text[1000] = "";
+
+    add_changes(1);
+    (void)flush_at(11);
+    (void)load_file(text, sizeof text - 1);
+    ck_assert_str_eq(text, "{\"raftd_archive\":1,\"cluster\":7,\"revision\":10,\"xxh3\":\"5d34e116f688372e\"}\n"
+                           "{\"key\":\"a\",\"etag\":11,\"deleted\":true}\n"
+                           "{\"revision\":11,\"time\":\"1970-01-01T00:00:11.000Z\",\"xxh3\":\"750ba3ff16255a4c\"}\n");
+}
+
+START_TEST(a_file_counts_as_far_as_its_last_intact_checkpoint)
+{
+    char text[1000];
+
+    add_changes(2);
+    const uint64_t first_end = flush_at(11);
+    add_changes(2);
+    const uint64_t second_end = flush_at(12);
+    ck_assert_uint_eq(load_file(text, sizeof text), second_end);
+
+    for (size_t at = 0; at < second_end; at++) {
+        const uint64_t expected = at < first_end ? 10 : 11;
+
+        ck_assert_uint_eq(resume_with(text, at), expected);
+        text[at] ^= 1;
+        ck_assert_uint_eq(resume_with(text, second_end), expected);
+        text[at] ^= 1;
+    }
+    ck_assert_uint_eq(resume_with(text, second_end), 12);
+    ck_assert_uint_eq(writer.flushed.changes, 4);
+}
+
+START_TEST(an_idle_file_does_not_grow)
+{
+    char text[1000];
+    const uint64_t idle_end = flush_at(11);
+
+    for (uint64_t revision = 12; revision < 99; revision++)
+        ck_assert_uint_eq(flush_at(revision), idle_end);
+    ck_assert(!change_writer_rotate(&writer));
+    add_changes(1);
+    (void)flush_at(100);
+    ck_assert_uint_eq(resume_with(text, load_file(text, sizeof text)), 100);
+}
+
+START_TEST(a_large_revision_is_whole_or_absent)
+{
+    const unsigned large = 3 * ARCHIVE_PENDING_BYTES / 32;
+
+    add_changes(1);
+    change_writer_mark(&writer, (struct archive_point){11, 11000});
+    add_changes(large);
+    ck_assert_uint_lt(writer.pending.size, ARCHIVE_PENDING_BYTES);
+    ck_assert_uint_eq(writer.flushed.point.revision, 11);
+    ck_assert(!change_writer_rotate(&writer));
+
+    change_writer_discard_partial(&writer);
+    add_changes(large);
+    (void)flush_at(12);
+    change_writer_abandon(&writer);
+    change_writer_open(&writer, &open_name);
+    ck_assert_uint_eq(writer.flushed.changes, 1 + large);
+
+    add_changes(2); /* they belong into the next file */
+    ck_assert(change_writer_rotate(&writer));
+    (void)flush_at(13);
+    ck_assert_uint_eq(catalogue.entries[0].name.count, 1 + large);
+    ck_assert_uint_eq(writer.name.first, 12);
+    ck_assert_uint_eq(writer.flushed.changes, 2);
+}
+
+int main(void)
+{
+    TCase *all = new_cases("archive");
+
+    tcase_add_checked_fixture(all, open_writer, remove_directory);
+    tcase_add_test(all, a_name_has_one_spelling);
+    tcase_add_loop_test(all, periods_follow_from_names, 0, COUNT(period_cases));
+    tcase_add_loop_test(all, a_moment_has_a_base_or_neighbours, 0, COUNT(moment_cases));
+    tcase_add_loop_test(all, only_files_that_no_kept_moment_needs_expire, 0, COUNT(retention_cases));
+    tcase_add_test(all, the_format_is_frozen);
+    tcase_add_test(all, a_file_counts_as_far_as_its_last_intact_checkpoint);
+    tcase_add_test(all, an_idle_file_does_not_grow);
+    tcase_add_test(all, a_large_revision_is_whole_or_absent);
+    return run_cases("archive", all);
+}
