@@ -33,6 +33,9 @@ Those of historians.py have keys of up to 4096 bytes. replay.py checks them agai
     compaction    the compact revision rises by Compact, by a small -history, or when disks are full, and never falls.
                   Nothing from there on is refused, to these clients or to the watches above.
 
+archivist.py runs raftctl archive, kills it at random, and takes real backups. Each of them that the archive covers
+is rebuilt from it with the same keys, attributes and leases. No series of the archive repeats or omits a change.
+
 A run with an odd seed, or in which members rejoin, has a secret and checks its clients. permissions.py then adds
 users, and revokes their permissions, tokens or the users. No request that begins after an acknowledged revocation
 succeeds, at any member and by either API, apart from stale reads.
@@ -68,6 +71,7 @@ import traceback
 
 sys.dont_write_bytecode = True  # the source tree stays as it is
 
+from archivist import Archivist  # noqa: E402
 import faults  # noqa: E402
 from clients import Client, IDS  # noqa: E402
 from gateway import GatewayClient  # noqa: E402
@@ -155,6 +159,7 @@ class Run:
         accounts = (self.administrator.by_password, self.administrator.by_token)
         self.holders = [user(logins.Holder, account) for account in accounts]
         self.followers = [user(logins.Follower, account) for account in accounts]
+        self.archivist = user(Archivist)
         self.operator = Operator(self.cluster, options.seed, changes, self.note, self.trouble)
         self.excused = {}  # (member, status): until when it may end so
         self.applied = {}  # member: the conditions that it has
@@ -540,7 +545,7 @@ class Run:
         workers = list(self.clients)
         self.chronicler.start()
         self.until("the replay does not begin", lambda: self.chronicler.watch)
-        for client in workers + self.writers + self.watchers + self.historians + self.wardens:
+        for client in workers + self.writers + self.watchers + self.historians + self.wardens + [self.archivist]:
             client.start()
         if self.operator.changes:
             self.operator.start()
@@ -548,7 +553,8 @@ class Run:
         self.operator.finish()
         first = self.heal()
         self.until("no permission is used and revoked", self.has_used_permissions)
-        self.stop(self.wardens)
+        self.stop(self.wardens + [self.archivist])
+        self.archivist.restart_for_good()
         logged_in = self.check_logins() if self.has_secret else "not checked"
         for writer in self.writers + self.historians:  # their keys expire while the other clients go on
             writer.stopping.set()
@@ -559,6 +565,8 @@ class Run:
         self.stop(workers + self.writers)
         self.finish_users()
         past = self.check_past()
+        self.until("the archive lacks the last revision", self.archivist.has_caught_up)
+        archived = self.archivist.check()
         self.until("the stores differ", self.stores_agree)
         if self.operator.unstarted:
             self.check_unstarted()
@@ -570,7 +578,7 @@ class Run:
             if status != 0:
                 self.trouble(f"member {member.number} stops with status {status}")
         result = f"{self.check_history()}; {self.check_revisions()}; of the past: {past}"
-        result += f"; permissions: {self.check_permissions()}"
+        result += f"; permissions: {self.check_permissions()}; archive: {archived}"
         acknowledged = sum(o.outcome == "done" and o.kind != "read" for c in workers for o in c.history)
         acknowledged += sum(len(c.once) for c in workers)
         terms = max(self.cluster.leaders_of_terms(), default=0)
@@ -579,6 +587,7 @@ class Run:
 
     def close(self):
         self.operator.finish()
+        self.archivist.close()
         self.cluster.kill()
         for member in self.cluster.members:
             if member.disk:

@@ -235,6 +235,19 @@ def compaction_ends_old_lists_and_watches():
 
 
 @case()
+def an_object_is_changed_after_the_base():
+    must(DIRECT, "POST", MAPS, named("after-base"))
+    must(DIRECT, "PUT", MAPS + "/map-000", {**must(DIRECT, "GET", MAPS + "/map-000"), "data": {"n": "archived"}})
+    note("before-loss", must(DIRECT, "GET", MAPS)["items"])
+
+
+@case()
+def the_deleted_objects_are_back():
+    same(must(DIRECT, "GET", MAPS)["items"], noted("before-loss"))
+    assert revision(must(DIRECT, "POST", MAPS, named("after-recovery"))) > int(noted("before-deletion"))
+
+
+@case()
 def the_objects_are_ready_to_move():
     newest = must(DIRECT, "POST", MAPS, {"metadata": {"generateName": "before-move-"}})
     note("before-move", {"objects": lasting_objects(DIRECT), "revision": revision(newest)})

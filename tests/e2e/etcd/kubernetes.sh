@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # A control plane of Kubernetes without a kubelet, set up as in raftd-kubernetes(7). It begins on a
 # real etcd, moves to raftd, and works through the death of the leader and a rolling restart. Then
-# come an undo, the API server's compaction, and a move back to etcd. control_plane.py has the
-# cases.
+# come an undo, the API server's compaction, a recovery from an archive after the loss of all
+# members, and a move back to etcd. control_plane.py has the cases.
 . "$(dirname "$0")/lib.sh"
 PATH=$programs/conda/kubernetes-server/bin:$PATH
 need_programs kube-apiserver kube-controller-manager kube-scheduler kubeadm etcd etcdctl
@@ -148,6 +148,34 @@ await_api_server direct "$DIRECT_PORT"
 run_cases control_plane.py compaction_ends_old_lists_and_watches
 matches "and the undo to that revision" 'history has been compacted' "$(undo "$(<before-deletion)")"
 
+# ---- the archive ----
+is_compacted() { # REVISION
+    ! certified 1 "/db/?limit=1&at=$1" -o /dev/null
+}
+
+deletion='^\{"key":"/registry/configmaps/shop/.*"deleted":true'
+start_part archiver bash -c ". raftd-cluster/admin/env; exec '${raftd%/*}/raftctl' archive raftd-archive"
+eventually "the archive gets a base" 20 grep -q 'saved a base' node.archiver.log
+run_cases control_plane.py an_object_is_changed_after_the_base
+pause 1.1 # so that a whole second lies before the deletion
+run_cases control_plane.py all_config_maps_are_deleted
+eventually "the state before the deletion is compacted" 30 is_compacted "$(<before-deletion)"
+eventually "the archive has the deletion" 10 grep -qsE "$deletion" -r raftd-archive --include='*.jsonl'
+kill_parts controllers scheduler cached direct
+for n in 1 2 3; do lose_disk $n; done
+kill_parts archiver
+deleted=$(grep -hE "$deletion" raftd-archive/*.jsonl | grep -oP -m 1 '"time":"\K[^.]+')
+check "the second of the deletion is rebuilt, without the members" \
+    "${raftd%/*}/raftctl" backup -archive raftd-archive -before "${deleted}Z" moment.dump
+check "raftd restores that moment" "$raftd" restore moment.dump node.1
+start 1
+eventually "member 1 is ready after the loss of all members" 20 is_certified_ready 1
+for n in 2 3; do start $n -join "https://localhost:$(port 1)"; done
+eventually "the recovered cluster has three voters" 20 has_three_voters
+start_api_server direct "$DIRECT_PORT" "${store[@]}" --watch-cache=false
+await_api_server direct "$DIRECT_PORT"
+run_cases control_plane.py the_deleted_objects_are_back
+
 # ---- back to etcd, and to raftd once more ----
 # has_moved: a new API server has the objects of the last one, and writes.
 has_moved() {
@@ -157,7 +185,6 @@ has_moved() {
     kill_parts direct
 }
 
-kill_parts controllers scheduler cached
 run_cases control_plane.py the_objects_are_ready_to_move
 kill_parts direct
 check "the manual converts a backup" env PATH="${raftd%/*}:$PATH" bash -ec \

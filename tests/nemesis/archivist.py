@@ -1,0 +1,135 @@
+"""archivist.py -- runs raftctl archive and kills it at random, while it takes real backups to compare with."""
+import json
+import os
+import re
+import signal
+import subprocess
+import time
+
+import archives
+import gateway
+from members import ALARMS, CLIENT_PORT
+from users import FAILED, User
+
+LEASED = b"leased/"
+
+
+class Archivist(User):
+    """It also attaches keys to leases that expire or are revoked, which no other client does."""
+
+    def __init__(self, cluster, number, seed, wrong):
+        super().__init__(cluster, number, seed, wrong)
+        self.raftctl = os.path.join(os.path.dirname(cluster.raftd), "raftctl")
+        self.directory = os.path.join(cluster.directory, "archive")
+        self.log = os.path.join(cluster.directory, "archive.log")
+        self.process = None
+        self.kills = self.backup_at = self.kill_at = 0
+        self.backups = {}  # revision: path
+
+    def start_archiver(self):
+        command = [self.raftctl, "archive", self.directory, "-every", "1s", "-timeout", f"{2 * self.cluster.slow}s",
+                   "-servers", ",".join(f"{m.real}:{CLIENT_PORT}" for m in self.cluster.members if m.in_cluster)]
+        if self.cluster.token:
+            with open(self.directory + ".token", "w") as f:
+                f.write(self.cluster.token)
+            command += ["-token-file", self.directory + ".token"]
+        with open(self.log, "ab") as log:
+            self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        self.kill_at = time.monotonic() + self.rng.choice((0.05, 0.5, 2, 4)) * self.cluster.slow
+
+    def end_archiver(self, number=signal.SIGKILL):
+        if self.process is None:
+            return
+        self.process.send_signal(number)
+        if self.process.wait() != -number:
+            self.wrong(f"the archiver ended with status {self.process.returncode}: see {self.log}")
+        self.process = None
+
+    def call(self, method, **request):
+        try:
+            answer = self.ask(self.rng.choice(self.cluster.inside()), "POST", "/v3/" + method, "",
+                              gateway.encode(request), time.monotonic() + 0.3)
+        except FAILED:
+            return {}
+        return json.loads(answer.body) if answer.status == 200 else {}
+
+    def use_lease(self):
+        lease = self.call("lease/grant", TTL=self.rng.randint(2, 30)).get("ID")
+        for _ in range(self.rng.randint(0, 2) if lease else 0):
+            self.call("kv/put", key=LEASED + b"%d" % self.rng.randrange(20), value=self.rng.randbytes(9), lease=lease)
+        if lease and self.rng.random() < 0.3:
+            self.call("lease/revoke", ID=lease)
+
+    def take_backup(self):
+        answer = self.get(self.rng.choice(self.cluster.inside()), "/backup", "")
+        if answer is None or answer.status != 200:
+            return None
+        path = f"{self.directory}.{answer.index('raftd-index')}.dump"
+        with open(path, "wb") as f:
+            f.write(answer.body)
+        revision = archives.read_backup(path).revision
+        self.backups[revision] = path
+        return revision
+
+    def step(self):
+        if self.process and time.monotonic() > self.kill_at:
+            self.end_archiver()
+            self.kills += 1
+        elif not self.process and self.rng.random() < 0.3:
+            self.start_archiver()
+        self.use_lease()
+        if time.monotonic() > self.backup_at and self.take_backup():
+            self.backup_at = time.monotonic() + 0.5 * self.cluster.slow
+        self.stopping.wait(0.05)
+
+    # ---- after the faults, in the main thread ----
+
+    def backup(self, *arguments):
+        return subprocess.run([self.raftctl, "backup", "-archive", self.directory, *arguments], capture_output=True,
+                              text=True, check=False)
+
+    def covers(self, revision):
+        periods = map(json.loads, self.backup("-list", "-json").stdout.splitlines())
+        return any(p["first_revision"] <= revision <= p["last_revision"] for p in periods)
+
+    def restart_for_good(self):
+        self.end_archiver()
+        self.start_archiver()
+        self.backup_at = None
+
+    def has_caught_up(self):
+        """Whether the archive has the revision of the last backup. One in a gap is followed by another."""
+        if self.backup_at is None or time.monotonic() > self.backup_at:
+            if not self.take_backup():
+                return False
+            self.backup_at = time.monotonic() + 2 * self.cluster.slow
+        return self.covers(max(self.backups))
+
+    def close(self):
+        self.stopping.set()
+        if self.is_alive():
+            self.join()
+        self.end_archiver()
+
+    def check(self):
+        self.end_archiver(signal.SIGTERM)
+        compared, rebuilt = 0, self.directory + ".rebuilt"
+        for revision, path in sorted(self.backups.items()):
+            result = self.backup("-revision", str(revision), rebuilt)
+            if result.returncode == 1 and not self.covers(revision) and "the nearest" in result.stderr:
+                continue
+            if result.returncode != 0:
+                self.wrong(f"revision {revision} is not rebuilt: {result.stderr}")
+                continue
+            guessed = sum(map(int, re.findall(r"lacks the TTL of (\d+)", result.stderr)))
+            for difference in archives.differences(*map(archives.read_backup, (path, rebuilt)), guessed)[:3]:
+                self.wrong(f"at revision {revision} of the archive, {difference}")
+            compared += 1
+        count, faults = archives.faults_of_changes(self.directory)
+        with open(self.log, errors="replace") as log:
+            faults += [f"archive.log: {line}" for line in log if ALARMS.search(line)]
+        if "a file is missing" in self.backup("-list").stdout:
+            faults.append("a series of the archive lacks a file")
+        for fault in faults[:5]:
+            self.wrong(fault)
+        return f"{compared} of {len(self.backups)} backups rebuilt from {count} changes, after {self.kills} kills"
