@@ -526,6 +526,14 @@ int kv_store_get_lease(struct kv_store *s, struct view key, struct bytes *value,
     return ERR_NOT_FOUND;
 }
 
+int kv_read_txn_get_lease(struct kv_read_txn *t, struct view key, struct record *out)
+{
+    (void)t;
+    (void)key;
+    (void)out;
+    return ERR_NOT_FOUND;
+}
+
 int kv_read_txn_next_lease(struct kv_read_txn *t, struct view after, struct record *out)
 {
     (void)t;
