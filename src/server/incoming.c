@@ -25,6 +25,7 @@ int incoming_write(const char *path, const struct chunk *c)
     struct dump_file *f = dump_file_new(path);
     int err = c->offset == 0 ? dump_file_create(f) : 0;
 
+    dump_file_set_pace(f, DUMP_FILE_OVERLAPS); /* the leader makes the pauses */
     if (err == 0)
         err = dump_file_write(f, c->offset, c->bytes);
     if (err == 0 && end == c->dump.size)

@@ -425,6 +425,12 @@ int dump_file_create(struct dump_file *f)
     return 0;
 }
 
+void dump_file_set_pace(struct dump_file *f, enum dump_file_pace pace)
+{
+    (void)f;
+    (void)pace;
+}
+
 int dump_file_write(struct dump_file *f, uint64_t offset, struct view bytes)
 {
     (void)offset;

@@ -114,6 +114,33 @@ START_TEST(a_transfer_resumes_where_the_receiver_is)
 }
 END_TEST
 
+START_TEST(only_a_cluster_with_writes_pauses_between_chunks)
+{
+    uint64_t offset = 1;
+    size_t size = 1;
+
+    begin_sending();
+    m.s.snapshot.dump.id.size = 10000; /* the file is not read here */
+    ck_assert(next(&offset, &size));
+    respond_from(3, 0);
+    ck_assert(next(&offset, &size));
+    ck_assert_uint_gt(peer(3)->out.send_at, m.now);
+
+    peer(3)->out.pauses_until = ++m.now; /* as after SNAPSHOT_REST_PERIOD_MS without a write */
+    ck_assert(next(&offset, &size));
+    ck_assert(next(&offset, &size));
+    ck_assert_uint_eq(offset, 2000);
+
+    propose_set(&m, "k", "v");
+    run_all(&m);
+    deliver_ack(&m, 2, status_of(&m).last);
+    ck_assert(next(&offset, &size));
+    ck_assert(!next(&offset, &size));
+    ck_assert_uint_eq(peer(3)->out.pauses_until, m.now + SNAPSHOT_REST_PERIOD_MS);
+    member_destroy(&m);
+}
+END_TEST
+
 /* A broken connection loses chunks, and the next connection carries those after them. The receiver
  * answers each of these with its old position. The first such response makes the leader go back;
  * the others are about the same loss. */
@@ -634,12 +661,12 @@ START_TEST(an_installed_snapshot_takes_its_entries_out_of_memory)
 }
 END_TEST
 
-TEST_MAIN("transfer", a_failed_send_is_followed_by_a_probe, a_paused_sender_does_not_slow_the_transfer,
-          an_installed_snapshot_takes_its_entries_out_of_memory, a_receiver_that_restarts_goes_on,
-          a_transfer_resumes_where_the_receiver_is, a_repeated_response_resends_a_lost_chunk_at_once,
-          a_quarantined_member_with_its_log_needs_no_entries, no_more_is_in_flight_than_the_window,
-          the_window_follows_the_link, a_silent_receiver_is_asked_again, a_receiver_that_is_gone_pins_nothing,
-          responses_of_others_change_nothing, chunks_become_a_file,
+TEST_MAIN("transfer", only_a_cluster_with_writes_pauses_between_chunks, a_failed_send_is_followed_by_a_probe,
+          a_paused_sender_does_not_slow_the_transfer, an_installed_snapshot_takes_its_entries_out_of_memory,
+          a_receiver_that_restarts_goes_on, a_transfer_resumes_where_the_receiver_is,
+          a_repeated_response_resends_a_lost_chunk_at_once, a_quarantined_member_with_its_log_needs_no_entries,
+          no_more_is_in_flight_than_the_window, the_window_follows_the_link, a_silent_receiver_is_asked_again,
+          a_receiver_that_is_gone_pins_nothing, responses_of_others_change_nothing, chunks_become_a_file,
           a_newer_snapshot_restarts_the_transfer_and_an_older_one_does_not,
           a_chunk_that_comes_while_one_is_written_is_dropped, a_snapshot_that_was_not_offered_is_dropped,
           after_a_snapshot_that_did_not_fit_only_a_smaller_one_is_accepted_at_once, a_disk_that_is_gone_or_broken,

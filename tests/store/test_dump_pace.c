@@ -1,8 +1,9 @@
-/* A snapshot pauses between its pieces only while the applier is working. */
+/* A snapshot or backup pauses between its pieces only while the applier is working. */
 #include <time.h>
 
 #include "../records.h"
 #include "base/clock.h"
+#include "store/disk/dump_file.h"
 #include "store/disk/limits.h"
 #include "store/kv/limits.h"
 #include "store_test.h"
@@ -49,6 +50,19 @@ static unsigned sleeps_of_snapshot(struct kv_store *s, unsigned busy_pieces)
     return sleeps;
 }
 
+static unsigned sleeps_of_backup(struct kv_store *s, unsigned busy_pieces)
+{
+    const atomic_bool cancel = false;
+    struct dump_file *file = dump_file_new_counter();
+    struct dump_id id;
+
+    steps_left = busy_pieces;
+    sleeps = 0;
+    ck_assert_int_eq(kv_store_backup(s, 1, BACKUP_WITH_USERS, AUTH_MODE_NONE, file, &cancel, &id), 0);
+    dump_file_free(file);
+    return sleeps;
+}
+
 START_TEST(the_pauses_end_when_the_applier_is_idle)
 {
     static char value[DUMP_FILE_PIECE];
@@ -66,6 +80,8 @@ START_TEST(the_pauses_end_when_the_applier_is_idle)
     ck_assert_uint_eq(sleeps_of_snapshot(s, 0), 0);
     ck_assert_uint_eq(sleeps_of_snapshot(s, PIECES), PIECES);
     ck_assert_uint_eq(sleeps_of_snapshot(s, 1), KV_DUMP_REST_PIECES);
+    ck_assert_uint_eq(sleeps_of_backup(s, 0), 0);
+    ck_assert_uint_eq(sleeps_of_backup(s, PIECES), PIECES);
     kv_store_close(s);
 }
 END_TEST

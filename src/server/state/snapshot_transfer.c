@@ -207,6 +207,20 @@ bool snapshot_next(struct shared *s, raft_time now, struct peer *p, struct chunk
     return true;
 }
 
+/* The pauses protect the latency of writes, so an idle cluster needs none. */
+static raft_time pause_after_chunk(const struct shared *s, raft_time now, raft_time took, struct snapshot_out *t)
+{
+    const raft_index commit = raft_status(s->raft).commit;
+
+    if (commit != t->commit)
+        t->pauses_until = now + SNAPSHOT_REST_PERIOD_MS;
+    t->commit = commit;
+    if (now >= t->pauses_until)
+        return 0;
+    /* With a limit: this member may have been held up, not the link. */
+    return 1 + MIN(SNAPSHOT_REST_FACTOR * took, s->snapshot.response_ms);
+}
+
 void snapshot_sent(struct shared *s, raft_time now, raft_time took, struct peer *p, const struct chunk *c, size_t size,
                    int err)
 {
@@ -219,8 +233,7 @@ void snapshot_sent(struct shared *s, raft_time now, raft_time took, struct peer 
         /* The peer may have restarted and be back soon. */
         t->query_at = now + s->snapshot.response_ms / SNAPSHOT_RETRY_PART;
     } else if (size > 0) {
-        /* With a limit: this member may have been held up, not the link. */
-        t->send_at = now + 1 + MIN(SNAPSHOT_REST_FACTOR * took, s->snapshot.response_ms);
+        t->send_at = now + pause_after_chunk(s, now, took, t);
     }
 }
 

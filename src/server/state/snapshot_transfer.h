@@ -69,7 +69,9 @@ struct snapshot_out {
      * is in progress. */
     uint64_t mark;
     raft_time marked_at;
-    raft_time send_at; /* the earliest time for the next chunk */
+    raft_time send_at;      /* the earliest time for the next chunk */
+    raft_index commit;      /* the commit index when the previous chunk was sent; 0 at first */
+    raft_time pauses_until; /* the time until which each chunk is followed by a pause */
     /* If there is no response by this time, the leader queries how many bytes the peer has. */
     raft_time query_at;
 };

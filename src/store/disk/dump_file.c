@@ -27,6 +27,9 @@ struct dump_file {
     int fd;        /* -1: closed */
     uint64_t size; /* as it was opened, or written so far */
     uint64_t reserve;
+    enum dump_file_pace pace;
+    dump_file_observer *observer; /* may be NULL */
+    void *observer_context;
 };
 
 struct dump_file *dump_file_new(const char *path)
@@ -188,6 +191,17 @@ void dump_file_set_reserve(struct dump_file *f, uint64_t bytes)
     f->reserve = bytes;
 }
 
+void dump_file_set_pace(struct dump_file *f, enum dump_file_pace pace)
+{
+    f->pace = pace;
+}
+
+void dump_file_observe(struct dump_file *f, dump_file_observer *observer, void *context)
+{
+    f->observer = observer;
+    f->observer_context = context;
+}
+
 int dump_file_create_nameless(struct dump_file *f)
 {
     dump_file_close(f);
@@ -214,9 +228,12 @@ int dump_file_write(struct dump_file *f, uint64_t offset, struct view bytes)
     err = file_write(f->fd, offset, bytes.data, bytes.size);
     if (err != 0 || bytes.size == 0)
         return err;
-    if (offset + bytes.size > f->size)
-        f->size = offset + bytes.size;
-    return file_write_out(f->fd, offset, bytes.size);
+
+    const uint64_t added = MAX(offset + bytes.size, f->size) - f->size;
+    f->size += added;
+    if (f->observer != NULL)
+        f->observer(f->observer_context, added);
+    return f->pace == DUMP_FILE_OVERLAPS ? file_write_behind(f->fd) : file_write_out(f->fd, offset, bytes.size);
 }
 
 int dump_file_append(struct dump_file *f, struct bytes *bytes, const atomic_bool *cancel)

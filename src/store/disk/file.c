@@ -296,15 +296,25 @@ int file_write(int fd, uint64_t offset, const void *data, size_t size)
     return 0;
 }
 
-int file_write_out(int fd, uint64_t offset, uint64_t size)
+static int write_back(int fd, uint64_t offset, uint64_t size, unsigned wait_after)
 {
-    const unsigned all = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+    const unsigned flags = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | wait_after;
 
-    if (sync_file_range(fd, (off_t)offset, (off_t)size, all) == 0)
+    if (sync_file_range(fd, (off_t)offset, (off_t)size, flags) == 0)
         return 0;
     if (errno == ENOSYS || errno == EINVAL || errno == ESPIPE)
         return 0; /* the file system cannot do this, and a later sync does all the work */
     return err_from_errno(errno);
+}
+
+int file_write_out(int fd, uint64_t offset, uint64_t size)
+{
+    return write_back(fd, offset, size, SYNC_FILE_RANGE_WAIT_AFTER);
+}
+
+int file_write_behind(int fd)
+{
+    return write_back(fd, 0, 0, 0);
 }
 
 void file_free_deleted(int fd, atomic_ullong *steps)

@@ -76,6 +76,9 @@ int file_write(int fd, uint64_t offset, const void *data, size_t size);
  * system's journal. It therefore delays no other sync, but it shortens the sync that follows.
  * Returns 0, ERR_NO_SPACE or ERR_IO. */
 int file_write_out(int fd, uint64_t offset, uint64_t size);
+/* Like file_write_out for the whole file, but waits only for the writeback that the previous call
+ * has started. The disk thus works while the caller prepares the next piece. */
+int file_write_behind(int fd);
 
 /* Splits a large flush into pieces, so that writes to the log can reach the disk between them.
  *

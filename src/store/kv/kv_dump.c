@@ -29,15 +29,14 @@ struct dumping {
     struct dump_file *file;
     const atomic_bool *cancel;
     uint64_t piece_began; /* ms */
-    /* For a snapshot: the store, and its kv_store_steps after the previous piece. */
     const struct kv_store *store;
-    uint64_t steps;
+    uint64_t steps; /* its kv_store_steps after the previous piece */
     int rests_left;
 };
 
-/* The pauses protect the latency of writes. While none are applied, the cluster may well be waiting
- * for the snapshot to get a majority, and the pauses would triple that wait. */
-static bool snapshot_takes_rest(struct dumping *d)
+/* The pauses protect the latency of writes. While none are applied, they would only triple the
+ * time, and the cluster may well be waiting for a snapshot to get a majority. */
+static bool takes_rest(struct dumping *d)
 {
     const uint64_t steps = kv_store_steps(d->store);
 
@@ -50,8 +49,11 @@ static int write_full_piece(struct dumping *d)
 {
     if (d->encoder.out->size < DUMP_FILE_PIECE)
         return 0;
+    const bool rests = takes_rest(d);
+    dump_file_set_pace(d->file, rests ? DUMP_FILE_WAITS : DUMP_FILE_OVERLAPS);
+
     const int err = dump_file_append(d->file, d->encoder.out, d->cancel);
-    if (err == 0 && (d->store == NULL || snapshot_takes_rest(d)))
+    if (err == 0 && rests)
         kv_dump_rest(d->piece_began, d->cancel);
     d->piece_began = clock_now_ms();
     return err;
@@ -125,11 +127,8 @@ static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file,
     struct kv_read_txn *t = NULL;
     struct kv_position p = {0};
     struct dump_header *h = NULL;
-    struct dumping d = {.file = file,
-                        .cancel = cancel,
-                        .piece_began = clock_now_ms(),
-                        .store = kind == DUMP_OF_SNAPSHOT ? s : NULL,
-                        .steps = kv_store_steps(s)};
+    struct dumping d = {
+        .file = file, .cancel = cancel, .piece_began = clock_now_ms(), .store = s, .steps = kv_store_steps(s)};
     uint64_t sum = 0;
     int err = kv_read_txn_open(s, &t);
 
@@ -348,6 +347,20 @@ static int load_piece(struct loading *l)
     return env_write_end(l->fresh, txn, err);
 }
 
+/* A new member has no log that needs the disk. */
+static bool shares_disk(const struct loading *l)
+{
+    return l->store->state.applied.index != 0;
+}
+
+/* Keeps the sync at the end short. */
+static int write_out(const struct loading *l, unsigned pieces)
+{
+    if (pieces % KV_LOAD_SYNC_PIECES == 0)
+        return env_sync(l->fresh);
+    return shares_disk(l) ? file_write_out(l->fresh->file->fd, 0, 0) : file_write_behind(l->fresh->file->fd);
+}
+
 /* Loads all records; only the trailer shows whether the snapshot is valid. */
 static int load_all(struct loading *l)
 {
@@ -362,9 +375,9 @@ static int load_all(struct loading *l)
             return ERR_NO_SPACE;
         kv_count_step(l->store);
         err = load_piece(l);
-        if (err == 0) /* so that the sync at the end is short */
-            err = pieces % KV_LOAD_SYNC_PIECES == 0 ? env_sync(l->fresh) : file_write_out(l->fresh->file->fd, 0, 0);
-        if (err == 0 && l->store->state.applied.index != 0) /* a new member has no log to write */
+        if (err == 0)
+            err = write_out(l, pieces);
+        if (err == 0 && shares_disk(l))
             kv_dump_rest(began, l->cancel);
     }
     return err;

@@ -175,7 +175,8 @@ int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const
                   struct dump_id *out);
 /* Writes a backup to `file`. A backup is like a snapshot, but omits the records of any restore in
  * progress. `file` must be empty and open for writing. It is not synced, and the caller keeps
- * ownership of it. `auth` is the authentication mode according to this member's options. */
+ * ownership of it. `auth` is the authentication mode according to this member's options. It pauses
+ * like kv_store_dump. */
 int kv_store_backup(struct kv_store *s, uint64_t cluster, enum backup_scope scope, enum auth_mode auth,
                     struct dump_file *file, const atomic_bool *cancel, struct dump_id *out);
 /* Replaces the whole store by a snapshot, atomically: open read transactions keep their state, a

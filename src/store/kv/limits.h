@@ -89,7 +89,7 @@ _Static_assert(KV_DISK_RESERVE < KV_DISK_NEAR_BYTES, "every set checks the disk 
 #define KV_DUMP_REST_FACTOR 2u
 /* Maximum duration of one sleep between two pieces of a snapshot or backup, in milliseconds. */
 #define KV_DUMP_REST_MS 200u
-/* Pieces after the applier's last step for which a snapshot still sleeps: about a second. */
+/* Pieces after the applier's last step for which the writer still sleeps: about a second. */
 #define KV_DUMP_REST_PIECES 64
 /* Pieces of a snapshot that are loaded between two syncs. One sync after 7 GB took 2 s. */
 #define KV_LOAD_SYNC_PIECES 256u
