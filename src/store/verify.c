@@ -47,11 +47,18 @@ struct walk {
     struct kv_store kv;     /* has its environment and its state only */
     struct kv_cursors cursors;
     struct queue queue;
-    struct bytes last;    /* the key before */
-    uint64_t sum;         /* of the hashes */
-    struct log_state log; /* built from the entries read so far */
-    unsigned runs;        /* terms that began in them */
+    struct bytes last;        /* the key before */
+    uint64_t sum;             /* of the hashes */
+    raft_index last_revision; /* of the history read so far */
+    struct log_state log;     /* built from the entries read so far */
+    unsigned runs;            /* terms that began in them */
 };
+
+static void report_progress(const struct walk *w, const char *step, uint64_t done, uint64_t total)
+{
+    if (w->v->on_progress != NULL)
+        w->v->on_progress(w->v->context, step, done, total);
+}
 
 static bool open_env(struct walk *w, const char *path, struct env_options o)
 {
@@ -60,6 +67,7 @@ static bool open_env(struct walk *w, const char *path, struct env_options o)
 
     o.flags |= MDB_RDONLY | MDB_NOLOCK; /* the caller makes sure that nothing writes */
     o.readers = VERIFY_READERS;
+    report_progress(w, "verifying the pages", 0, 0);
     err = env_open(path, &o, &w->env, &why);
     if (err == 0 && env_check_pages(w->env, &why) != 0)
         verify_error(w->v, "%s", why.text); /* the records can still show what is affected */
@@ -88,6 +96,7 @@ static int walk(struct walk *w, unsigned table, void (*look)(struct walk *, cons
         if (err != 0)
             break;
         w->count++;
+        report_progress(w, "verifying the log", w->count, w->listed);
         look(w, &key, &data);
     }
     return err == ERR_NOT_FOUND ? 0 : err;
@@ -145,6 +154,7 @@ static int walk_keys(struct walk *w)
         MDB_val value = c.at.row;
 
         w->count++;
+        report_progress(w, "verifying the keys", w->count, w->listed);
         if (c.at.has_item && queue_value(&w->queue, &c.at, &value) != 0)
             verify_error(w->v, "record %" PRIu64 ": its update in the queue is corrupt", w->count);
         else
@@ -218,23 +228,28 @@ static uint64_t walk_store(struct walk *w)
     return keys;
 }
 
-static int inspect_row(void *last_revision, const struct history_row *row, const struct record *old)
+static int inspect_row(void *walk, const struct history_row *row, const struct record *old)
 {
+    struct walk *w = walk;
+    const struct metadata *m = &w->kv.state.metadata;
+
     (void)old;
-    *(raft_index *)last_revision = row->position.revision;
+    w->last_revision = row->position.revision;
+    report_progress(w, "verifying the history", w->last_revision - m->compact_revision,
+                    m->store_revision - m->compact_revision);
     return 0;
 }
 
 static void walk_history(struct walk *w)
 {
     struct kv_read_txn t = {.store = &w->kv, .reader = w->r, .state = w->kv.state};
-    raft_index last_revision = t.state.metadata.compact_revision;
-    int err = kv_rows_visit_all(&t, inspect_row, &last_revision);
 
+    w->last_revision = t.state.metadata.compact_revision;
+    const int err = kv_rows_visit_all(&t, inspect_row, w);
     mdb_cursor_close(t.rows.cursor);
     if (err != 0)
         verify_error(w->v, "its history is corrupt, or lacks changes; it can be read up to revision %" PRIu64,
-                     last_revision);
+                     w->last_revision);
 }
 
 static int inspect_auth(void *census, const struct record *r)

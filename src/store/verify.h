@@ -13,6 +13,8 @@
  * full stop. */
 struct verify {
     void (*on_error)(void *context, const char *error);
+    /* It may be NULL. `step` is a string constant, and `total` is 0 if it is unknown. */
+    void (*on_progress)(void *context, const char *step, uint64_t done, uint64_t total);
     void *context;
     unsigned errors; /* the number of errors found so far */
 };

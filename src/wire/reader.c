@@ -105,6 +105,8 @@ bool reader_has(struct reader *r, size_t size)
         r->rest = bytes_view(&r->buffer);
         if (got == 0)
             r->source = NULL;
+        if (r->on_receive != NULL)
+            r->on_receive(r->observer, r);
     }
     return r->err == 0 && r->rest.size >= size;
 }

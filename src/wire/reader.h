@@ -18,6 +18,9 @@ typedef size_t reader_source(struct reader *r, void *out, size_t size);
 struct reader {
     reader_source *source; /* NULL: `rest` holds all the remaining input */
     void *context;
+    /* If set, it is called after each call of `source`, to show progress. */
+    void (*on_receive)(void *observer, const struct reader *r);
+    void *observer;
     uint64_t size;             /* the size of the input; 0: unknown */
     uint64_t received, offset; /* bytes received from the source, and bytes consumed */
     struct view rest;          /* bytes received but not yet consumed */

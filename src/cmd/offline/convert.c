@@ -85,14 +85,23 @@ static int error_of(const struct reader *r, struct why *why)
     return r->err;
 }
 
+static void report_dumping(void *context, uint64_t added)
+{
+    struct conversion *c = context;
+
+    (void)added;
+    progress_line_count(&c->progress, "reading the store", dump_file_size(c->dump), 0);
+}
+
 static int open_datadir(struct conversion *c, const char *path, struct why *why)
 {
     c->dump = dump_file_new(c->draft.text);
     int err = file_explain(why, dump_file_create_nameless(c->dump), "create", c->draft.text);
 
     guard_install();
+    dump_file_observe(c->dump, report_dumping, c);
     if (err == 0)
-        err = datadir_backup(path, c->draft.text, c->dump, why);
+        err = datadir_backup(path, c->draft.text, c->dump, &c->progress, why);
     if (err != 0)
         return err;
     c->backup = c->input = dump_file_reader(c->dump);
@@ -125,6 +134,8 @@ static void report_reading(void *context)
 
     if (r->size >= PROGRESS_QUIET_BYTES)
         progress_line_update(&c->progress, "reading the backup", (unsigned)(MIN(r->offset, r->size) * 100 / r->size));
+    else if (r->offset >= PROGRESS_QUIET_BYTES && c->of_etcd == NULL) /* a pipe */
+        progress_line_count(&c->progress, "reading the backup", r->offset, 0);
 }
 
 static void add_token_user(void *context, struct view name)

@@ -39,18 +39,21 @@ static int write_backup(const struct identity *i, struct kv_store *kv, struct du
     return err == 0 ? 0 : why_set(why, err, "a temporary backup cannot be written: %s", err_text(err));
 }
 
-static int back_up_copy(struct datadir *d, const char *directory, struct dump_file *file, struct why *why)
+static int back_up_copy(struct datadir *d, const char *directory, struct dump_file *file,
+                        struct progress_line *progress, struct why *why)
 {
     struct log_store *log = NULL;
     struct kv_store *kv = NULL;
     bool is_copied = false;
     int err = log_store_open_read_only(datadir_path(d, DATADIR_LOG), LOG_MAX_SIZE, &log, why);
 
+    progress_line_count(progress, "copying the store", 0, 0);
     if (err == 0)
         err = datadir_keep_store(d, directory, &is_copied, why);
     if (err == 0 && !is_copied)
         err = why_set(why, ERR_NO_SPACE, "%.200s needs twice the size of the store in free space",
                       path_parent(directory).text);
+    progress_line_count(progress, "applying the log", 0, 0);
     if (err == 0)
         err = kv_store_open(path_add(directory, "/kv").text, KV_NO_QUOTA, OFFLINE_READERS, &kv, why);
     if (err == 0)
@@ -71,7 +74,8 @@ static int check_member(const struct datadir *d, struct why *why)
     return datadir_check_log(d, why);
 }
 
-int datadir_backup(const char *path, const char *scratch, struct dump_file *file, struct why *why)
+int datadir_backup(const char *path, const char *scratch, struct dump_file *file, struct progress_line *progress,
+                   struct why *why)
 {
     const struct path directory = path_add(scratch, ".store");
     struct datadir *d = NULL;
@@ -84,7 +88,7 @@ int datadir_backup(const char *path, const char *scratch, struct dump_file *file
     if (err == 0 && mkdir(directory.text, 0700) != 0)
         err = file_failed(why, "create", directory.text);
     if (err == 0) {
-        err = back_up_copy(d, directory.text, file, why);
+        err = back_up_copy(d, directory.text, file, progress, why);
         (void)file_remove_tree(directory.text, NULL);
     }
     datadir_close(d);

@@ -69,10 +69,12 @@ struct etcd_file *etcd_file_open(const struct etcd_file_source *source)
     int err = 0;
 
     f->name = source->name;
-    if (o.size != 0)
+    if (o.size != 0) {
         err = check_unused(o.fd, &why);
-    else
+    } else {
         o.stream = source->peeked;
+        progress_line_follow(&f->progress, "copying the snapshot", o.stream);
+    }
     f->import = import_new(&o);
     f->reader = import_reader(f->import);
     f->reader->err = err;

@@ -220,8 +220,9 @@ static void print_state(struct recovery *r)
     printf("store          %" PRIu64 " key%s, as of entry %" PRIu64 " of term %" PRIu64 "\n", r->stats.keys,
            text_plural(r->stats.keys), r->position.applied.index, r->position.applied.term);
     if (r->stats.has_users)
-        printf("users          as of auth revision %" PRIu64 "; authentication is %s\n",
-               r->position.metadata.auth.revision, r->position.metadata.auth.is_on ? "enabled" : "disabled");
+        printf("users          as of auth revision %" PRIu64 "; authentication %s\n",
+               r->position.metadata.auth.revision,
+               r->position.metadata.auth.is_on ? "is enabled" : "depends on the member's -users and -tls-client-ca");
     printf("configuration  of entry %" PRIu64 ":\n", r->config_index);
     for (unsigned k = 0; k < r->members.count; k++) {
         const struct member *m = &r->members.list[k];

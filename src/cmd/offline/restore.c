@@ -29,6 +29,7 @@
 #include "cmd/limits.h"
 #include "cmd/offline/etcd_file.h"
 #include "cmd/offline/new_cluster.h"
+#include "cmd/offline/progress.h"
 #include "store/datadir.h"
 #include "store/disk/dump_file.h"
 #include "store/kv/kv_store.h"
@@ -53,6 +54,7 @@ struct restoration {
     struct datadir *datadir;
     struct kv_position position; /* of the new store */
     struct identity identity;
+    struct progress_line progress;
 };
 
 /* The first start sets the member's addresses. */
@@ -145,6 +147,7 @@ static int begin_with_backup(struct restoration *r, struct why *why)
 {
     struct raft_pos *last = &r->backup->header.position;
 
+    progress_line_follow(&r->progress, "restoring the backup", r->backup);
     if (reader_begin_backup(r->backup) &&
         (last->index >= RESTORED_POSITION_LIMIT || last->term >= RESTORED_POSITION_LIMIT))
         reader_fail(r->backup, ERR_FORMAT, "its index or term is out of range");
@@ -192,10 +195,14 @@ static void print_users(const struct restoration *r)
 {
     const struct reader *backup = r->backup;
     const struct auth_metadata *auth = &backup->header.metadata.auth;
+    const bool needs_option = auth_mode_needs_credentials(r->identity.backup_auth);
 
-    if (auth_metadata_is_used(auth))
-        printf("Imported: %s.\n", auth_summarise(&backup->census, auth->is_on).text);
-    else if (auth_mode_needs_credentials(r->identity.backup_auth))
+    if (auth_metadata_is_used(auth) && needs_option) /* print_next_step names it */
+        printf("Imported: %s.\n", auth_census_in_words(&backup->census).text);
+    else if (auth_metadata_is_used(auth))
+        printf("Imported: %s%s.\n", auth_summarise(&backup->census, auth->is_on).text,
+               auth->is_on ? "" : " unless raftd has -users or -tls-client-ca");
+    else if (needs_option)
         printf("The backup has no users.\n");
     else
         printf("The backup has no users, so authentication is disabled unless raftd has -users or -tls-client-ca.\n");
@@ -254,6 +261,7 @@ static int restore_from(FILE *file, const char *from, const struct order *order)
     const int err = restore(&r, file, from, &why);
     const struct import_info *etcd = r.of_etcd != NULL ? etcd_file_finish(r.of_etcd) : NULL;
 
+    progress_line_erase(&r.progress);
     if (etcd != NULL && etcd->extra == IMPORT_EXTRA_USED)
         etcd = NULL; /* it is raftd's own backup in etcd's format */
     if (err == 0)

@@ -15,6 +15,7 @@
 #include "base/text.h"
 #include "cmd/as_etcd/as_etcd.h"
 #include "cmd/offline/etcd_file.h"
+#include "cmd/offline/progress.h"
 #include "cmd/subcommand.h"
 #include "store/backup_directory.h"
 #include "store/datadir.h"
@@ -82,8 +83,12 @@ static bool verify_snapshot_of_etcd(const char *name, FILE *file, struct reader 
 
 static bool verify_own_backup(const char *name, struct reader *r)
 {
-    const bool whole = reader_begin_backup(r) && read_to_end(r);
+    struct progress_line progress = {.step = NULL};
 
+    progress_line_follow(&progress, "verifying the backup", r);
+    const bool whole = reader_begin_backup(r) && read_to_end(r);
+    r->on_receive = NULL;
+    progress_line_erase(&progress);
     if (whole)
         print_backup(name, r->in_lines ? "backup" : "dump", r);
     else
@@ -149,11 +154,32 @@ struct findings {
     unsigned faults;
 };
 
+/* The log or the store, while it is being verified. */
+struct part {
+    const char *name;
+    struct progress_line progress;
+};
+
+static void print_fault_of_part(void *part, const char *fault)
+{
+    struct part *p = part;
+
+    progress_line_erase(&p->progress);
+    print_fault(&p->name, fault);
+}
+
+static void show_progress(void *part, const char *step, uint64_t done, uint64_t total)
+{
+    struct part *p = part;
+
+    progress_line_count(&p->progress, step, done, total);
+}
+
 /* Checks log or store in a child process, because a corrupt page of LMDB may crash it. */
 static void verify_in_child(const struct datadir *d, enum datadir_path which, struct findings *f)
 {
-    const char *name = which == DATADIR_LOG ? "log" : "kv";
-    struct verify v = {.on_error = print_fault, .context = &name};
+    struct part part = {.name = which == DATADIR_LOG ? "log" : "kv"};
+    struct verify v = {.on_error = print_fault_of_part, .on_progress = show_progress, .context = &part};
     int status = 0;
     pid_t pid = 0;
 
@@ -164,6 +190,7 @@ static void verify_in_child(const struct datadir *d, enum datadir_path which, st
             verify_log(datadir_path(d, which), &f->store, &v, &f->log);
         else
             verify_store(datadir_path(d, which), &v, &f->store);
+        progress_line_erase(&part.progress);
         f->faults += v.errors;
         fflush(stdout);
         _exit(0);

@@ -378,7 +378,7 @@ void auth_census_add(struct auth_census *census, enum auth_kind kind)
     }
 }
 
-struct auth_summary auth_summarise(const struct auth_census *census, bool is_on)
+struct auth_summary auth_census_in_words(const struct auth_census *census)
 {
     struct auth_summary summary;
     char limits[48] = "";
@@ -386,8 +386,17 @@ struct auth_summary auth_summarise(const struct auth_census *census, bool is_on)
     if (census->limits > 0)
         snprintf(limits, sizeof limits, ", rate limits for %" PRIu64 " name%s", census->limits,
                  text_plural(census->limits));
-    snprintf(summary.text, sizeof summary.text, "%" PRIu64 " user%s, %" PRIu64 " role%s%s; authentication is %s",
-             census->users, text_plural(census->users), census->roles, text_plural(census->roles), limits,
+    snprintf(summary.text, sizeof summary.text, "%" PRIu64 " user%s, %" PRIu64 " role%s%s", census->users,
+             text_plural(census->users), census->roles, text_plural(census->roles), limits);
+    return summary;
+}
+
+struct auth_summary auth_summarise(const struct auth_census *census, bool is_on)
+{
+    struct auth_summary summary = auth_census_in_words(census);
+    const size_t length = strlen(summary.text);
+
+    snprintf(summary.text + length, sizeof summary.text - length, "; authentication is %s",
              is_on ? "enabled" : "disabled");
     return summary;
 }

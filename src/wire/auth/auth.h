@@ -167,8 +167,9 @@ void auth_census_add(struct auth_census *census, enum auth_kind kind);
 struct auth_summary {
     char text[160];
 };
-/* Formats a summary such as "2 users, 1 role, rate limits for 1 name; authentication is
- * enabled". */
+/* Formats a summary such as "2 users, 1 role, rate limits for 1 name". auth_summarise adds
+ * "; authentication is enabled", or "disabled". */
+struct auth_summary auth_census_in_words(const struct auth_census *census);
 struct auth_summary auth_summarise(const struct auth_census *census, bool is_on);
 
 /* These functions encode or decode the fields that records and changes (auth_change.h) share. */

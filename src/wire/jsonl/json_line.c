@@ -321,6 +321,7 @@ static const struct {
 #define PACKED(program, command) "it is compressed with " program ": unpack it with " command " FILE"
 #define TAR                      "it is a tar archive: unpack it with tar -xf FILE, and specify the extracted file"
 #define MARKUP                   "it is HTML or XML, perhaps the error page of a proxy: fetch it again with curl -f"
+#define AGE                      "it is encrypted: decrypt it with age -d -i KEY FILE, and add | unzstd if its name has .zst"
 #define MARK(bytes)              bytes, sizeof(bytes) - 1
 
 /* Formats that are known by the bytes at an offset. The first that fits counts. */
@@ -340,7 +341,8 @@ static const struct {
     {0, MARK("7z\xbc\xaf\x27\x1c"), PACKED("7-Zip", "7z x")},
     {0, MARK("PK\3\4"), "it is a ZIP archive or a workbook: unpack it with unzip FILE, or save the sheet as CSV"},
     {0, MARK("Salted__"), "it is encrypted: decrypt it with openssl enc -d"},
-    {0, MARK("age-encryption.org/"), "it is encrypted: decrypt it with age -d"},
+    {0, MARK("age-encryption.org/"), AGE},
+    {0, MARK("-----BEGIN AGE ENCRYPTED FILE"), AGE},
     {0, MARK("-----BEGIN PGP MESSAGE"), "it is encrypted: decrypt it with gpg -d"},
     {0, MARK("SQLite format 3\0"),
      "it is an SQLite database: write its rows as lines {\"key\":\"K\",\"value\":\"V\"} for raftctl import"},
