@@ -10,6 +10,7 @@
 exchange_callback api_kv_get, api_kv_write;
 exchange_callback api_ttl_get;
 exchange_callback api_listing_get;
+exchange_callback api_sizes_get;
 exchange_callback api_watch_get;
 bool watch_is_requested(const struct exchange *x);
 exchange_callback api_bulk_write;

@@ -7,6 +7,7 @@
 #define KEYS        "prefix, after, limit, stale, at, watch, since"
 #define WATCH       KEYS ", details"
 #define LISTING     KEYS ", folders, contains, preview"
+#define SIZES       "prefix, depth, limit, stale"
 #define HISTORY     "prefix, revision, since, until, user, kind, before, limit, summary, keys, previous, stale"
 #define UNDO        "revision, prefix, all, to, by, seen, dry-run, diff, limit"
 #define RECONFIGURE "dry-run, force"
@@ -106,6 +107,8 @@ static const struct route raftd_list[] = {
         {ON_READ, api_watch_get, FOR_USER, .thread = IN_LOOP, .type = FAMILY_WATCH, .parameters = WATCH,
          .applies = watch_is_requested},
         {ON_READ, api_listing_get, FOR_USER, .thread = IN_WORKER, .type = FAMILY_LIST, .parameters = LISTING}}},
+    {"/sizes", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
+        {ON_READ, api_sizes_get, FOR_USER, .thread = IN_WORKER, .type = FAMILY_LIST, .parameters = SIZES}}},
     {"/ttl/", PATH_AND_REST, ALLOW_READ, .actions = {
         {ON_READ, api_ttl_get, FOR_USER, .thread = IN_WORKER, .type = FAMILY_GET, .parameters = NONE}}},
     {"/txn", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {

@@ -105,7 +105,9 @@ struct node {
     /* True if other members have asked for this member's recent client activity, and the event loop
      * has yet to take their requests. The event loop reads this flag to avoid taking the mutex. */
     atomic_bool is_surveyed;
-    atomic_uint backups; /* the number of backups in progress */
+    atomic_uint backups;         /* the number of backups in progress */
+    atomic_ullong backup_bytes;  /* see service_status */
+    atomic_uint restore_percent; /* see service_status */
     atomic_uint paused_ranges;
     int listeners[OPTIONS_ENDPOINTS_MAX]; /* the peer port's sockets */
     unsigned listener_count;

@@ -182,6 +182,12 @@ _Static_assert(JSON_LINE_MAX_BYTES >= JSON_ESCAPED_MAX * OPTIONS_VALUE_SIZE_MAX 
  * time. */
 #define READER_PIECE_BYTES (64u << 10)
 
+/* Maximum number of levels of directories that GET /sizes and raftctl du distinguish. */
+#define SIZES_DEPTH_MAX 32u
+/* Default and maximum number of directories that they report. */
+#define SIZES_LIMIT_DEFAULT 100u
+#define SIZES_LIMIT_MAX     1000u
+
 _Static_assert(JSON_LINE_BEGIN_BYTES <= JSON_LINE_SCANNED_BYTES, "the brace is looked for in bytes that have come");
 
 #endif

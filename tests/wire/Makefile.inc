@@ -20,5 +20,7 @@ check_PROGRAMS += tests/wire/test_protobuf
 tests_wire_test_protobuf_LDADD = $(wire_test_libs)
 check_PROGRAMS += tests/wire/test_recording
 tests_wire_test_recording_LDADD = $(wire_test_libs)
+check_PROGRAMS += tests/wire/test_sizes
+tests_wire_test_sizes_LDADD = $(wire_test_libs)
 check_PROGRAMS += tests/wire/test_txn
 tests_wire_test_txn_LDADD = $(wire_test_libs)

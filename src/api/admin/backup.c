@@ -21,6 +21,7 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "api/exchange/access.h"
 #include "api/exchange/body.h"
@@ -174,7 +175,16 @@ static bool is_before(const struct backup_name *name, struct service_as_of momen
     return true;
 }
 
-static json_t *item_of(const struct backup_file *file)
+/* After an upload has failed, only the newest of the later ones is known. An empty backup may have
+ * been skipped. */
+static bool is_uploaded(const struct backup_name *name, const struct service_uploads *uploads)
+{
+    if (name->serial == uploads->newest.serial)
+        return name->time_ms == uploads->newest.time_ms;
+    return name->serial <= uploads->sent && name->keys > 0;
+}
+
+static json_t *item_of(const struct backup_file *file, const char *self, const struct service_uploads *uploads)
 {
     json_t *item = json_pack("{s:s, s:s, s:s}", "name", backup_name_format(&file->name).text, "member",
                              file->name.member, "time", timestamp_of(file->name.time_ms).text);
@@ -182,6 +192,8 @@ static json_t *item_of(const struct backup_file *file)
     json_add_number(item, "revision", file->name.revision);
     json_add_number(item, "keys", file->name.keys);
     json_add_number(item, "size", file->size);
+    if (uploads->has_command && strcmp(file->name.member, self) == 0)
+        json_object_set_new(item, "uploaded", json_boolean(is_uploaded(&file->name, uploads)));
     return item;
 }
 
@@ -199,6 +211,7 @@ void api_backup_list(struct exchange *x)
 {
     struct service_result *result = &x->scratch->result;
     struct service_scheduled found;
+    struct service_status status;
     struct service_as_of before;
     bool is_complete = true;
 
@@ -207,6 +220,7 @@ void api_backup_list(struct exchange *x)
     service_scheduled_list(x->api->node, &found, result);
     if (!result_is_ok(x, OPERATION_READ))
         return;
+    service_status(x->api->node, &status);
     access_catch_up(x);
     json_auto_t *list = json_array();
     for (size_t i = found.files.count; i-- > 0;) {
@@ -215,7 +229,7 @@ void api_backup_list(struct exchange *x)
         if (is_withheld(x, &file->name))
             is_complete = false;
         else if (is_before(&file->name, before))
-            json_array_append_new(list, item_of(file));
+            json_array_append_new(list, item_of(file, result->stamp.node, &status.backups.uploads));
     }
     free(found.files.all);
     if (!access_still_holds(x))

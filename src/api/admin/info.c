@@ -5,8 +5,9 @@
  *   "store_used","store_file","store_max","log_file"
  *   (bytes),"history" (null, or {"floor","floor_time","bytes"}),
  *   "uptime_ms","requests_waiting","map_hash" (16 hexadecimal digits, because JSON parsers
- *   would round a number),"map_index","map_trusted","backups","conditions","ready","reason"};
- *   "reason" only if it is not ready. A condition is {"code","severity","stops_writes","message"}.
+ *   would round a number),"map_index","map_trusted","backups","progress","conditions",
+ *   "ready","reason"}; "reason" only if it is not ready. A condition is
+ *   {"code","severity","stops_writes","message"}.
  * - /livez is 200 `alive`. /readyz is 200 `ready`, or 503 with the reason. */
 #include <inttypes.h>
 #include <stdio.h>
@@ -34,6 +35,14 @@ static json_t *history_of(const struct service_status *s)
     return history;
 }
 
+static json_t *upload_of(const struct backup_name *newest)
+{
+    if (newest->serial == 0)
+        return json_null();
+    return json_pack("{s:s, s:I}", "time", timestamp_of(newest->time_ms).text, "revision",
+                     (json_int_t)newest->revision);
+}
+
 static json_t *backups_of(const struct service_backups *b)
 {
     json_t *backups = NULL, *newest = NULL, *oldest = NULL;
@@ -54,6 +63,8 @@ static json_t *backups_of(const struct service_backups *b)
     json_add_number(backups, "failures", b->failures);
     json_add_number(backups, "command_failures", b->command_failures);
     json_object_set_new(backups, "oldest", oldest);
+    if (b->uploads.has_command)
+        json_object_set_new(backups, "uploaded", upload_of(&b->uploads.newest));
     return backups;
 }
 
@@ -116,6 +127,9 @@ void api_info_status(struct exchange *x)
     json_add_number(object, "map_index", s.store_hash_index);
     json_object_set_new(object, "map_trusted", json_boolean(!s.store_quarantined));
     json_object_set_new(object, "backups", backups_of(&s.backups));
+    json_object_set_new(object, "progress",
+                        json_pack("{s:I, s:I}", "backup_bytes", (json_int_t)s.backup_bytes, "restore_percent",
+                                  (json_int_t)s.restore_percent));
     json_object_set_new(object, "conditions", conditions_of(x));
     json_object_set_new(object, "ready", json_boolean(ready));
     if (!ready)
@@ -136,7 +150,7 @@ void api_info_root(struct exchange *x)
         send_line(x,
                   "raftd: /db/KEY /db/?prefix= /db/?watch /ttl/KEY /txn /history/KEY /history/?prefix= /undo /cluster "
                   "/backup /backups /status /livez /readyz /leader /metrics /events /samples /activity /user "
-                  "/users /ui /openapi.json, see raftd-http(7)\n");
+                  "/users /sizes /ui /openapi.json, see raftd-http(7)\n");
 }
 
 void api_info_livez(struct exchange *x)

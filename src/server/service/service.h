@@ -632,6 +632,13 @@ struct service_peer {
 /* Fills `out` with the counters of the other members, and returns their number. Does not block. */
 unsigned service_peers(struct node *n, struct service_peer out[RAFT_MEMBERS_MAX]);
 
+/* The results of -backup-command. */
+struct service_uploads {
+    bool has_command;
+    uint64_t sent;             /* no backup up to this serial number awaits its upload */
+    struct backup_name newest; /* the newest uploaded backup; its serial is 0 if there is none */
+};
+
 /* The status of this member's scheduled backups. */
 struct service_backups {
     /* The interval between backups. It is 0 if the member makes no scheduled backups, and the other
@@ -645,6 +652,7 @@ struct service_backups {
      * the store. If there is no backup, this is the time since the member started. */
     uint64_t checked_ms;
     uint64_t failures, command_failures; /* since the member started */
+    struct service_uploads uploads;
 };
 
 struct service_status {
@@ -655,6 +663,8 @@ struct service_status {
     const char *role; /* "leader", "follower", "precandidate", "candidate", "learner", "joining" */
     uint64_t cluster, id, leader, term, commit, applied, durable, log_first, log_last;
     uint64_t store_revision;
+    uint64_t backup_bytes;    /* written so far to the backups that clients are waiting for */
+    uint64_t restore_percent; /* of a received backup that is being replicated; otherwise 0 */
     uint64_t keys, store_used, store_file, store_max, log_file;
     uint64_t store_queued;         /* the size of the update queue, which `store_used` excludes */
     uint64_t disk_free, disk_size; /* for the file system of DATADIR; the size is 0 if unknown */

@@ -81,6 +81,13 @@ static struct service_backup_info info_of(struct dump_file *file, uint64_t clust
     return info;
 }
 
+static void count_progress(void *node, uint64_t added)
+{
+    struct node *n = node;
+
+    atomic_fetch_add(&n->backup_bytes, added);
+}
+
 static void write_file(struct service_backup *b, enum backup_scope scope, struct service_result *r)
 {
     struct node *n = b->node;
@@ -90,8 +97,10 @@ static void write_file(struct service_backup *b, enum backup_scope scope, struct
     int err = dump_file_create_nameless(b->file);
 
     service_stamp(n, &now);
+    dump_file_observe(b->file, count_progress, n);
     if (err == 0)
         err = kv_store_backup(n->kv, now.cluster, scope, auth_mode_of_options(&n->options), b->file, &n->leaving, &id);
+    atomic_fetch_sub(&n->backup_bytes, dump_file_size(b->file));
     if (err == 0)
         err = kv_store_stats(n->kv, &stats);
     if (err == 0)

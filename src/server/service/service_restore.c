@@ -280,6 +280,7 @@ static void put_all(struct upload *u, struct service_result *r)
         if (u->part.size + COMMAND_PART_OVERHEAD_MAX + record.key.size + record.value.size > RESTORE_PART_BYTES)
             good = put_part(u, in->count - 1, r);
         append_to_part(u, record);
+        atomic_store(&u->node->restore_percent, (unsigned)(100 * in->offset / in->size));
     }
     if (in->err != 0) {
         service_backup_file_failed(r, in->err);
@@ -306,6 +307,7 @@ void service_upload(struct node *n, struct origin origin, struct reader *backup,
     u.file = dump_file_new(datadir_path(n->datadir, DATADIR_SCRATCH));
     if (receive_any_format(&u, backup, r) && store_takes(&u, &backup->header, r) && (u.bump == 0 || put_bump(&u, r)))
         put_all(&u, r);
+    atomic_store(&n->restore_percent, 0);
     bytes_clear(&u.part);
     dump_file_free(u.file);
     s = node_lock(n);

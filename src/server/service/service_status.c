@@ -33,6 +33,8 @@ void service_status(struct node *n, struct service_status *out)
 
     memset(out, 0, sizeof *out);
     (void)kv_store_stats(n->kv, &stats); /* zeros if it cannot be read */
+    out->backup_bytes = atomic_load(&n->backup_bytes);
+    out->restore_percent = atomic_load(&n->restore_percent);
     out->log_file = log_store_disk_size(n->log);
     s = node_lock(n);
     status = raft_status(s->raft);

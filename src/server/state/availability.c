@@ -193,10 +193,14 @@ static struct why explain_old_cluster(const struct shared *s)
 
 static struct why explain_snapshot(const struct shared *s)
 {
+    const struct snapshot_in *in = &s->snapshot.incoming;
     struct why why;
 
-    why_set(&why, 0, "it has received %" PRIu64 " of %" PRIu64 " bytes of the snapshot that it needs",
-            s->snapshot.incoming.have, s->snapshot.incoming.id.size);
+    if (in->state == SNAPSHOT_LOADING)
+        why_set(&why, 0, "it is loading a snapshot of %" PRIu64 " bytes", in->id.size);
+    else
+        why_set(&why, 0, "it has received %" PRIu64 " of %" PRIu64 " bytes of the snapshot that it needs", in->have,
+                in->id.size);
     return why;
 }
 

@@ -57,6 +57,7 @@ struct service_backups backup_schedule_status(const struct backup_schedule *b, r
         .checked_ms = age_ms(b->checked, now),
         .failures = b->writing.failures,
         .command_failures = b->sending.failures,
+        .uploads = b->uploads,
     };
 }
 

@@ -39,6 +39,7 @@ struct backup_schedule {
     uint64_t count; /* the number of this member's backup files */
     uint64_t newest_time_ms, newest_revision;
     uint64_t oldest_time_ms, oldest_revision;
+    struct service_uploads uploads;
     struct backup_age made; /* the age of the newest file */
     /* The time since the newest file was written, or since a check last found that it still has the
      * same data as the store. If there is no file, this is the time since the member started. */

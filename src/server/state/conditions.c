@@ -64,7 +64,7 @@ const char *conditions_quota_remedy(const struct shared *s)
         if (theirs != NULL && theirs[ABOUT_MAX_DB_SIZE] > s->self.about.options[ABOUT_MAX_DB_SIZE])
             return advice("raise this member's -max-db-size, which is lower than another member's");
     }
-    return advice("delete keys, or raise -max-db-size");
+    return advice("delete keys, or raise -max-db-size; raftctl du shows the largest directories");
 }
 
 static unsigned long long mib_of(uint64_t bytes)

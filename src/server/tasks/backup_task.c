@@ -38,6 +38,7 @@ struct backup_task_job {
     bool has_new_file; /* which the queue does not know yet */
     struct backup_command command;
     struct backup_upload *sending; /* in the queue; NULL: the last step found none */
+    struct backup_name uploaded;   /* the newest; its serial is 0 if there is none */
 
     enum backup_task_step step;
     raft_time began;
@@ -144,15 +145,29 @@ static int list(struct backup_task_job *j)
     return 0;
 }
 
+/* An empty backup below the note's number may have been skipped (backup_queue_update). */
+static void find_newest_upload(struct backup_task_job *j)
+{
+    for (size_t i = 0; i < j->own.count; i++) {
+        const struct backup_name *name = &j->own.all[i].name;
+        const bool is_uploaded = name->serial == j->queue.sent || (name->serial < j->queue.sent && name->keys > 0);
+
+        if (is_uploaded && name->serial > j->uploaded.serial)
+            j->uploaded = *name;
+    }
+}
+
 static int resume(struct backup_task_job *j)
 {
-    const int err = backup_directory_prepare(&j->directory, &j->why);
+    int err = backup_directory_prepare(&j->directory, &j->why);
 
     if (err != 0)
         return err;
     j->queue.sent = backup_directory_sent(&j->directory);
     j->last_serial = j->queue.sent;
-    return list(j);
+    err = list(j);
+    find_newest_upload(j);
+    return err;
 }
 
 /* Once in an interval: if snapshots of the file system keep the space, or another program takes it,
@@ -259,6 +274,8 @@ static int run_command(struct backup_task_job *j)
         return err;
     }
     backup_queue_succeeded(&j->queue, j->sending);
+    if (j->sending->name.serial > j->uploaded.serial)
+        j->uploaded = j->sending->name;
     log_info("-backup-command has taken a backup: file=%s", backup_name_format(&j->sending->name).text);
     if (backup_directory_record_sent(&j->directory, j->queue.sent, &j->why) != 0)
         log_warn("-backup-command will get that backup again after a restart: error=\"%s\"", j->why.text);
@@ -298,6 +315,8 @@ static void note_files(struct backup_schedule *b, const struct backup_task_job *
     b->newest_revision = newest != NULL ? newest->revision : 0;
     b->oldest_time_ms = oldest != NULL ? oldest->time_ms : 0;
     b->oldest_revision = oldest != NULL ? oldest->revision : 0;
+    b->uploads = (struct service_uploads){
+        .has_command = j->command.program != NULL, .sent = j->queue.sent, .newest = j->uploaded};
 }
 
 static void wake_command(struct backup_schedule *b, raft_time now, const struct backup_task_job *j)

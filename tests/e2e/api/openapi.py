@@ -169,6 +169,8 @@ def many_keys():
     call("listKeys", folders=True, accept=LINES)
     call("listKeys", at=str(seen), accept=LINES)
     call("listKeys", after="a", contains="B", accept=TEXT)
+    call("getSizes", depth=2, limit=1, stale=True)
+    call("getSizes", prefix="app/")
     call("deleteKeys", prefix="tmp/")
     call("deleteKeys", all=True, dry_run=True)
     call("deleteKeys", 400)
