@@ -6,6 +6,7 @@ console_files = \
 	src/console/bytes.js \
 	src/console/cluster_tab.js \
 	src/console/console.css \
+	src/console/crumbs.js \
 	src/console/deletion.js \
 	src/console/dialog.js \
 	src/console/diff.js \
@@ -31,6 +32,7 @@ console_files = \
 	src/console/samples.js \
 	src/console/session.js \
 	src/console/sign_in.js \
+	src/console/sizes_tab.js \
 	src/console/table.js \
 	src/console/undo.js \
 	src/console/user_dialogs.js \

@@ -12,7 +12,8 @@ import {count, day, number, size} from './words.js';
  * @typedef {import('./dom.js').Child} Child
  * @typedef {import('./api.js').Failure} Failure
  * @typedef {import('./members.js').Member} Member
- * @typedef {{name: string, member: string, time: string, revision: number, keys: number, size: number}} Listed
+ * @typedef {{name: string, member: string, time: string, revision: number, keys: number, size: number,
+ *   uploaded?: boolean}} Listed
  * @typedef {Listed & {url: string}} Backup
  * @typedef {{member: string, backups: Listed[], of_other_clusters: number, incomplete?: boolean}} Listing
  * @typedef {object} Source The state of one member's listing.
@@ -79,6 +80,7 @@ const backupTable = (backups, draw) => table([
   ['Revision', backup => String(backup.revision), 'number'],
   ['Keys', backup => number(backup.keys), 'number'],
   ['Size', backup => size(backup.size), 'number'],
+  ['Uploaded', ({uploaded}) => uploaded !== undefined && (uploaded ? 'yes' : 'no'), 'number'],
   ['File', backup => downloadControl(backup, draw), 'actions'],
 ], backups);
 
@@ -132,7 +134,8 @@ const restoreHelp = () => el('section', {class: 'card', 'aria-label': 'Restoring
  * @param {import('./members.js').Reached} member
  */
 const versionOf = ({reachedAt, status}) => JSON.stringify(
-  [reachedAt, status.version, status.ready, status.backups?.count, {...status.backups?.newest, age_ms: 0}]);
+  [reachedAt, status.version, status.ready, status.backups?.count, {...status.backups?.newest, age_ms: 0},
+    status.backups?.uploaded]);
 
 /** @type {(body: HTMLElement, refresh: HTMLElement, signal: AbortSignal) => void} */
 function followBackups(body, refresh, signal) {

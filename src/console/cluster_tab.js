@@ -45,6 +45,9 @@ function backupFacts({newest, checked_ms: checkedMs, count: kept, failures, comm
   };
 }
 
+/** @param {{time: string} | null} [uploaded] It is undefined without -backup-command. */
+const newestUpload = uploaded => uploaded === null ? 'none yet' : uploaded && moment(new Date(uploaded.time));
+
 /** @param {Member} m */
 function memberCard(m) {
   const {tone, word, reason} = healthOf(m);
@@ -65,6 +68,7 @@ function memberCard(m) {
       ['Disk free', diskFreeBytes >= 0 && size(diskFreeBytes)],
       ['Last backup', backups?.newest],
       ['Backups', backups?.kept],
+      ['Newest upload', newestUpload(status?.backups?.uploaded)],
       ['Certificate expires', certificateEndS > 0 && day(new Date(certificateEndS * 1000))],
     ]));
 }

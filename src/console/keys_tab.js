@@ -1,6 +1,7 @@
 // The tab Keys: one page of a folder or of a search, and the chosen key.
 import {ask, parse} from './api.js';
 import {decode, folderOf, shown, toText, typed} from './bytes.js';
+import {crumbs} from './crumbs.js';
 import {confirmFolderDeletion} from './deletion.js';
 import {badge, button, el, emptyState, fill, icon, notice} from './dom.js';
 import {editKey} from './editor.js';
@@ -24,13 +25,6 @@ const TYPING_PAUSE_MS = 300;
 
 /** @type {Map<string, string>} A listing only goes forwards, so this has the page before each. */
 const pagesBefore = new Map();
-
-/** @param {Bytes} prefix */
-function crumbs(prefix) {
-  const ends = [...prefix.matchAll(/[^/]*\/|[^/]+$/g)].map(part => (part.index ?? 0) + part[0].length);
-  return [el('a', {href: link('keys')}, 'Keys'), ...ends.map((end, i) => el('a',
-    {class: 'mono', href: link('keys', {prefix: prefix.slice(0, end)})}, shown(prefix.slice(ends[i - 1], end))))];
-}
 
 /** @param {Place} place */
 const actions = ({prefix}) => [
@@ -158,7 +152,7 @@ export function keysTab(root) {
   function drawFrame(place) {
     const {prefix, search, after} = place, label = prefix ? `Search in ${shown(prefix)}` : 'Search all keys';
     const address = link('keys', {prefix, search, after});
-    fill(path, ...crumbs(prefix));
+    fill(path, ...crumbs('keys', 'Keys', prefix));
     fill(tools, ...actions(place));
     fill(problem);
     columns.classList.toggle('with-key', Boolean(place.key));

@@ -12,6 +12,7 @@ import {cluster, followMembers, isReached, members, onMembers} from './members.j
 import {currentRoute, link} from './route.js';
 import {token, user} from './session.js';
 import {signIn, signOut} from './sign_in.js';
+import {sizesTab} from './sizes_tab.js';
 import {usersTab} from './users_tab.js';
 
 /** @type {{name: string, title: string, make: import('./route.js').Tab}[]} */
@@ -22,6 +23,7 @@ const TABS = [
   {name: 'activity', title: 'Activity', make: activityTab},
   {name: 'users', title: 'Users', make: usersTab},
   {name: 'backups', title: 'Backups', make: backupsTab},
+  {name: 'sizes', title: 'Sizes', make: sizesTab},
   {name: 'raft', title: 'Events', make: eventsTab},
 ];
 

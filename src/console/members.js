@@ -8,7 +8,7 @@ import {hasTimedToken, user} from './session.js';
  * The answers of /status and /cluster, as far as the console reads them.
  * @typedef {{code: string, severity: string, stops_writes: boolean, message: string}} Condition
  * @typedef {{count: number, newest: {age_ms: number} | null, checked_ms: number, failures: number,
- *   command_failures: number}} Backups
+ *   command_failures: number, uploaded?: {time: string} | null}} Backups
  * @typedef {{id: number, cluster: number, name: string, version: string, role: string, term: number,
  *   leader: string | null, leader_id: number | null, keys: number, log_last: number, commit: number,
  *   applied: number, store_used: number, store_max: number, uptime_ms: number, ready: boolean, reason?: string,
