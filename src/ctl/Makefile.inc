@@ -58,11 +58,15 @@ raftctl_SOURCES = \
 	src/ctl/backup/draft.h \
 	src/ctl/backup/from.c \
 	src/ctl/backup/from.h \
+	src/ctl/backup/member_progress.c \
+	src/ctl/backup/member_progress.h \
 	src/ctl/backup/restore.c \
 	src/ctl/backup/restore_hint.c \
 	src/ctl/backup/restore_hint.h \
 	src/ctl/backup/scheduled.c \
 	src/ctl/backup/scheduled.h \
+	src/ctl/backup/trailer.c \
+	src/ctl/backup/trailer.h \
 	src/ctl/client/advice.c \
 	src/ctl/client/advice.h \
 	src/ctl/client/client.c \
@@ -167,6 +171,7 @@ raftctl_SOURCES = \
 	src/ctl/jobs/watch_stream.h \
 	src/ctl/keys/difference.c \
 	src/ctl/keys/difference.h \
+	src/ctl/keys/du.c \
 	src/ctl/keys/keys.c \
 	src/ctl/keys/large_txn.c \
 	src/ctl/keys/large_txn.h \

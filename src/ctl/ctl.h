@@ -26,6 +26,7 @@ int run_del_prefix(struct ctl *ctl);    /* prefix.c */
 int run_put(struct ctl *ctl);           /* keys.c */
 int run_del(struct ctl *ctl);           /* keys.c */
 int run_ls(struct ctl *ctl);            /* keys.c */
+int run_du(struct ctl *ctl);            /* du.c */
 int run_ttl(struct ctl *ctl);           /* ttl.c */
 int run_import(struct ctl *ctl);        /* import.c */
 int run_history(struct ctl *ctl);       /* history.c */

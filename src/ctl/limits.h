@@ -74,6 +74,12 @@ _Static_assert(RAFT_MEMBERS_MAX <= CLIENT_SERVERS_MAX, "all members of a cluster
 /* Minimum time that raftctl waits for data while it downloads a backup. A member sends nothing
  * until it has written the whole backup to its own disk. */
 #define BACKUP_SILENCE_MIN_MS (10 * 60 * 1000)
+/* Number of bytes of a backup after which raftctl tells the kernel to write them to the disk. */
+#define BACKUP_WRITE_OUT_BYTES (8u << 20)
+/* Number of bytes at the end of a backup that contain its trailer, in either format. */
+#define BACKUP_TRAILER_MAX_BYTES 512u
+/* Time that raftctl du waits for a member, which may have to read all keys from its disk. */
+#define SIZES_RESPONSE_MS (SERVICE_DEADLINE_MS + SERVICE_READ_MS)
 /* Minimum time that raftctl waits for the response to a restore. The leader responds only when it
  * has replicated the whole backup. */
 #define RESTORE_RESPONSE_MIN_MS 600000
@@ -180,6 +186,10 @@ _Static_assert(UNDO_PRINTED_KEYS_MAX <= UNDO_NAMED_MAX, "the response names the 
 
 /* Minimum interval between updates of the progress line on a terminal. */
 #define PROGRESS_REFRESH_MS 100
+/* Interval at which raftctl asks a member for its progress, if standard error is a terminal. */
+#define PROGRESS_POLL_MS 500
+/* Maximum width of a line of progress. A line that wraps could not be rewritten. */
+#define PROGRESS_COLUMNS_MAX 79
 /* Interval at which raftctl top refreshes its screen. */
 #define TOP_REFRESH_MS 2000
 /* Maximum number of rows in each table if raftctl top prints its output once, without -limit. */

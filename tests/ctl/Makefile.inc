@@ -21,3 +21,6 @@ tests_ctl_test_top_LDADD = $(base_test_libs) $(JANSSON_LIBS)
 check_PROGRAMS += tests/ctl/test_when
 tests_ctl_test_when_SOURCES = tests/ctl/test_when.c src/ctl/args/when.c src/ctl/args/zone.c
 tests_ctl_test_when_LDADD = $(base_test_libs)
+check_PROGRAMS += tests/ctl/test_trailer
+tests_ctl_test_trailer_SOURCES = tests/ctl/test_trailer.c src/ctl/backup/trailer.c
+tests_ctl_test_trailer_LDADD = $(wire_test_libs)

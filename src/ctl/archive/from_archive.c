@@ -20,6 +20,7 @@
 #include "ctl/archive/change_file.h"
 #include "ctl/archive/moment.h"
 #include "ctl/archive/rebuild.h"
+#include "ctl/backup/draft.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
 #include "ctl/limits.h"
@@ -178,7 +179,8 @@ static void warn_of_other_cluster(const struct periods *periods, const struct pe
               other->cluster, time_in_words(other->end.time_ms).text, timestamp_of(other->end.time_ms + 1).text);
 }
 
-static void print_rebuilt(const struct arguments *args, const struct period *period, const struct rebuilt *result)
+static void print_rebuilt(const struct arguments *args, const struct period *period, const struct rebuilt *result,
+                          FILE *out)
 {
     const struct archive_point point = result->point;
 
@@ -186,11 +188,19 @@ static void print_rebuilt(const struct arguments *args, const struct period *per
         warnx("the archive lacks the TTL of %" PRIu64 " lease%s, so %s is used", result->guessed_leases,
               text_plural(result->guessed_leases), output_time(REBUILD_GUESSED_TTL_MS / 1000).text);
     if (args->json)
-        printf("{\"cluster\":%" PRIu64 ",\"revision\":%" PRIu64 ",\"time\":\"%s\",\"keys\":%" PRIu64 "}\n",
-               period->cluster, point.revision, timestamp_of(point.time_ms).text, result->keys);
+        fprintf(out, "{\"cluster\":%" PRIu64 ",\"revision\":%" PRIu64 ",\"time\":\"%s\",\"keys\":%" PRIu64 "}\n",
+                period->cluster, point.revision, timestamp_of(point.time_ms).text, result->keys);
     else
-        printf("saved the backup of %s: revision %" PRIu64 ", %s\n", time_in_words(point.time_ms).text, point.revision,
-               output_keys(result->keys).text);
+        fprintf(out, "saved the backup of %s: revision %" PRIu64 ", %s\n", time_in_words(point.time_ms).text,
+                point.revision, output_keys(result->keys).text);
+}
+
+static void print_needed_files(const struct catalogue *c, struct rebuild_plan plan)
+{
+    for (size_t i = 0; i < c->count; i++) {
+        if (i == plan.base || moment_needs_changes(c, plan, i))
+            puts(archive_name_format(&c->entries[i].name).text);
+    }
 }
 
 enum attempt { ATTEMPT_SAVED, ATTEMPT_FOUND_CORRUPTION, ATTEMPT_IMPOSSIBLE };
@@ -200,19 +210,22 @@ static enum attempt try_to_save(const struct arguments *args, struct catalogue *
 {
     const struct moment wanted = moment_of(args);
     const struct moment_choice choice = moment_choose(c, periods, wanted);
-    struct rebuilt result;
+    struct rebuilt result = {.keys = 0};
 
     if (choice.period == NULL) {
         report_absence(c, wanted, &choice);
         return ATTEMPT_IMPOSSIBLE;
     }
-    if (!rebuild_backup(c, choice.plan, target, &result))
+    if (args->dry_run)
+        print_needed_files(c, choice.plan);
+    else if (!rebuild_backup(c, choice.plan, target, &result))
         return ATTEMPT_FOUND_CORRUPTION;
     if (choice.skips_empty_series)
         warnx("the newest part of the archive has no keys, and is skipped");
     if (wanted.kind != MOMENT_TIME)
         warn_of_other_cluster(periods, choice.period);
-    print_rebuilt(args, choice.period, &result);
+    if (!args->dry_run)
+        print_rebuilt(args, choice.period, &result, backup_report_stream(target));
     return ATTEMPT_SAVED;
 }
 

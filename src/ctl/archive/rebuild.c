@@ -185,9 +185,12 @@ static bool write_backup(struct merge *m, const char *target)
 
 static bool merge_with_changes(struct merge *m, struct catalogue *c, struct rebuild_plan plan, const char *target)
 {
-    if (lease_index_open(&m->leases, target) != 0)
-        err(EXIT_LOCAL_ERROR, "%s", target);
-    change_index_build(&m->changes, c, plan, &m->leases, target);
+    const struct path temporary = path_add(dir_temporary(), "/raftctl");
+    const char *scratch = backup_goes_to_stdout(target) ? temporary.text : target;
+
+    if (lease_index_open(&m->leases, scratch) != 0)
+        err(EXIT_LOCAL_ERROR, "%s", scratch);
+    change_index_build(&m->changes, c, plan, &m->leases, scratch);
     m->result.point = m->changes.last;
 
     const bool is_written = !m->changes.is_corrupt && write_backup(m, target);

@@ -565,6 +565,7 @@ static void parse_values(const struct subcommand *s, const struct user_input *ty
         tls_files_check(client);
     args->if_etag = parse_number(typed, OPTION_IF_ETAG);
     args->limit = parse_number(typed, OPTION_LIMIT);
+    args->depth = parse_number(typed, OPTION_DEPTH);
     args->revision = parse_number(typed, OPTION_REVISION);
     args->at = parse_when(typed, OPTION_AT);
     args->to = parse_when(typed, OPTION_TO);

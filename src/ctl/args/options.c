@@ -67,6 +67,7 @@ const struct ctl_option ctl_options[OPTION_COUNT] = {
     [OPTION_DIFF] = {"diff", NULL, .text = "show the lines that were removed and added"},
     [OPTION_SHOW_SECRETS] = {"show-secrets", NULL, .text = "do not mask passwords and tokens in the preview"},
     [OPTION_LIMIT] = {"limit", "N", .text = "maximum number of rows"},
+    [OPTION_DEPTH] = {"depth", "N", .text = "levels of directories to show; default: 1"},
     [OPTION_BEFORE] = {"before", "N", .text = "only changes or backups before this point", .keeps_abbreviations = true},
     [OPTION_SORT] = {"sort", "ORDER", .text = "sort by requests, bytes or time"},
     [OPTION_ONCE] = {"once", NULL, .text = "print once, even on a terminal"},

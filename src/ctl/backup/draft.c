@@ -9,6 +9,14 @@
 #include <unistd.h>
 
 #include "ctl/io/exit_status.h"
+#include "ctl/limits.h"
+
+static bool stdout_has_bytes;
+
+static bool is_stdout(const struct backup_draft *draft)
+{
+    return draft->path[0] == '\0';
+}
 
 _Noreturn void backup_draft_fail(struct backup_draft *draft, const char *name)
 {
@@ -16,28 +24,50 @@ _Noreturn void backup_draft_fail(struct backup_draft *draft, const char *name)
 
     progress_end(&draft->progress);
     warnx("%s: %s", name, strerror(cause));
-    unlink(draft->path);
+    if (!is_stdout(draft))
+        unlink(draft->path);
     exit(EXIT_LOCAL_ERROR);
+}
+
+static FILE *create_beside(struct backup_draft *draft, const char *target)
+{
+    snprintf(draft->path, sizeof draft->path, "%s.XXXXXX", target);
+    const int fd = mkstemp(draft->path);
+    if (fd < 0)
+        err(EXIT_LOCAL_ERROR, "%s", target);
+
+    FILE *file = fdopen(fd, "w");
+    if (file == NULL)
+        backup_draft_fail(draft, target);
+    return file;
 }
 
 void backup_draft_open(struct backup_draft *draft, const char *target)
 {
+    if (stdout_has_bytes)
+        errx(EXIT_NOT_APPLIED, "the output is not a valid backup: discard it, and save to a file, which permits "
+                               "another attempt");
     *draft = (struct backup_draft){.progress = {.label = "saving", .unit = PROGRESS_BYTES}};
-    snprintf(draft->path, sizeof draft->path, "%s.XXXXXX", target);
-    int fd = mkstemp(draft->path);
-    if (fd < 0)
-        err(EXIT_LOCAL_ERROR, "%s", target);
-    draft->file = fdopen(fd, "w");
-    if (draft->file == NULL)
-        backup_draft_fail(draft, target);
+    draft->file = backup_goes_to_stdout(target) ? stdout : create_beside(draft, target);
 }
 
-void backup_draft_append(void *draft, struct view piece)
+/* The disk works while more bytes arrive, so little is left for the final sync, which also reports
+ * any error. */
+static void start_write_out(struct backup_draft *draft)
 {
-    struct backup_draft *d = draft;
+    (void)sync_file_range(fileno(draft->file), (off_t)draft->written_out, 0, SYNC_FILE_RANGE_WRITE);
+    draft->written_out = draft->size;
+}
 
-    if (fwrite(piece.data, 1, piece.size, d->file) != piece.size || fflush(d->file) != 0)
-        backup_draft_fail(d, d->path);
+void backup_draft_append(struct backup_draft *draft, struct view piece)
+{
+    if (fwrite(piece.data, 1, piece.size, draft->file) != piece.size)
+        backup_draft_fail(draft, is_stdout(draft) ? "standard output" : draft->path);
+    draft->size += piece.size;
+    if (is_stdout(draft))
+        stdout_has_bytes = true;
+    else if (draft->size - draft->written_out >= BACKUP_WRITE_OUT_BYTES)
+        start_write_out(draft);
 }
 
 static void sync_directory_of(const char *path)
@@ -54,6 +84,10 @@ static void sync_directory_of(const char *path)
 
 void backup_draft_commit(struct backup_draft *draft, const char *target)
 {
+    if (fflush(draft->file) != 0)
+        backup_draft_fail(draft, is_stdout(draft) ? "standard output" : target);
+    if (is_stdout(draft))
+        return;
     if (fsync(fileno(draft->file)) != 0)
         backup_draft_fail(draft, target);
     if (rename(draft->path, target) != 0)
@@ -64,6 +98,8 @@ void backup_draft_commit(struct backup_draft *draft, const char *target)
 
 void backup_draft_discard(struct backup_draft *draft)
 {
+    if (is_stdout(draft))
+        return;
     fclose(draft->file);
     unlink(draft->path);
 }

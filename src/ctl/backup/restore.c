@@ -9,6 +9,7 @@
 #include "ctl/args/confirm.h"
 #include "ctl/args/operand.h"
 #include "ctl/backup/backup_file.h"
+#include "ctl/backup/member_progress.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
@@ -90,6 +91,7 @@ static void send_backup(struct client *client, const struct spool *file, uint64_
         .response_ms = RESTORE_RESPONSE_MIN_MS + file->content.size / RESTORE_SLOWEST_BYTES_A_MS,
     };
 
+    r.http.while_waiting = member_progress_of_restore;
     http_set_if_match(&r.http, cluster);
     const enum outcome outcome = client_request(client, &r);
     progress_end(&progress);

@@ -96,10 +96,16 @@ static int compare_newest_first(const void *a, const void *b)
 {
     const json_t *one = *(json_t *const *)a, *other = *(json_t *const *)b;
     const int by_time = strcmp(field_text(other, "time"), field_text(one, "time"));
+    const int by_name = strcmp(field_text(one, "name"), field_text(other, "name"));
 
     if (field_number(one, "revision") != field_number(other, "revision"))
         return field_number(one, "revision") > field_number(other, "revision") ? -1 : 1;
-    return by_time != 0 ? by_time : strcmp(field_text(one, "name"), field_text(other, "name"));
+    if (by_time != 0)
+        return by_time;
+    if (by_name != 0)
+        return by_name;
+    /* Members may share a directory, but each knows only of its own uploads. */
+    return (int)field_exists(other, "uploaded") - (int)field_exists(one, "uploaded");
 }
 
 static json_t *sorted(const json_t *backups)
@@ -151,12 +157,49 @@ json_t *scheduled_find(struct ctl *ctl)
 
 /* ---- backup -list ---- */
 
-static void print_row(const json_t *backup, int revision_width)
+/* The column UPLOADED exists only if a member has -backup-command. Otherwise member_width is 0. */
+struct columns {
+    int revision_width, member_width;
+};
+
+static struct columns columns_for(const json_t *backups)
 {
-    printf("%-19s  %*ld  %9ld  %10s  ", when_in_local_time(field_text(backup, "time")).text, revision_width,
+    const int highest_width = snprintf(NULL, 0, "%ld", field_number(json_array_get(backups, 0), "revision"));
+    int member_width = (int)strlen("MEMBER");
+    bool has_uploads = false;
+
+    for (size_t i = 0; i < json_array_size(backups); i++) {
+        const json_t *backup = json_array_get(backups, i);
+
+        member_width = MAX(member_width, (int)strlen(field_text(backup, "member")));
+        has_uploads = has_uploads || field_exists(backup, "uploaded");
+    }
+    return (struct columns){MAX(highest_width, (int)strlen("REVISION")), has_uploads ? member_width : 0};
+}
+
+static void print_heading(struct columns c)
+{
+    printf("%-19s  %*s  %9s  %10s  %-*s%s\n", "TIME", c.revision_width, "REVISION", "KEYS", "SIZE", c.member_width,
+           "MEMBER", c.member_width > 0 ? "  UPLOADED" : "");
+}
+
+static const char *upload_in_words(const json_t *backup)
+{
+    if (!field_exists(backup, "uploaded"))
+        return "-";
+    return field_is_true(backup, "uploaded") ? "yes" : "no";
+}
+
+static void print_row(const json_t *backup, struct columns c)
+{
+    const char *member = field_text(backup, "member");
+
+    printf("%-19s  %*ld  %9ld  %10s  ", when_in_local_time(field_text(backup, "time")).text, c.revision_width,
            field_number(backup, "revision"), field_number(backup, "keys"),
            output_size((uint64_t)field_number(backup, "size")).text);
-    visible_print_text(field_text(backup, "member"));
+    visible_print_text(member);
+    if (c.member_width > 0)
+        printf("%*s  %s", c.member_width - (int)strlen(member), "", upload_in_words(backup));
     putchar('\n');
 }
 
@@ -170,11 +213,10 @@ static bool repeats_last(const json_t *backups, size_t i)
 static int list_scheduled(struct ctl *ctl)
 {
     json_auto_t *backups = scheduled_find(ctl);
-    const int highest_width = snprintf(NULL, 0, "%ld", field_number(json_array_get(backups, 0), "revision"));
-    const int revision_width = MAX(highest_width, (int)strlen("REVISION"));
+    const struct columns columns = columns_for(backups);
 
     if (!ctl->args.json)
-        printf("%-19s  %*s  %9s  %10s  MEMBER\n", "TIME", revision_width, "REVISION", "KEYS", "SIZE");
+        print_heading(columns);
     for (size_t i = 0; i < json_array_size(backups); i++) {
         if (repeats_last(backups, i))
             continue;
@@ -182,7 +224,7 @@ static int list_scheduled(struct ctl *ctl)
             json_dumpf(json_array_get(backups, i), stdout, JSON_COMPACT);
             putchar('\n');
         } else {
-            print_row(json_array_get(backups, i), revision_width);
+            print_row(json_array_get(backups, i), columns);
         }
     }
     return EXIT_DONE;

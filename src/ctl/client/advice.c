@@ -38,7 +38,7 @@ static const struct phrase hints[] = {
     {"address_taken", "with raftctl, use: raftctl members remove NAME"},
     {"gone", "older keys and values are only in backups"},
     {"old_format", "raftctl status shows the version of each member"},
-    {"no_space", "raftctl status shows what is full"},
+    {"no_space", "raftctl status shows what is full, and raftctl du the largest directories"},
     {"would_lock_out", "with raftctl, pass the token with -token-file, or override this check with -force"},
     {"rotating", "with raftctl, add -finish, or -cancel if the new token is lost"},
     {"no_such_user", "raftctl user list shows the user names"},

@@ -11,9 +11,11 @@
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/chain.h"
 #include "base/check.h"
+#include "base/clock.h"
 #include "base/pem.h"
 #include "base/text.h"
 #include "ctl/client/fields.h"
@@ -23,8 +25,10 @@
 /* A request while libcurl works on it. */
 struct transfer {
     CURL *curl;
+    const struct http_server *server;
     const struct http_request *request;
     struct bytes *body;
+    uint64_t active_at_ms; /* when bytes were last sent, or while_waiting has last returned */
     bool stream_has_begun;
     char error[CURL_ERROR_SIZE];
 };
@@ -129,15 +133,39 @@ static size_t receive(char *data, size_t one, size_t size, void *context)
     return one * size;
 }
 
+static void note_waiting(struct transfer *t)
+{
+    const struct http_request *r = t->request;
+
+    if (r->while_waiting == NULL || clock_now_ms() < t->active_at_ms + PROGRESS_POLL_MS)
+        return;
+    if (isatty(STDERR_FILENO))
+        r->while_waiting(t->server, r->progress);
+    t->active_at_ms = clock_now_ms();
+}
+
+static bool has_connected(CURL *curl)
+{
+    curl_off_t us = 0;
+
+    curl_easy_getinfo(curl, CURLINFO_PRETRANSFER_TIME_T, &us);
+    return us > 0;
+}
+
 /* libcurl calls it often, also while nothing moves. A total of 0 is not known. */
 static int note_progress(void *context, curl_off_t to_receive, curl_off_t received, curl_off_t to_send, curl_off_t sent)
 {
-    const struct transfer *t = context;
+    struct transfer *t = context;
+    struct progress *line = t->request->progress;
 
-    if (sent > 0)
-        progress_update(t->request->progress, (struct progress_count){(uint64_t)sent, (uint64_t)to_send});
-    else if (t->stream_has_begun)
-        progress_update(t->request->progress, (struct progress_count){(uint64_t)received, (uint64_t)to_receive});
+    if (t->stream_has_begun) {
+        progress_update(line, (struct progress_count){(uint64_t)received, (uint64_t)to_receive});
+    } else if (sent > 0 && (uint64_t)sent != line->count.done) {
+        progress_update(line, (struct progress_count){(uint64_t)sent, (uint64_t)to_send});
+        t->active_at_ms = clock_now_ms();
+    } else if ((size_t)sent == t->request->body.size && has_connected(t->curl)) {
+        note_waiting(t);
+    }
     return 0;
 }
 
@@ -399,7 +427,8 @@ static struct curl_slist *resolved_names_new(const struct http_server *server)
 void http_perform(const struct http_server *server, const struct http_request *r, struct http_response *response,
                   struct bytes *body)
 {
-    struct transfer t = {.curl = curl_easy_init(), .request = r, .body = body};
+    struct transfer t = {
+        .curl = curl_easy_init(), .server = server, .request = r, .body = body, .active_at_ms = clock_now_ms()};
     struct curl_slist *headers = headers_new(r);
     struct curl_slist *resolved_names = resolved_names_new(server);
 

@@ -63,6 +63,9 @@ struct http_request {
     /* The progress line to update, or NULL. It counts the bytes of `body` that were sent or, for a
      * request without a body, the bytes of a streamed response. */
     struct progress *progress;
+    /* If set, and standard error is a terminal, this function is called regularly between the end
+     * of the request and the beginning of the response. It may send other requests. */
+    void (*while_waiting)(const struct http_server *server, struct progress *progress);
     uint64_t limit_ms; /* the request's timeout, or a stream's idle timeout; 0 for none */
     /* If set, the body of a 200 response is streamed to this callback piece by piece. The stream
      * may be cut off at any byte. The callback is not told, so check the response's

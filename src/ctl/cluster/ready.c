@@ -5,12 +5,14 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "ctl/client/advice.h"
 #include "ctl/client/fields.h"
 #include "ctl/cluster/status_advice.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
+#include "ctl/io/progress.h"
 #include "ctl/limits.h"
 
 static _Noreturn void give_up(enum exit_status status, const char *server, const struct http_response *response)
@@ -23,21 +25,41 @@ static _Noreturn void give_up(enum exit_status status, const char *server, const
     exit((int)status);
 }
 
+static void show_reason(struct progress *line, const char *server, const struct http_response *response)
+{
+    struct view reason = view_of_text(response->why.text);
+    struct why text = response->why; /* without a response, it names the server */
+
+    (void)text_skip(&reason, "not ready: ");
+    if (response->contact == CONTACT_RESPONDED)
+        why_set(&text, 0, "%s: %.*s", server, (int)reason.size, (const char *)reason.data);
+    progress_show_wait(line, text.text);
+}
+
+static bool is_hopeless(const struct http_response *response)
+{
+    return response->contact == CONTACT_UNUSABLE || http_is_client_error(response);
+}
+
 /* The server is asked at least once, however long the others have taken. */
 static void await_server(struct client *client, const char *server, uint64_t deadline_ms)
 {
     const struct http_request readyz = {.path = CLIENT_READY_PATH, .limit_ms = client_probe_ms(client)};
     const struct http_response *response = &client->response;
+    const uint64_t quiet_until_ms = clock_now_ms() + PROGRESS_POLL_MS;
+    struct progress line = {.label = NULL};
 
     do {
         client_request_member(client, (struct member_address){.address = server}, &readyz);
-        if (response->status == HTTP_OK)
-            return;
-        if (response->contact == CONTACT_UNUSABLE || http_is_client_error(response))
-            give_up(EXIT_REFUSED, server, response);
+        if (response->status == HTTP_OK || is_hopeless(response))
+            break;
+        if (clock_now_ms() >= quiet_until_ms)
+            show_reason(&line, server, response);
         usleep(CLIENT_POLL_PAUSE_US);
     } while (clock_now_ms() < deadline_ms);
-    give_up(EXIT_NOT_APPLIED, server, response);
+    progress_erase(&line);
+    if (response->status != HTTP_OK)
+        give_up(is_hopeless(response) ? EXIT_REFUSED : EXIT_NOT_APPLIED, server, response);
 }
 
 /* This is no error, because a script may wait for several clusters at once. */

@@ -196,6 +196,14 @@ static struct output_text age_of(const json_t *object, const char *name)
     return output_time(seconds <= SHOWN_SECONDS_MAX ? seconds : seconds - seconds % 60);
 }
 
+static void print_upload(const json_t *uploaded)
+{
+    if (json_is_null(uploaded))
+        printf("; none is uploaded");
+    if (json_is_object(uploaded))
+        printf("; the newest upload from %s", when_in_local_time(field_text(uploaded, "time")).text);
+}
+
 static void print_backups(const json_t *status)
 {
     const json_t *backups = json_object_get(status, "backups");
@@ -214,6 +222,7 @@ static void print_backups(const json_t *status)
         printf("; the oldest from %s", when_in_local_time(field_text(oldest, "time")).text);
     if (failures > 0)
         printf("; %ld failure%s since its start", failures, failures == 1 ? "" : "s");
+    print_upload(json_object_get(backups, "uploaded"));
     putchar('\n');
 }
 

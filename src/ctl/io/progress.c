@@ -9,11 +9,17 @@
 
 #include "base/clock.h"
 #include "ctl/io/output.h"
+#include "ctl/io/visible.h"
 #include "ctl/limits.h"
 
 static struct output_text amount_of(const struct progress *p, uint64_t count)
 {
     return p->unit == PROGRESS_BYTES ? output_size(count) : output_keys(count);
+}
+
+static void rewrite(struct progress *p, const char *line)
+{
+    p->width = fprintf(stderr, "\r%-*.*s", p->width, PROGRESS_COLUMNS_MAX, line) - 1;
 }
 
 static void show(struct progress *p)
@@ -26,7 +32,7 @@ static void show(struct progress *p)
     else
         snprintf(line, sizeof line, "%s: %" PRIu64 "%% of %s", p->label, 100 * count.done / count.total,
                  amount_of(p, count.total).text);
-    p->width = fprintf(stderr, "\r%-*s", p->width, line) - 1;
+    rewrite(p, line);
 }
 
 void progress_update(struct progress *p, struct progress_count count)
@@ -40,6 +46,28 @@ void progress_update(struct progress *p, struct progress_count count)
     p->printed_at_ms = now_ms;
     if (isatty(STDERR_FILENO))
         show(p);
+}
+
+void progress_show_wait(struct progress *p, const char *text)
+{
+    struct bytes line = {.limit = BYTES_NO_LIMIT};
+
+    if (!isatty(STDERR_FILENO))
+        return;
+    if (p->waits_from_ms == 0)
+        p->waits_from_ms = clock_now_ms();
+    bytes_printf(&line, "[%s] ", output_time(1 + (clock_now_ms() - p->waits_from_ms) / 1000).text);
+    visible_append(&line, view_of_text(text));
+    bytes_append_char(&line, '\0');
+    rewrite(p, (const char *)line.data);
+    bytes_clear(&line);
+}
+
+void progress_erase(struct progress *p)
+{
+    if (p->width > 0)
+        fprintf(stderr, "\r%*s\r", p->width, "");
+    p->width = 0;
 }
 
 void progress_end(struct progress *p)
