@@ -38,7 +38,7 @@ unpack   need_modules.etcd3                      python3-etcd3 python3-etcd3gw
 unpack   conda/docker-compose                    docker-compose
 unpack   conda/kubernetes-client                 kubernetes-client
 unpack   conda/kubernetes-server                 kubernetes-server
-unpack   conda/minio-server                      minio-server rclone
+unpack   conda/minio-server                      minio-server rclone age zstd
 unpack   conda/opentofu                          opentofu
 unpack   conda/vault                             vault
 '

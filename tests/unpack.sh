@@ -19,7 +19,7 @@ declare -A conda_versions=([docker-compose]=5 [kubernetes-client]=1.34 [kubernet
     [opentofu]=1 [rclone]=1 [vault]=1.21)
 for_ci=(etcd-client etcd-server jq python3-grpcio python3-etcd3 python3-etcd3gw prometheus promtool)
 [ $# -gt 0 ] || set -- "${for_ci[@]}" python3-etcd patroni postgresql kubernetes-server kubernetes-client \
-    docker-compose minio-server opentofu rclone
+    docker-compose minio-server opentofu rclone age zstd
 [ "$*" != ci ] || set -- "${for_ci[@]}"
 [ "$*" != soak ] || set -- etcd-client etcd-server jq python3-grpcio golang-go golang-etcd-server-dev vault
 

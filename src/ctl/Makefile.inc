@@ -200,7 +200,8 @@ raftctl_SOURCES = \
 raftctl_CFLAGS = $(AM_CFLAGS) $(CURL_CFLAGS) $(YAML_CFLAGS) $(RAFTD_SRC_CFLAGS)
 raftctl_LDADD = libetcd_files.a libstore.a libwire.a libbase.a $(CURL_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS) \
 	$(YAML_LIBS)
-dist_man1_MANS = man/raftctl.1
+dist_bin_SCRIPTS = scripts/offsite/raftd-offsite
+dist_man1_MANS = man/raftctl.1 man/raftd-offsite.1
 bashdir = $(datadir)/bash-completion/completions
 dist_bash_DATA = scripts/completion/raftctl
 zshdir = $(datadir)/zsh/site-functions
