@@ -57,7 +57,12 @@ def downloads():
         saved.unlink()
     urls = script("return performance.getEntriesByType('resource').map(entry => entry.name).join()")
     assert "/backups/raftd-" in urls and "token-of" not in urls
+    shows(f"{card('b')} {row(full_backup('b'))}", r"MiB\s+yes")
+    assert "Uploaded" not in text(card("a"))
     fits("backups")
+    click("Cluster", "#tabs")
+    shows("[aria-label='b']", r"Newest upload\s+.*\d\d:\d\d:\d\d")
+    click("Backups", "#tabs")
 
 
 def other_files():
