@@ -916,10 +916,14 @@ START_TEST(a_decider_that_leaves_out_changes)
     struct world *w = a_silent_world(0);
     struct machine *m = machine_leader(w);
     struct changes *list = change_lists_after(&m->shared, set_two(w, 0) - 1);
+    struct key_change first;
+    size_t first_end = 0;
 
     check_decided(m, list);
     ck_assert(!w->failed);
-    list->list.size /= 2;
+    ck_assert(changes_next(list, &first_end, &first));
+    ck_assert_uint_lt(first_end, list->list.size);
+    list->list.size = first_end;
     check_decided(m, list);
     changes_unref(list);
     objects(w, "changes");
