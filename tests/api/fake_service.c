@@ -526,6 +526,11 @@ void service_range_mark(struct service_range *range)
     (void)range;
 }
 
+bool service_range_skim(struct service_range *range, struct record *out, struct service_result *r)
+{
+    return service_range_next(range, out, r);
+}
+
 bool service_range_lease_ttl(struct service_range *range, const struct record *record, uint64_t *ttl_ms,
                              struct service_result *r)
 {
@@ -589,12 +594,6 @@ struct service_range *service_range_open_after(struct node *n, uint64_t index, c
 }
 
 /* None opens in that way, so these are never called. */
-bool service_range_skim(struct service_range *range, struct record *out, struct service_result *r)
-{
-    (void)range, (void)out, (void)r;
-    abort();
-}
-
 void service_range_return(struct service_range *range)
 {
     CHECK(range == NULL);

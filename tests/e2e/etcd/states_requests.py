@@ -54,7 +54,7 @@ def reads_of_store(consistency):
         get(f"/db?prefix=kept/&after=kept/0&limit=9&folders&contains=a&preview=9&{consistency}", VALUE,
             {"Accept": "application/json"}),
         get(f"/db/?prefix=kept/&at=2100-01-01T00:00:00Z&{consistency}", KEY),
-        get(f"/sizes?prefix=kept/&depth=2&limit=9&{consistency}", KEY),
+        get(f"/sizes?prefix=kept/&depth=2&limit=9&{consistency}", b"kept/large"),
         get(f"/db/?prefix=kept/a&watch&{consistency}", VALUE),
         get(f"/db?prefix=w/&watch&since=5&{consistency}"),
         get(f"/db/?prefix=w/&watch&since=5&details&{consistency}"),
