@@ -141,7 +141,7 @@ _Static_assert(HTTP_BODY_MS + IMPORT_PART_BYTES / HTTP_BYTES_A_MS + SERVICE_DEAD
 /* Maximum number of mappings in one YAML merge key. Merging an empty mapping takes time, but counts
  * towards no other limit. */
 #define IMPORT_MERGED_MAX 100
-/* Maximum number of names in a .env file that get their own warning. The others are counted. */
+/* Maximum number of warnings of one kind for an imported file. The others are counted. */
 #define IMPORT_WARNINGS_MAX 20
 
 /* A large transaction is collected in a temporary file. This many bytes are buffered before each

@@ -118,7 +118,7 @@ static const struct subcommand subcommands[] = {
      .usage = "{FILE | -} [-dry-run]\n"
               "                       [{-prefix PREFIX | -all} -format FORMAT [-force]\n"
               "                       [-document N] [-prune [-yes]]]",
-     .summary = "Writes keys from JSON Lines, .env, JSON, YAML or Consul.",
+     .summary = "Writes keys from JSON Lines or a configuration file.",
      .example = "raftctl import app.jsonl"},
     {.name = "export",
      .run = run_export,

@@ -12,10 +12,11 @@
  *     A='\\ ${B}'             literal, as in all but python-dotenv
  */
 #include <err.h>
+#include <stdlib.h>
 
+#include "base/check.h"
 #include "ctl/import/definitions.h"
 #include "ctl/import/import.h"
-#include "ctl/jobs/variable_name.h"
 #include "ctl/limits.h"
 
 #define BLANKS         " \t"
@@ -28,6 +29,7 @@ struct parser {
     struct cursor cursor;
     struct bytes value; /* the value that is being parsed */
     struct definitions variables;
+    size_t ignored_variables; /* references whose default differs from the environment */
 };
 
 static bool is_one_of(char c, const char *characters)
@@ -61,6 +63,21 @@ static void append(struct parser *p, struct view text)
     bytes_append(&p->value, text.data, text.size);
 }
 
+/* sh and Docker Compose would use the environment's value. */
+static void warn_if_in_environment(struct parser *p, struct view name, struct view fallback)
+{
+    char *variable = memcpy(xcalloc(name.size + 1, 1), name.data, name.size);
+    const char *value = getenv(variable);
+    const bool differs = value != NULL && *value != '\0' && !view_equal(view_of_text(value), fallback);
+
+    if (differs && ++p->ignored_variables <= IMPORT_WARNINGS_MAX)
+        source_warn(&p->tree->source, p->cursor.line,
+                    "%s is set in the environment, but import uses the default after :- instead. To store another "
+                    "value, write it in the file, or use raftctl put",
+                    variable);
+    free(variable);
+}
+
 /* The cursor is after "${". raftctl's own environment is never used. */
 static void parse_reference(struct parser *p)
 {
@@ -72,6 +89,8 @@ static void parse_reference(struct parser *p)
     if ((value == NULL && !has_default) || !cursor_skip(&p->cursor, "}"))
         refuse(p, "${...} must contain a name that an earlier line sets, or NAME:-TEXT with plain text: write the "
                   "exact value in single quotes");
+    else if (value == NULL && p->tree->source.error_count == 0)
+        warn_if_in_environment(p, name, fallback);
     append(p, value != NULL && value->text.size > 0 ? value->text : fallback);
 }
 
@@ -217,42 +236,12 @@ static struct tree_child parse_assignment(struct parser *p, const struct tree_no
     return (struct tree_child){.name = name, .value = value};
 }
 
-/* Returns NULL if raftctl run sets a variable of the same name. */
-static const char *why_name_differs(struct view name)
-{
-    const char *reason = NULL;
-
-    if (variable_name_error(name) != NULL) /* parse_name has excluded the other causes */
-        return "rejects a name that does not begin with a letter";
-    char *variable = variable_name_new(name);
-    if (!view_equal(name, view_of_text(variable)))
-        reason = "converts this name to upper case (see -keep-case), and any hyphen or dot to _";
-    else if (variable_name_is_reserved(variable))
-        reason = "sets this variable only with -allow";
-    free(variable);
-    return reason;
-}
-
-static void warn_of_names(const struct tree *t, const struct tree_node *mapping)
-{
-    size_t count = 0;
-
-    for (size_t i = 0; i < mapping->count; i++) {
-        const struct tree_node *name = mapping->children[i].name;
-        const char *reason = why_name_differs(name->text);
-
-        if (reason != NULL && ++count <= IMPORT_WARNINGS_MAX)
-            source_warn(&t->source, name->line, "%s: raftctl run %s", name->text.data, reason);
-    }
-    if (count > IMPORT_WARNINGS_MAX)
-        warnx("warning: raftctl run converts or rejects %zu names in total", count);
-}
-
 const struct tree_node *import_parse_env(struct tree *t)
 {
     struct parser p = {.tree = t, .cursor = {.at = t->source.text, .line = 1}, .value.limit = OPTIONS_VALUE_SIZE_MAX};
     struct tree_node *mapping = tree_new_node(t, TREE_MAPPING, 1);
 
+    t->source.wrong_format = import_guess_other_format(&t->source);
     for (;;) {
         cursor_take_any(&p.cursor, BLANKS "\n");
         if (*p.cursor.at == '\0')
@@ -266,6 +255,7 @@ const struct tree_node *import_parse_env(struct tree *t)
     bytes_clear(&p.value);
     tree_finish_mapping(t, mapping);
     source_exit_if_invalid(&t->source); /* a name may otherwise be part of a value */
-    warn_of_names(t, mapping);
+    if (p.ignored_variables > IMPORT_WARNINGS_MAX)
+        warnx("warning: %zu defaults in total are used instead of the environment", p.ignored_variables);
     return mapping;
 }

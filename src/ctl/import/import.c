@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <strings.h>
 
 #include "base/text.h"
 #include "ctl/args/operand.h"
@@ -18,11 +19,14 @@
 static const struct format {
     const char *name;
     const struct tree_node *(*parse)(struct tree *t);
+    enum source_encodings encodings;
+    bool has_documents;
 } formats[] = {
-    {"env", import_parse_env},
-    {"json", import_parse_json},
-    {"yaml", import_parse_yaml},
-    {"consul", import_parse_consul},
+    {.name = "env", .parse = import_parse_env},
+    {.name = "json", .parse = import_parse_json},
+    {.name = "yaml", .parse = import_parse_yaml, .has_documents = true},
+    {.name = "properties", .parse = import_parse_properties, .encodings = SOURCE_ALSO_LATIN1, .has_documents = true},
+    {.name = "consul", .parse = import_parse_consul},
 };
 
 static const struct format *find_format(const char *name)
@@ -32,6 +36,8 @@ static const struct format *find_format(const char *name)
     for (size_t i = 0; i < sizeof formats / sizeof formats[0]; i++)
         if (strcmp(name, formats[i].name) == 0)
             return &formats[i];
+    if (strcasecmp(name, "toml") == 0 || strcasecmp(name, "ini") == 0)
+        errx(EXIT_USAGE, "-format must be " IMPORT_FORMATS "; for %s, " IMPORT_CONVERSION_ADVICE, name);
     errx(EXIT_USAGE, "-format must be " IMPORT_FORMATS "; for JSON Lines, omit it");
 }
 
@@ -120,9 +126,9 @@ static uint64_t import_format(struct ctl *ctl)
     struct large_txn txn;
     struct tree tree;
 
-    if (ctl->args.document != 0 && format->parse != import_parse_yaml)
-        errx(EXIT_USAGE, "-document requires -format yaml");
-    tree_open(&tree, ctl->args.operands[0]);
+    if (ctl->args.document != 0 && !format->has_documents)
+        errx(EXIT_USAGE, "-document requires -format yaml or properties");
+    tree_open(&tree, ctl->args.operands[0], format->encodings);
     tree.document = ctl->args.document;
     const struct tree_node *root = format->parse(&tree);
     const struct tree_node *keys = import_flatten(&tree, root, view_of(prefix.decoded, prefix.decoded_size));
@@ -133,6 +139,9 @@ static uint64_t import_format(struct ctl *ctl)
         errx(EXIT_UNMET, "%s has no keys", tree.source.name);
     large_txn_open(&txn, TXN_FORCED);
     fill_transaction(&txn, &tree.source, keys);
+    import_warn_of_rejected_names(&tree.source, keys, prefix.decoded_size);
+    if (format->parse == import_parse_env)
+        import_warn_of_converted_names(&tree.source, root);
     if (ctl->args.prune) {
         difference_apply(ctl, &(struct wanted_keys){.prefix = &prefix,
                                                     .source = tree.source.name,
@@ -143,7 +152,8 @@ static uint64_t import_format(struct ctl *ctl)
                                                     .must_share_a_key = true});
     } else if (!ctl->args.dry_run) {
         large_txn_send(&txn, ctl, NULL, 0);
-        warn_of_other_keys(&ctl->client, &prefix, keys);
+        if (prefix.decoded_size > 0) /* with -all, the other keys are those of all applications */
+            warn_of_other_keys(&ctl->client, &prefix, keys);
     } else if (!ctl->args.json) {
         print_keys(keys);
     }

@@ -42,6 +42,8 @@ void source_error(struct source *s, size_t line, const char *format, ...)
 {
     va_list arguments;
 
+    if (s->wrong_format != NULL)
+        source_refuse(s, line, "%s", s->wrong_format);
     if (line == s->error_line)
         return;
     s->error_line = line;
@@ -93,19 +95,46 @@ static void append_utf8(struct bytes *out, uint32_t character)
         bytes_append_char(out, (char)(0x80 | (character >> 6 * following & 0x3f)));
 }
 
+size_t source_append_utf16(struct bytes *out, const uint32_t units[2])
+{
+    if ((units[0] & SURROGATE_MASK) == HIGH_SURROGATE && (units[1] & SURROGATE_MASK) == LOW_SURROGATE) {
+        append_utf8(out, 0x10000 + ((units[0] - HIGH_SURROGATE) << 10) + (units[1] - LOW_SURROGATE));
+        return 2;
+    }
+    append_utf8(out, units[0]);
+    return 1;
+}
+
 /* Invalid input results in invalid UTF-8 or a NUL, which set_text then reports with its line. */
 static void convert_utf16(struct bytes *out, struct view text)
 {
-    for (size_t offset = 0; offset < text.size; offset += 2) {
-        const uint32_t next = unit_at(text, offset + 2);
-        uint32_t character = unit_at(text, offset);
+    for (size_t offset = 0; offset < text.size;) {
+        const uint32_t units[] = {unit_at(text, offset), unit_at(text, offset + 2)};
 
-        if ((character & SURROGATE_MASK) == HIGH_SURROGATE && (next & SURROGATE_MASK) == LOW_SURROGATE) {
-            character = 0x10000 + ((character - HIGH_SURROGATE) << 10) + (next - LOW_SURROGATE);
-            offset += 2;
-        }
-        append_utf8(out, character);
+        offset += 2 * source_append_utf16(out, units);
     }
+}
+
+/* ---- ISO 8859-1 ---- */
+
+/* A UTF-8 sequence indicates mixed encodings, and a C1 control character a Windows code page. */
+static bool is_latin1(struct view text)
+{
+    if (text_is_utf8(text))
+        return false;
+    for (size_t i = 0; i < text.size; i++) {
+        if (text.data[i] >= 0x80 && text.data[i] < 0xa0)
+            return false;
+        if (text_utf8_length(view_of(text.data + i, text.size - i)) > 1)
+            return false;
+    }
+    return true;
+}
+
+static void convert_latin1(struct bytes *out, struct view text)
+{
+    for (size_t i = 0; i < text.size; i++)
+        append_utf8(out, text.data[i]);
 }
 
 /* ---- the text ---- */
@@ -132,7 +161,7 @@ static void set_text(struct source *s, struct view rest)
     }
 }
 
-void source_open(struct source *s, const char *path)
+void source_open(struct source *s, const char *path, enum source_encodings encodings)
 {
     struct bytes converted = {.limit = BYTES_NO_LIMIT};
     struct spool file;
@@ -149,6 +178,10 @@ void source_open(struct source *s, const char *path)
     struct view text = file.content;
     if (view_starts_with(text, view_of_text("\xff\xfe")) || view_starts_with(text, view_of_text("\xfe\xff"))) {
         convert_utf16(&converted, text);
+        text = bytes_view(&converted);
+    } else if (encodings == SOURCE_ALSO_LATIN1 && is_latin1(text)) {
+        warnx("warning: the file is not UTF-8, and is read as ISO 8859-1; convert any other encoding with iconv");
+        convert_latin1(&converted, text);
         text = bytes_view(&converted);
     }
     set_text(s, text);

@@ -4,14 +4,19 @@
 #define CTL_IMPORT_SOURCE_H
 
 #include <stddef.h>
+#include <stdint.h>
 
 #include "base/bytes.h"
+
+enum source_encodings { SOURCE_UNICODE, SOURCE_ALSO_LATIN1 };
 
 struct source {
     const char *name;
     /* Valid UTF-8 without a byte-order mark. Lines end with LF, and the only NUL is at the end. */
     char *text;
     size_t error_count, error_line; /* how many source_error has printed, and the last one's line */
+    /* If not NULL, the first source_error prints this message instead of its own, and exits. */
+    const char *wrong_format;
 };
 
 /* A position in a source's text. */
@@ -21,8 +26,8 @@ struct cursor {
 };
 
 /* Reads the file, or standard input for "-". Exits unless it is text in UTF-8, or in UTF-16 with a
- * byte-order mark. */
-void source_open(struct source *s, const char *path);
+ * byte-order mark, or in ISO 8859-1 if `encodings` allows that. */
+void source_open(struct source *s, const char *path, enum source_encodings encodings);
 void source_close(struct source *s);
 
 /* These functions print a message with the file's name and the line, and escape any control
@@ -33,6 +38,10 @@ void source_exit_if_invalid(const struct source *s);
 void source_warn(const struct source *s, size_t line, const char *format, ...) __attribute__((format(printf, 3, 4)));
 _Noreturn void source_refuse(const struct source *s, size_t line, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+
+/* Appends the first character of two UTF-16 code units as UTF-8, and returns the number of units
+ * that it has. An unpaired surrogate results in invalid UTF-8. */
+size_t source_append_utf16(struct bytes *out, const uint32_t units[2]);
 
 /* Advances by `size` bytes, and returns them. */
 struct view cursor_take(struct cursor *c, size_t size);

@@ -6,10 +6,10 @@
 #include "base/check.h"
 #include "ctl/limits.h"
 
-void tree_open(struct tree *t, const char *path)
+void tree_open(struct tree *t, const char *path, enum source_encodings encodings)
 {
     *t = (struct tree){0};
-    source_open(&t->source, path);
+    source_open(&t->source, path, encodings);
 }
 
 /* The text is stored after the node, in the same allocation. */

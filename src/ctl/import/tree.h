@@ -15,7 +15,8 @@ enum tree_kind { TREE_SCALAR, TREE_LIST, TREE_MAPPING };
 struct tree_child {
     const struct tree_node *name; /* a scalar; NULL in a list */
     const struct tree_node *value;
-    /* 0 for a mapping's own children, and N for those of the Nth mapping that is merged into it. */
+    /* Decides between equal names (tree_finish_mapping). In YAML it is 0 for a mapping's own
+     * children, and N for those of the Nth mapping that is merged into it. */
     size_t rank;
 };
 
@@ -30,13 +31,13 @@ struct tree_node {
 
 struct tree {
     struct source source;
-    uint64_t document; /* the YAML document to parse, counted from 1; 0 for the only one */
+    uint64_t document; /* the document to parse, counted from 1; 0 for the only one */
     struct tree_node *newest;
     size_t child_count, text_bytes; /* totals of all nodes, for the limits */
 };
 
 /* Reads the source (source_open). The tree has no nodes yet. */
-void tree_open(struct tree *t, const char *path);
+void tree_open(struct tree *t, const char *path, enum source_encodings encodings);
 /* Returns an empty node. */
 struct tree_node *tree_new_node(struct tree *t, enum tree_kind kind, size_t line);
 /* Returns a scalar with a copy of `text`. */

@@ -22,10 +22,11 @@
 #define INHERITED (-1)
 
 struct variable {
-    char *text;  /* NAME=VALUE; empty if the key gives no valid name */
-    char *error; /* why the key is unusable; NULL if it is usable */
-    char *key;   /* encoded; NULL if inherited */
-    int source;  /* the index of the prefix, or INHERITED; the highest takes precedence */
+    char *text;     /* NAME=VALUE; empty if the key gives no valid name */
+    char *error;    /* why the key is unusable; NULL if it is usable */
+    char *key;      /* encoded; NULL if inherited */
+    int source;     /* the index of the prefix, or INHERITED; the highest takes precedence */
+    bool has_colon; /* in the path */
 };
 
 struct variables {
@@ -94,7 +95,7 @@ static void append_name(struct bytes *out, struct view path, const char *standar
     for (size_t i = 0; i < path.size; i++) {
         const bool is_kept = standard[i] == '_' ? args->separator != NULL : args->keep_case;
 
-        if (is_kept && path.data[i] == '/')
+        if (is_kept && (path.data[i] == '/' || path.data[i] == ':'))
             bytes_append_text(out, args->separator);
         else
             bytes_append_char(out, (char)(is_kept ? path.data[i] : standard[i]));
@@ -106,7 +107,7 @@ static void set_from_key(struct variable *v, const struct record *r, size_t pref
     struct bytes text = {.limit = BYTES_NO_LIMIT};
     const struct view path = view_of(r->key.data + prefix_size, r->key.size - prefix_size);
     const struct view value = without_newline(r->value);
-    const char *name_error = variable_name_error(path);
+    const char *name_error = variable_name_error(path, args->separator);
 
     key_encode(&text, r->key);
     v->key = take_text(&text);
@@ -115,6 +116,7 @@ static void set_from_key(struct variable *v, const struct record *r, size_t pref
         v->text = xstrdup("");
         return;
     }
+    v->has_colon = memchr(path.data, ':', path.size) != NULL;
     char *name = variable_name_new(path);
     append_name(&text, path, name, args);
     if (!is_permitted(name, args)) /* http_proxy is as dangerous as HTTP_PROXY */
@@ -203,7 +205,11 @@ static int compare_variables(const void *first, const void *second)
     const struct variable *a = first, *b = second;
     const int order = view_compare(name_of(a), name_of(b));
 
-    return order != 0 ? order : a->source - b->source;
+    if (order != 0)
+        return order;
+    if (a->source != b->source)
+        return a->source - b->source;
+    return a->has_colon - b->has_colon;
 }
 
 /* This function and the next two need the variables in the order of compare_variables. */
@@ -212,9 +218,13 @@ static void reject_duplicates(struct variables *all)
     for (size_t i = 1; i < all->count; i++) {
         struct variable *pair = &all->items[i - 1];
 
-        if (pair[0].source == INHERITED || compare_variables(&pair[0], &pair[1]) != 0)
+        if (pair[0].source == INHERITED || pair[0].source != pair[1].source)
             continue;
-        for (int own = 0; own < 2; own++)
+        if (!view_equal(name_of(&pair[0]), name_of(&pair[1])))
+            continue;
+        /* Of a/b and a:b, -force uses the first, as in the releases that skipped every colon. */
+        const int first_rejected = pair[0].has_colon == pair[1].has_colon ? 0 : 1;
+        for (int own = first_rejected; own < 2; own++)
             reject(&pair[own], "%s and %s would both set %.*s: rename one of the keys", pair[own].key,
                    pair[1 - own].key, (int)name_of(pair).size, pair->text);
     }

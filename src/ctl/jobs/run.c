@@ -177,7 +177,7 @@ int run_program(struct ctl *ctl)
     if (ctl->args.splay_ms > 0 && !ctl->args.restart)
         errx(EXIT_USAGE, "run takes -splay only with -restart");
     for (const char **name = ctl->args.allowed_names; *name != NULL; name++)
-        if (variable_name_error(view_of_text(*name)) != NULL)
+        if (variable_name_error(view_of_text(*name), NULL) != NULL)
             errx(EXIT_USAGE, "-allow takes the name of one variable, such as JAVA_OPTS; repeat it for each name");
     for (int i = 0; i < ctl->args.prefix_count; i++)
         check_prefix(&ctl->args, ctl->args.prefixes[i]);

@@ -43,10 +43,10 @@ bool variable_name_is_reserved(const char *name)
 
 static bool is_separator(uint8_t c)
 {
-    return c == '/' || c == '-' || c == '.' || c == '_';
+    return c == '/' || c == ':' || c == '-' || c == '.' || c == '_';
 }
 
-const char *variable_name_error(struct view path)
+const char *variable_name_error(struct view path, const char *separator)
 {
     if (view_starts_with(path, view_of_text("/")))
         return "add the trailing slash to the prefix";
@@ -55,6 +55,8 @@ const char *variable_name_error(struct view path)
     for (size_t i = 0; i < path.size; i++)
         if (!is_separator(path.data[i]) && !isalnum(path.data[i]))
             return "use only ASCII letters, digits and / - . _";
+    if (separator == NULL && memchr(path.data, ':', path.size) != NULL)
+        return "a colon requires run's option -separator, such as -separator __ for .NET";
     return NULL;
 }
 

@@ -117,6 +117,68 @@ refuses_each env <<'END'
 1|not UTF-8|\xff\xfeA\x00=\x00x
 END
 
+V_SET=hunter2 imports env 'A="changeme"' <<<'A=${V_SET:-changeme}'
+matches "a default that hides a variable gets a warning" 'line 1: V_SET is set in the environment' "$said"
+V_SET=x V_EMPTY='' V_OWN=x imports env 'A="xyzo" V_OWN="o"' <<<$'V_OWN=o\nA=${V_SET:-x}${V_EMPTY:-y}${V_NO:-z}${V_OWN:-w}'
+matches "a default that hides nothing gets no warning" '^Done' "$said"
+
+# ---- other formats given as env ----
+
+printf '%s\n' 'ports = [' '  80,' ']' '[db] # main' 'Host = "a"' 'version = 1.10' >app.toml
+printf '%s\n' "; it's a comment" 'top = 5%' '[db]' 'Host = a' 'flag' >app.ini
+for format in toml ini; do
+    refuses env '[12]' "looks like ${format^^}.*raftd-recipes.*-format json" <app.$format
+    equals "${format^^} gets one message" 1 "$(wc -l <<<"$said")"
+    head -3 app.$format | grep -v db >flat.$format
+    gives 2 "looks like ${format^^}" import -all -format env flat.$format
+done
+echo 'A="x"' | tee valid.toml >valid.properties
+for file in valid.*; do
+    gives 0 'Imported 1 key' import -prefix "web/$file/" -format env "$file"
+    equals "the name $file does not select a format" 'A="x"' "$(pairs "web/$file/")"
+done
+refuses env 4 'about #' <<<$'A="\n[section]\n"\nB=a#b'
+
+# ---- properties ----
+
+while IFS='|' read -r wanted text; do
+    imports properties "$wanted" < <(printf %b "$text")
+done <<'END'
+a.b="1" c="2 " d="3" e="" f="= 4"|a.b=1\r\n  c : 2 \rd\t\f3\ne\nf = = 4
+a="\"x\" # ${y:z}"|# comment \\\n! comment\na="x" # ${y:z}
+a="1,#2" b="\\" c="3" d="4"|a=1,\\\n   #2\nb=\\\\\nc=3\\\n\nd=4\\
+a%20%3D%3A=" \t\nq"|a\\ \\=\\:=\\ \\t\\n\\q
+a="é😀é"|a=\\u00\\\n  E9\\ud83d\\ude00é
+a="é"|a=\xe9
+a="1" b="2"|#---\na=1\n# title\n#---\n\n #---\n\n#----\nb=2\n#---
+a="3"|a=1\na=2\na=3
+END
+matches "a repeated property gets a warning" 'line 3: a is also set in line 2' "$said"
+refuses_each properties <<'END'
+3|four hexadecimal digits|a=\\\n1\nb=C:\\users\\hunter2
+1|surrogate pair|a=hunter2\\ud83d
+1|name is empty|=hunter2
+2|not UTF-8|a=é\nb=\xe9
+1|not UTF-8|a=\x80
+3|second Spring document.*-document|a=1\n#---\na=2
+END
+gives 0 $'^b\nThis would' import -all -format properties -document 2 -dry-run - <<<$'a=1\n#---\nb=2\n!---\nc=3'
+gives 2 'lower -document' import -all -format properties -document 2 - <<<a=1
+
+# ---- names that run rejects ----
+
+while IFS='|' read -r format regex text; do
+    gives 0 "$regex" import -prefix web/ -format "$format" -dry-run - < <(printf %b "$text")
+done <<'END'
+json|Jwt:Key: .*-separator __|{"Jwt:Key": "hunter2"}
+yaml|line 2: a/b: .*web/a.b also sets A_B|a.b: 1\na: {b: 2}
+properties|a\[0\]: raftctl run rejects|a[0]=hunter2
+env|-allow HTTP_PROXY|http_proxy=hunter2
+consul|1st: raftctl run rejects|[{"key": "1st", "value": ""}]
+properties|^web/server.port|server.port=1
+END
+gives 0 '^a/x' import -all -format yaml -dry-run - <<<'{a: {x: 1}, python: {x: 1}}'
+
 # ---- JSON and YAML ----
 
 for format in json yaml; do
@@ -188,7 +250,8 @@ gives 64 'requires -format yaml' import -all -format json -document 1 profiles.y
 
 again=(import -prefix web/again/ -format yaml -)
 gives 0 'Imported 3 keys' "${again[@]}" <<<'é: [a, b, c]'
-gives 0 $'^Done, at revision [0-9]+. No value has changed.\nImported 3 keys.$' "${again[@]}" <<<'é: [a, b, c]'
+gives 0 $'^(raftctl: [^\n]*run rejects[^\n]*\n){3}Done, at revision [0-9]+. No value has changed.\nImported 3 keys.$' \
+    "${again[@]}" <<<'é: [a, b, c]'
 gives 0 'warning: web/again/%C3%A9/1 is not.*/2 is not.*-prune deletes' "${again[@]}" <<<'é: [a]'
 gives 0 '%C3%A9/2' "${again[@]}" -prune -dry-run <<<'é: [a]'
 gives 2 'none of the existing keys' "${again[@]}" -prune -yes <<<'other: 1'
@@ -258,4 +321,15 @@ export RAFTCTL_TOKEN_FILE=admin.token PATH=$build:$PATH
 bash -c "consul() { cat consul.json; }; $(named_example import-consul); $(named_example import-env)" >>raftctl.log 2>&1
 equals "the recipe for Consul" 'binary="/wA=" d/="x" null=""' "$(pairs c/)"
 check "the recipe for .env" cmp expected <(variables ctl run -prefix prod/ --)
+bash -c "$(named_example import-ini)" >>raftctl.log 2>&1
+equals "the recipe for INI" 'db/Host="a" db/flag="" top="5%"' "$(pairs app/)"
+if python3 -c 'import tomllib' 2>/dev/null; then
+    bash -c "$(named_example import-toml | sed 's|app/|toml/|')" >>raftctl.log 2>&1
+    equals "the recipe for TOML" 'db/Host="a" db/version="1.10" ports/0="80"' "$(pairs toml/)"
+else
+    skip_part "the recipe for TOML needs Python 3.11"
+fi
+
+gives 0 'Imported 1 key' import -all -format env - <<<A=1
+equals "an import with -all does not recommend -prune" '' "$(grep -e -prune -e warning <<<"$said")"
 finish

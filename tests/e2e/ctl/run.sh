@@ -58,6 +58,13 @@ for name in TF_VAR_region Logging/Microsoft.AspNetCore; do ctl put case/$name va
 gives 0 $'^value\nvalue$' run -prefix case/ -keep-case -- printenv TF_VAR_region Logging_Microsoft_AspNetCore
 gives 0 $'^value\nvalue$' run -prefix case/ -separator __ -- printenv TF_VAR_REGION LOGGING__MICROSOFT.ASPNETCORE
 gives 64 'characters' run -prefix case/ -separator = -- true
+ctl put net/Jwt:Key colon
+gives 0 '^colon$' run -prefix net/ -separator __ -keep-case -- printenv Jwt__Key
+gives 2 'colon requires.*-separator __' run -prefix net/ -- true
+ctl put net/Jwt/Key slash
+ctl put net/LD:PRELOAD value
+gives 2 'both set JWT_KEY.*-allow LD_PRELOAD' run -prefix net/ -separator _ -- true
+gives 0 $'\nslash$' run -prefix net/ -separator __ -force -- printenv JWT__KEY
 ctl put case/http_proxy value
 gives 2 'allow HTTP_PROXY' run -prefix case/ -keep-case -- true
 gives 64 'missing -prefix' run -- true
