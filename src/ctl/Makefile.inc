@@ -98,6 +98,8 @@ raftctl_SOURCES = \
 	src/ctl/files/gitignore.h \
 	src/ctl/files/manifest.c \
 	src/ctl/files/manifest.h \
+	src/ctl/files/spelling.c \
+	src/ctl/files/spelling.h \
 	src/ctl/history/compact.c \
 	src/ctl/history/history.c \
 	src/ctl/history/history_table.c \

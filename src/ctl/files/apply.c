@@ -12,11 +12,14 @@
 #include "ctl/files/gitignore.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/keys/difference.h"
+#include "wire/key.h"
 
 struct files {
     const struct arguments *args;
+    struct client *client;
     struct gitignore *git; /* NULL without -gitignore */
     bool has_excluded;
+    bool has_checked_spelling;
     struct operand prefix;
     struct directory directory;
     size_t next;             /* of its entries */
@@ -24,11 +27,6 @@ struct files {
 };
 
 /* ---- excluded names ---- */
-
-static char *string_new(struct view text)
-{
-    return memcpy(xcalloc(text.size + 1, 1), text.data, text.size);
-}
 
 /* As in .gitignore, a slash at the end requires a directory, and any other anchors the pattern. */
 static bool glob_matches(const char *glob, struct view name, mode_t type)
@@ -44,7 +42,7 @@ static bool glob_matches(const char *glob, struct view name, mode_t type)
     if (!text_skip(&rest, "./"))
         (void)text_skip(&rest, "/");
 
-    char *pattern = string_new(rest), *path = string_new(name);
+    char *pattern = directory_name_new(rest), *path = directory_name_new(name);
     const bool matches = fnmatch(pattern, is_anchored ? path : basename(path), FNM_PATHNAME) == 0;
     free(path);
     free(pattern);
@@ -201,6 +199,52 @@ static bool next_file(void *context, struct record *out)
     return true;
 }
 
+/* Returns whether the cluster has the key of this file, or any key of this directory. */
+static bool has_key_for(struct files *files, struct view path)
+{
+    const bool is_directory = directory_find_entry(&files->directory, path) == NULL;
+    struct request list = {.http.wants = WANTS_TEXT};
+    struct bytes key = {.limit = BYTES_NO_LIMIT};
+
+    key_encode(&key, view_of(files->prefix.decoded, files->prefix.decoded_size));
+    key_encode(&key, path);
+    http_set_path(&list.http, "/db/?prefix=%.*s%s&limit=1", (int)key.size, key.data, is_directory ? "/" : "");
+    client_request_or_exit(files->client, &list);
+    bytes_append_char(&key, is_directory ? '/' : '\n');
+    const bool has_key = view_starts_with(bytes_view(&files->client->body), bytes_view(&key));
+    http_request_clear(&list.http);
+    bytes_clear(&key);
+    return has_key;
+}
+
+/* A key's file has another spelling. Either the user has renamed it, or the file system has. */
+static void check_spelling(struct files *files, struct view name)
+{
+    if (files->has_checked_spelling)
+        return;
+    files->has_checked_spelling = true;
+    if (!directory_lists_lower_case(&files->directory))
+        return;
+    warnx("warning: this file system lists %s in lower case, so the file does not match its key",
+          directory_format_path(&files->directory, name));
+    if (files->args->prune && !files->args->force && !files->args->check)
+        errx(EXIT_REFUSED, "nothing was changed: -prune would rename keys to lower case. Use a file system that "
+                           "preserves case, or add -force");
+}
+
+static const char *why_it_collides(struct files *files, struct view name)
+{
+    const struct view alias = directory_find_alias(&files->directory, name);
+
+    if (alias.size == 0)
+        return NULL;
+    const bool is_unidentified = directory_name_is_within(name, alias);
+    if (is_unidentified || has_key_for(files, alias))
+        return "on this file system its path collides with another key's; only raftctl del deletes it";
+    check_spelling(files, name);
+    return NULL;
+}
+
 /* Export or an exclusion leaves such a key out, so the lack of its file means nothing. */
 static const char *why_it_has_no_file(void *context, struct view key)
 {
@@ -211,13 +255,16 @@ static const char *why_it_has_no_file(void *context, struct view key)
     for (size_t size = 1; size < name.size && reason == NULL; size++)
         if (name.data[size] == '/')
             reason = why_it_is_excluded(files, view_of(name.data, size), S_IFDIR);
-    return reason != NULL ? reason : why_it_is_excluded(files, name, S_IFREG);
+    if (reason == NULL)
+        reason = why_it_is_excluded(files, name, S_IFREG);
+    return reason != NULL ? reason : why_it_collides(files, name);
 }
 
 int run_apply(struct ctl *ctl)
 {
     const struct arguments *args = &ctl->args;
     struct files files = {.args = args,
+                          .client = &ctl->client,
                           .prefix = directory_parse_prefix(args),
                           .key.limit = BYTES_NO_LIMIT,
                           .value.limit = BYTES_NO_LIMIT};

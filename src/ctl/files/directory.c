@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <locale.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,6 +16,8 @@
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
+#include <wchar.h>
+#include <wctype.h>
 
 #include "base/check.h"
 #include "base/text.h"
@@ -90,6 +93,25 @@ const char *directory_name_error(struct view name)
     return NULL;
 }
 
+char *directory_name_new(struct view name)
+{
+    return memcpy(xcalloc(name.size + 1, 1), name.data, name.size);
+}
+
+bool directory_name_is_within(struct view name, struct view path)
+{
+    if (!view_starts_with(name, path))
+        return false;
+    return name.size == path.size || name.data[path.size] == '/';
+}
+
+int directory_compare_beginning(struct view beginning, const char *name)
+{
+    if (beginning.data[beginning.size - 1] == '/' && view_starts_with(view_of_text(name), beginning))
+        return 0;
+    return view_compare(beginning, view_of_text(name));
+}
+
 const char *directory_format_path(struct directory *f, struct view name)
 {
     bytes_reset(&f->formatted_path);
@@ -112,7 +134,7 @@ static _Noreturn void fail(struct directory *f, struct view name)
 
 static void add_entry(struct directory *f, struct view name, const struct stat *about)
 {
-    char *copy = memcpy(xcalloc(name.size + 1, 1), name.data, name.size);
+    char *copy = directory_name_new(name);
 
     if (f->count == f->capacity) {
         f->capacity = 2 * f->capacity + 1;
@@ -162,11 +184,14 @@ static void list(struct directory *f, int fd, struct bytes *name, unsigned depth
 
         name->size = own_size;
         bytes_append_text(name, part);
-        if (fstatat(dirfd(dir), part, &about, AT_SYMLINK_NOFOLLOW) != 0)
+        if (fstatat(dirfd(dir), part, &about, AT_SYMLINK_NOFOLLOW) != 0) {
+            if (errno == ENOENT && is_draft(part)) /* of another export that is running */
+                continue;
             fail(f, bytes_view(name));
+        }
         if (f->filter.excludes != NULL && f->filter.excludes(f->filter.context, bytes_view(name), about.st_mode))
             continue;
-        if (S_ISDIR(about.st_mode)) {
+        if (S_ISDIR(about.st_mode) && !is_draft(part)) {
             bytes_append_char(name, '/');
             list(f, openat(dirfd(dir), part, OPEN_DIRECTORY), name, depth + 1);
         } else if (is_draft(part)) {
@@ -190,8 +215,11 @@ void directory_open(struct directory *f, const char *path, struct directory_filt
 {
     struct bytes name = {.limit = BYTES_NO_LIMIT};
 
-    *f = (struct directory){
-        .path = path, .filter = filter, .formatted_path.limit = BYTES_NO_LIMIT, .last_written.limit = BYTES_NO_LIMIT};
+    *f = (struct directory){.path = path,
+                            .filter = filter,
+                            .formatted_path.limit = BYTES_NO_LIMIT,
+                            .last_written.limit = BYTES_NO_LIMIT,
+                            .alias.limit = BYTES_NO_LIMIT};
     f->fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (f->fd < 0)
         err(EXIT_LOCAL_ERROR, "%s", path);
@@ -208,6 +236,7 @@ void directory_close(struct directory *f)
     free(f->entries);
     bytes_clear(&f->formatted_path);
     bytes_clear(&f->last_written);
+    bytes_clear(&f->alias);
     close(f->fd);
 }
 
@@ -278,15 +307,14 @@ struct view directory_find_obstacle(struct directory *f, struct view name)
 
 /* ---- names that the file system treats as equal ---- */
 
-/* A beginning that ends with a slash equals every entry below that directory. */
-static int compare_beginning(const void *key, const void *item)
+static int compare_with_entry(const void *beginning, const void *item)
 {
-    const struct view *beginning = key;
-    const struct view name = view_of_text(((const struct directory_entry *)item)->name);
+    return directory_compare_beginning(*(const struct view *)beginning, ((const struct directory_entry *)item)->name);
+}
 
-    if (beginning->data[beginning->size - 1] == '/' && view_starts_with(name, *beginning))
-        return 0;
-    return view_compare(*beginning, name);
+const struct directory_entry *directory_find_entry(const struct directory *f, struct view beginning)
+{
+    return f->count > 0 ? bsearch(&beginning, f->entries, f->count, sizeof *f->entries, compare_with_entry) : NULL;
 }
 
 /* This avoids reading a directory again for each of its files. */
@@ -294,10 +322,60 @@ static bool is_known_spelling(const struct directory *f, struct view beginning)
 {
     if (beginning.data[beginning.size - 1] == '/' && view_starts_with(bytes_view(&f->last_written), beginning))
         return true;
-    return f->count > 0 && bsearch(&beginning, f->entries, f->count, sizeof *f->entries, compare_beginning) != NULL;
+    return directory_find_entry(f, beginning) != NULL;
 }
 
-static bool is_in_directory(struct directory *f, const struct place *p)
+static bool is_same_name(const struct place *p, const char *part)
+{
+    return strcmp(part, p->part) == 0;
+}
+
+/* Returns false if `part` is not text in the current locale. */
+static bool to_upper_case(wchar_t out[NAME_MAX + 1], const char *part)
+{
+    if (mbstowcs(out, part, NAME_MAX + 1) > NAME_MAX)
+        return false;
+    for (wchar_t *c = out; *c != L'\0'; c++)
+        *c = (wchar_t)towupper((wint_t)*c);
+    return true;
+}
+
+static bool is_same_in_any_case(const struct place *p, const char *part)
+{
+    static locale_t utf8; /* 0 if it is not installed, for which uselocale changes nothing */
+    wchar_t own[NAME_MAX + 1], other[NAME_MAX + 1];
+
+    if (text_equals_in_any_case(view_of_text(part), p->part))
+        return true;
+    if (utf8 == (locale_t)0)
+        utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
+    locale_t before = uselocale(utf8);
+    const bool are_text = to_upper_case(own, p->part) && to_upper_case(other, part);
+    const bool is_same = are_text && wcscmp(own, other) == 0;
+    uselocale(before);
+    return is_same;
+}
+
+static bool is_same_inode(const struct place *p, const char *part)
+{
+    struct stat own, other;
+
+    if (fstatat(p->fd, p->part, &own, AT_SYMLINK_NOFOLLOW) != 0)
+        return false;
+    if (fstatat(p->fd, part, &other, AT_SYMLINK_NOFOLLOW) != 0)
+        return false;
+    return own.st_dev == other.st_dev && own.st_ino == other.st_ino;
+}
+
+static void set_alias(struct directory *f, const struct place *p, const char *part)
+{
+    bytes_reset(&f->alias);
+    bytes_append(&f->alias, p->reached.data, p->reached.size - strlen(p->part));
+    bytes_append_text(&f->alias, part);
+}
+
+/* Sets f->alias to the first matching entry of the place's directory, or returns false. */
+static bool find_listed(struct directory *f, const struct place *p, bool (*matches)(const struct place *, const char *))
 {
     const int fd = openat(p->fd, ".", OPEN_DIRECTORY);
     DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
@@ -307,9 +385,35 @@ static bool is_in_directory(struct directory *f, const struct place *p)
     if (dir == NULL)
         fail(f, p->reached);
     while (!is_found && (part = next_part(f, dir, p->reached)) != NULL)
-        is_found = strcmp(part, p->part) == 0;
+        is_found = matches(p, part);
+    if (is_found)
+        set_alias(f, p, part);
     closedir(dir);
     return is_found;
+}
+
+/* After a removal, the kernel may still have a file's other spellings in its cache. */
+static bool is_only_cached(const struct place *p)
+{
+    struct statx about;
+
+    if (statx(p->fd, p->part, AT_SYMLINK_NOFOLLOW | AT_STATX_FORCE_SYNC, STATX_BASIC_STATS, &about) == 0)
+        return false;
+    return errno == ENOENT;
+}
+
+/* Sets f->alias if the existing place is listed under another name. Inodes come last, because hard
+ * links share one, and FUSE may invent one for each spelling. */
+static bool find_other_spelling(struct directory *f, const struct place *p)
+{
+    if (find_listed(f, p, is_same_name))
+        return false;
+    if (find_listed(f, p, is_same_in_any_case))
+        return true;
+    if (find_listed(f, p, is_same_inode))
+        return true;
+    set_alias(f, p, p->part);
+    return !is_only_cached(p);
 }
 
 /* Only the file system knows its rules for case, Unicode normalisation and trailing dots. */
@@ -320,7 +424,7 @@ static bool is_alias(struct directory *f, struct view name)
 
     if (p.fd < 0)
         return false;
-    const bool result = fstatat(p.fd, p.part, &about, AT_SYMLINK_NOFOLLOW) == 0 && !is_in_directory(f, &p);
+    const bool result = fstatat(p.fd, p.part, &about, AT_SYMLINK_NOFOLLOW) == 0 && find_other_spelling(f, &p);
     close(p.fd);
     return result;
 }
@@ -332,9 +436,76 @@ struct view directory_find_alias(struct directory *f, struct view name)
         const struct view reached = view_of(name.data, (size_t)(part.data - name.data) + part.size);
 
         if (!is_known_spelling(f, view_of(name.data, name.size - rest.size)) && is_alias(f, reached))
-            return reached;
+            return bytes_view(&f->alias);
     }
     return view_of(NULL, 0);
+}
+
+/* A signal such as SIGINT must wait until a draft is renamed or removed. Returns the old mask. */
+static sigset_t block_signals(void)
+{
+    sigset_t all, before;
+
+    sigfillset(&all);
+    sigprocmask(SIG_BLOCK, &all, &before);
+    return before;
+}
+
+static bool create_draft_directory(const struct directory *f, char *name, size_t size)
+{
+    for (long number = getpid();; number++) {
+        snprintf(name, size, DRAFT_PREFIX "%ld", number);
+        if (mkdirat(f->fd, name, S_IRWXU) == 0)
+            return true;
+        if (errno != EEXIST)
+            return false;
+    }
+}
+
+/* Creates `part` in the empty directory `draft`, and appends what that lists then. */
+static void probe_in(struct directory *f, const char *draft, struct view part, struct bytes *out)
+{
+    const int fd = openat(f->fd, draft, OPEN_DIRECTORY);
+    DIR *dir = fd >= 0 ? fdopendir(fd) : NULL;
+
+    if (dir == NULL)
+        return;
+    char *name = directory_name_new(part);
+    if (mkdirat(fd, name, S_IRWXU) == 0) {
+        rewinddir(dir);
+        const char *listed = next_part(f, dir, view_of_text(draft));
+
+        if (listed != NULL)
+            bytes_append_text(out, listed);
+        unlinkat(fd, name, AT_REMOVEDIR);
+    }
+    free(name);
+    closedir(dir);
+}
+
+void directory_probe_spelling(struct directory *f, struct view part, struct bytes *out)
+{
+    const sigset_t before = block_signals();
+    const size_t size_before = out->size;
+    char draft[NAME_MAX + 1];
+
+    if (create_draft_directory(f, draft, sizeof draft)) {
+        probe_in(f, draft, part, out);
+        unlinkat(f->fd, draft, AT_REMOVEDIR);
+    }
+    sigprocmask(SIG_SETMASK, &before, NULL);
+    if (out->size == size_before)
+        bytes_append(out, part.data, part.size);
+}
+
+bool directory_lists_lower_case(struct directory *f)
+{
+    struct bytes listed = {.limit = BYTES_NO_LIMIT};
+
+    directory_probe_spelling(f, view_of_text("A"), &listed);
+    const bool is_lower_case = view_equal(bytes_view(&listed), view_of_text("a"));
+    bytes_clear(&listed);
+    return is_lower_case;
 }
 
 /* ---- reading and writing ---- */
@@ -481,13 +652,10 @@ static bool replace_file(struct directory *f, const struct place *p, struct view
     return false;
 }
 
-/* A signal such as SIGINT waits until the draft is renamed or removed. */
 static void replace_uninterrupted(struct directory *f, const struct place *p, struct view value)
 {
-    sigset_t all, before;
+    const sigset_t before = block_signals();
 
-    sigfillset(&all);
-    sigprocmask(SIG_BLOCK, &all, &before);
     if (!replace_file(f, p, value))
         fail(f, p->reached);
     sigprocmask(SIG_SETMASK, &before, NULL);

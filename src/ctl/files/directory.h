@@ -40,6 +40,7 @@ struct directory {
     size_t count, capacity;
     struct bytes formatted_path; /* the buffer for directory_format_path */
     struct bytes last_written;   /* the name of the file that was written last */
+    struct bytes alias;          /* the buffer for directory_find_alias */
 };
 
 /* Returns the key prefix that the user gave for the directory. A prefix that ends in the middle of
@@ -47,11 +48,19 @@ struct directory {
 struct operand directory_parse_prefix(const struct arguments *args);
 /* Returns the reason why no file can have this name, or NULL if the name is valid. */
 const char *directory_name_error(struct view name);
+/* Returns a NUL-terminated copy, which the caller frees. */
+char *directory_name_new(struct view name);
+/* Returns whether `name` is `path`, or lies below it. */
+bool directory_name_is_within(struct view name, struct view path);
+/* Compares in key order, but a beginning that ends with a slash equals every name below it. */
+int directory_compare_beginning(struct view beginning, const char *name);
 
 /* Opens the directory, and lists its files recursively in f->entries. An all-zero `filter` excludes
  * nothing. */
 void directory_open(struct directory *f, const char *path, struct directory_filter filter);
 void directory_close(struct directory *f);
+/* Returns an entry that equals `beginning` by directory_compare_beginning, or NULL. */
+const struct directory_entry *directory_find_entry(const struct directory *f, struct view beginning);
 /* Returns the file's full path, escaped for a terminal. The result is valid until the next call. */
 const char *directory_format_path(struct directory *f, struct view name);
 
@@ -67,9 +76,14 @@ void directory_check_size(struct directory *f, struct view name, uint64_t size);
  * that exists but is not a regular file. Returns an empty view if nothing is in the way. */
 struct view directory_find_obstacle(struct directory *f, struct view name);
 /* Checks whether the file system treats a component of `name` as equal to an existing entry that is
- * spelled differently. Returns `name` up to that component, or an empty view if there is none. For
- * example, if the file system ignores case and has a directory App, the result for app/x is app. */
+ * spelled differently. Returns that entry's name, which is valid until the next call, or an empty
+ * view if there is none. For example, if the file system ignores case and has a directory App, the
+ * result for app/x is App. If the entry cannot be identified, the result is app. */
 struct view directory_find_alias(struct directory *f, struct view name);
+/* Appends the name under which a new file `part` would be listed. This function and the next create
+ * a temporary directory to find out. If that fails, they assume that names are listed unchanged. */
+void directory_probe_spelling(struct directory *f, struct view part, struct bytes *out);
+bool directory_lists_lower_case(struct directory *f);
 
 enum directory_change { DIRECTORY_UNCHANGED, DIRECTORY_CREATED, DIRECTORY_REPLACED };
 /* Creates any missing directories, and replaces the file atomically unless it already has this

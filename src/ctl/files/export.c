@@ -13,6 +13,7 @@
 #include "ctl/ctl.h"
 #include "ctl/files/directory.h"
 #include "ctl/files/manifest.h"
+#include "ctl/files/spelling.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
 #include "ctl/io/progress.h"
@@ -24,8 +25,8 @@
 #include "wire/key.h"
 
 enum entry_state {
-    ENTRY_HAS_KEY,
     ENTRY_OTHER,
+    ENTRY_HAS_KEY,
     ENTRY_OBSOLETE,  /* it was exported, and its key is gone */
     ENTRY_IN_THE_WAY /* obsolete, and a new file needs its path */
 };
@@ -38,6 +39,7 @@ struct exporting {
     struct bytes is_exported; /* one flag for each key of the listing */
     size_t position;          /* the number of keys read since rewind_keys */
     struct directory directory;
+    struct spellings spellings;
     enum entry_state *states; /* for each entry of the directory */
     struct manifest manifest; /* only with -prune */
     bool has_changed_files;
@@ -69,6 +71,11 @@ static const char *show(struct exporting *e, struct view key)
     key_encode(&e->shown, key);
     bytes_append_char(&e->shown, '\0');
     return (const char *)e->shown.data;
+}
+
+static bool is_repetition(const struct exporting *e)
+{
+    return e->follow != NULL && e->follow->has_succeeded;
 }
 
 static void rewind_keys(struct exporting *e)
@@ -188,25 +195,72 @@ static void exit_if_unusable(const struct exporting *e)
         errx(EXIT_UNMET, "nothing was written: all keys are skipped");
 }
 
-static void classify_entries(struct exporting *e)
+/* ---- names that the file system treats as equal ---- */
+
+static struct view listed_name_of(const struct exporting *e, const struct record *r)
 {
+    return view_of_text(spellings_find(&e->spellings, name_of(e, r))->listed);
+}
+
+/* Skips the key that next_exported has returned, because the key or file `other` has its path. */
+static void skip_colliding_key(struct exporting *e, const struct record *r, struct view other)
+{
+    const struct spelling *rival = spellings_find(&e->spellings, other);
+    struct bytes what = {.limit = BYTES_NO_LIMIT};
+
+    skip_key(e, e->position);
+    if (++e->colliding > PREVIEW_KEYS_MAX)
+        return;
+    if (directory_name_is_within(name_of(e, r), other)) {
+        bytes_printf(&what, "another spelling of %s", directory_format_path(&e->directory, other));
+    } else if (rival != NULL) {
+        bytes_printf(&what, "the key %s", e->prefix.encoded);
+        key_encode(&what, view_of_text(rival->name));
+    } else {
+        bytes_printf(&what, "the existing %s", directory_format_path(&e->directory, other));
+    }
+    warnx("%s is skipped: on this file system its path collides with %.*s", show(e, r->key), (int)what.size, what.data);
+    bytes_clear(&what);
+}
+
+static void check_spellings(struct exporting *e)
+{
+    size_t changed = 0;
     struct record r;
 
-    e->states = xcalloc(e->directory.count + 1, sizeof *e->states);
     rewind_keys(e);
-    bool has_key = next_exported(e, &r);
-    for (size_t i = 0; i < e->directory.count; i++) {
-        const struct view name = view_of_text(e->directory.entries[i].name);
-
-        while (has_key && view_compare(name_of(e, &r), name) < 0)
-            has_key = next_exported(e, &r);
-        if (has_key && view_equal(name_of(e, &r), name))
-            e->states[i] = ENTRY_HAS_KEY;
-        else if (e->args->prune && manifest_has(&e->manifest, &e->directory.entries[i]))
-            e->states[i] = ENTRY_OBSOLETE;
-        else
-            e->states[i] = ENTRY_OTHER;
+    while (next_exported(e, &r))
+        spellings_add(&e->spellings, name_of(e, &r));
+    spellings_resolve(&e->spellings, &e->directory);
+    rewind_keys(e);
+    for (const struct spelling *s = e->spellings.items; next_exported(e, &r); s++) {
+        if (s->rival != NULL)
+            skip_colliding_key(e, &r, view_of_text(s->rival));
+        else if (strcmp(s->name, s->listed) != 0)
+            changed++;
     }
+    if (changed > 0 && !is_repetition(e))
+        warnx("warning: this file system lists names in lower case, so apply would misspell %s",
+              output_keys(changed).text);
+}
+
+/* ---- existing entries ---- */
+
+static void classify_entries(struct exporting *e)
+{
+    e->states = xcalloc(e->directory.count + 1, sizeof *e->states);
+    for (size_t i = 0; i < e->spellings.count; i++) {
+        const struct spelling *s = &e->spellings.items[i];
+        const struct directory_entry *entry = directory_find_entry(&e->directory, view_of_text(s->listed));
+
+        if (entry != NULL && s->rival == NULL)
+            e->states[entry - e->directory.entries] = ENTRY_HAS_KEY;
+    }
+    if (!e->args->prune)
+        return;
+    for (size_t i = 0; i < e->directory.count; i++)
+        if (e->states[i] == ENTRY_OTHER && manifest_has(&e->manifest, &e->directory.entries[i]))
+            e->states[i] = ENTRY_OBSOLETE;
 }
 
 /* False: the obstacle is neither an obsolete file nor a directory of obsolete files. */
@@ -217,9 +271,7 @@ static bool mark_for_removal(struct exporting *e, struct view obstacle)
     for (size_t i = 0; i < e->directory.count; i++) {
         const struct view name = view_of_text(e->directory.entries[i].name);
 
-        if (!view_starts_with(name, obstacle))
-            continue;
-        if (name.size > obstacle.size && name.data[obstacle.size] != '/')
+        if (!directory_name_is_within(name, obstacle))
             continue;
         if (e->states[i] != ENTRY_OBSOLETE && e->states[i] != ENTRY_IN_THE_WAY)
             return false;
@@ -229,30 +281,37 @@ static bool mark_for_removal(struct exporting *e, struct view obstacle)
     return is_found;
 }
 
+static void check_path(struct exporting *e, const struct record *r)
+{
+    const struct view name = listed_name_of(e, r);
+    const struct view obstacle = directory_find_obstacle(&e->directory, name);
+
+    if (obstacle.size == 0 && !e->args->prune)
+        return;
+    const struct view alias = directory_find_alias(&e->directory, name);
+    if (alias.size > 0 && spellings_find(&e->spellings, alias) != NULL)
+        return; /* write_files names both keys */
+    if (alias.size > 0 && mark_for_removal(e, alias))
+        return; /* the key was renamed to another spelling */
+    if (obstacle.size == 0 || mark_for_removal(e, obstacle))
+        return;
+    skip_key(e, e->position);
+    if (count_unusable(e))
+        warnx("%s conflicts with the key %s. Remove it: export does not follow symbolic links, "
+              "and replaces only files",
+              directory_format_path(&e->directory, alias.size > 0 ? alias : obstacle), show(e, r->key));
+}
+
 static void check_directory(struct exporting *e)
 {
     struct record r;
 
     rewind_keys(e);
-    while (next_exported(e, &r)) {
-        const struct view obstacle = directory_find_obstacle(&e->directory, name_of(e, &r));
-
-        if (obstacle.size == 0 || mark_for_removal(e, obstacle))
-            continue;
-        skip_key(e, e->position);
-        if (count_unusable(e))
-            warnx("%s conflicts with the key %s. Remove it: export does not follow symbolic links, "
-                  "and replaces only files",
-                  directory_format_path(&e->directory, obstacle), show(e, r.key));
-    }
+    while (next_exported(e, &r))
+        check_path(e, &r);
 }
 
 /* ---- the files ---- */
-
-static bool is_repetition(const struct exporting *e)
-{
-    return e->follow != NULL && e->follow->has_succeeded;
-}
 
 /* The parent is told immediately, because this export may still fail, and the next would find the
  * file unchanged. */
@@ -279,26 +338,24 @@ static bool write_file(struct exporting *e, const struct record *r)
 static void write_files(struct exporting *e)
 {
     struct progress progress = {.label = "exporting", .unit = PROGRESS_KEYS};
+    const uint64_t total = e->keys;
     struct record r;
 
     rewind_keys(e);
     for (uint64_t done = 1; next_exported(e, &r); done++) {
-        const struct view alias = directory_find_alias(&e->directory, name_of(e, &r));
+        const struct view alias = directory_find_alias(&e->directory, listed_name_of(e, &r));
 
-        if (alias.size > 0 && ++e->colliding <= PREVIEW_KEYS_MAX) {
+        if (alias.size > 0) {
             progress_end(&progress);
-            warnx("%s is skipped: on this file system %s collides with a name in another case or spelling",
-                  show(e, r.key), directory_format_path(&e->directory, alias));
-        }
-        if (alias.size == 0 && write_file(e, &r)) {
+            skip_colliding_key(e, &r, alias);
+        } else if (write_file(e, &r)) {
             progress_end(&progress);
             warnx("%s had different content, and was overwritten",
                   directory_format_path(&e->directory, name_of(e, &r)));
         }
-        progress_update(&progress, (struct progress_count){done, e->keys});
+        progress_update(&progress, (struct progress_count){done, total});
     }
     progress_end(&progress);
-    e->keys -= e->colliding;
 }
 
 static void remove_files(struct exporting *e, enum entry_state state)
@@ -319,7 +376,7 @@ static void write_and_prune_files(struct exporting *e)
 
     rewind_keys(e);
     while (next_exported(e, &r))
-        manifest_add(&e->manifest, name_of(e, &r), r.value);
+        manifest_add(&e->manifest, listed_name_of(e, &r), r.value);
     manifest_prepare(&e->manifest);
     remove_files(e, ENTRY_IN_THE_WAY);
     write_files(e);
@@ -378,6 +435,7 @@ static void export_once(struct ctl *ctl, const struct follow *follow)
     directory_open(&e.directory, args->operands[0], (struct directory_filter){0});
     if (args->prune)
         manifest_open(&e.manifest, &e.directory, &e.prefix);
+    check_spellings(&e);
     classify_entries(&e);
     check_directory(&e);
     exit_if_unusable(&e);
@@ -396,6 +454,7 @@ static void export_once(struct ctl *ctl, const struct follow *follow)
              output_keys(e.colliding).text);
 
     free(e.states);
+    spellings_clear(&e.spellings);
     directory_close(&e.directory);
     listing_close(&e.listing);
     bytes_clear(&e.is_exported);

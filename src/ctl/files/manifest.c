@@ -69,8 +69,9 @@ void manifest_add(struct manifest *m, struct view name, struct view value)
     char *encoded = encode(name);
     const struct digest digest = digest_of(value);
     const bool was_written = field_exists(json_object_get(m->known, encoded), digest.text);
+    const bool is_new = directory_find_entry(m->directory, name) == NULL; /* in this spelling */
 
-    if (was_written || !directory_has_value(m->directory, name, value))
+    if (was_written || is_new || !directory_has_value(m->directory, name, value))
         json_object_set_new(m->current, encoded, json_pack("{s:b}", digest.text, true));
     free(encoded);
 }

@@ -338,4 +338,49 @@ for round in first second; do
     equals "and merges nothing" DB/aDB/bPortz "$(cat folded/{DB/*,Port,z})"
 done
 matches "-force accepts them" 'Exported 4 keys, and skipped 2.*status 0' "$(ignoring_case export -prefix case/ folded -force)"
+matches "both keys of a collision are named" 'case/db/c is .*key case/DB/.*case/port is .*key case/Port' \
+    "$(ignoring_case export -prefix case/ folded)"
+matches "apply -prune keeps the keys that export has skipped" '4 unchanged, 2 skipped.*status 0' \
+    "$(ignoring_case apply -prefix case/ folded -prune -check)"
+
+in_lower_case() {
+    LOWER_CASE=yes ignoring_case "$@"
+}
+
+for key in kind/A kind/a/x lone/Dir/Host lone/same; do ctl put $key value; done
+for round in first second; do
+    matches "the $round export to a lower-case mount names both keys" \
+        'case/DB/a is .*key case/db/c.*case/Port is .*key case/port.*lacks 3 keys.*status 2' \
+        "$(in_lower_case export -prefix case/ lower)"
+    equals "each file has the value of the key that is spelled like it" db/cportz "$(cat lower/{db/*,port,z})"
+    matches "the $round export to a lower-case mount accepts upper case" $'Exported 2 keys.\nstatus 0' \
+        "$(in_lower_case export -prefix lone/ lone-lower)"
+    for mount in ignoring_case in_lower_case; do
+        matches "the $round export $mount names the keys of a file and a directory" \
+            'kind/(A .*key kind/a/x|a/x .*key kind/A).*status 2' "$($mount export -prefix kind/ $mount)"
+    done
+done
+equals "no temporary directory remains" '' "$(find lower folded sensitive -name '.raftctl*')"
+matches "apply -prune from a lower-case mount keeps the skipped keys" '3 unchanged, 3 skipped.*status 0' \
+    "$(in_lower_case apply -prefix case/ lower -prune -check)"
+matches "apply -prune does not rename keys to lower case" 'would rename keys.*status 2' \
+    "$(in_lower_case apply -prefix lone/ lone-lower -prune -yes)"
+
+gives 0 'Exported 2 keys' export -prefix lone/ lone
+ln -f lone/same lone/Dir/Host
+matches "hard links are no collision" 'Exported 2 keys.*status 0' "$(ignoring_case export -prefix lone/ lone)"
+mv lone/Dir/Host lone/Dir/HOST
+matches "a file with another spelling is named" 'lone/Dir/Host is .*existing lone/Dir/HOST.*status 2' \
+    "$(ignoring_case export -prefix lone/ lone)"
+ignoring_case apply -prefix lone/ lone -prune -yes >>raftctl.log
+equals "apply follows a file that was renamed by case" lone/Dir/HOST "$(ctl ls lone/Dir/)"
+
+has_files() { # DIRECTORY NAMES
+    [ "$(find "$1" -type f ! -name '.*' -printf '%P\n' | sort | paste -sd ' ')" = "$2" ]
+}
+LD_PRELOAD=$build/tests/e2e/tools/ignore_case.so in_background follower export -prefix lone/ followed -follow -prune -force
+for name in Dir/HOST Dir/host dir/host other; do
+    ctl import -prefix lone/ -format json -prune -yes - <<<"{\"$name\": \"value\", \"same\": \"value\"}" >>raftctl.log
+    eventually "-follow -prune renames the file to $name" 10 has_files followed "$name same"
+done
 finish

@@ -1,10 +1,13 @@
 /* ignore_case.c -- to be preloaded: the calls of raftctl export behave as on a file system that
- * preserves case but ignores it. Few kernels can mount a real one. */
+ * preserves case but ignores it. Few kernels can mount a real one. With LOWER_CASE in the
+ * environment, new names are listed in lower case, as with lowntfs-3g -o ignore_case. */
+#include <ctype.h>
 #include <dirent.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <strings.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -19,6 +22,12 @@ static const char *resolve(int at, const char *name)
 
     if (dir == NULL)
         return name;
+    if (getenv("LOWER_CASE") != NULL) {
+        snprintf(found, sizeof found, "%s", name);
+        for (char *c = found; *c != '\0'; c++)
+            *c = (char)tolower((unsigned char)*c);
+        name = found;
+    }
     while ((entry = readdir(dir)) != NULL) {
         if (strcasecmp(entry->d_name, name) == 0) {
             snprintf(found, sizeof found, "%s", entry->d_name);
@@ -48,6 +57,16 @@ int fstatat(int fd, const char *file, struct stat *buf, int flag)
     const int result = fstat(opened, buf);
     close(opened);
     return result;
+}
+
+int mkdirat(int fd, const char *path, mode_t mode)
+{
+    return (int)syscall(SYS_mkdirat, fd, resolve(fd, path), mode);
+}
+
+int unlinkat(int fd, const char *name, int flag)
+{
+    return (int)syscall(SYS_unlinkat, fd, resolve(fd, name), flag);
 }
 
 int renameat(int oldfd, const char *old, int newfd, const char *new)

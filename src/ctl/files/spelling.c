@@ -1,0 +1,144 @@
+/* Only the file system knows its rules for case, so it is asked about each name. */
+#include "ctl/files/spelling.h"
+
+#include <ctype.h>
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/check.h"
+#include "base/text.h"
+
+void spellings_add(struct spellings *s, struct view name)
+{
+    if (s->count == s->capacity) {
+        s->capacity = 2 * s->capacity + 1;
+        s->items = xrealloc(s->items, s->capacity * sizeof *s->items);
+    }
+    s->items[s->count++] = (struct spelling){.name = directory_name_new(name)};
+}
+
+static bool may_have_upper_case(struct view name)
+{
+    for (size_t i = 0; i < name.size; i++)
+        if (!isascii(name.data[i]) || isupper(name.data[i]))
+            return true;
+    return false;
+}
+
+/* A probe writes to the directory, which an export without changes should not do. */
+static bool needs_probe(const struct spellings *s, const struct directory *directory)
+{
+    for (size_t i = 0; i < s->count; i++) {
+        const struct view name = view_of_text(s->items[i].name);
+
+        if (may_have_upper_case(name) && directory_find_entry(directory, name) == NULL)
+            return true;
+    }
+    return false;
+}
+
+static char *listed_name_new(struct directory *directory, const char *name)
+{
+    struct bytes listed = {.limit = BYTES_NO_LIMIT};
+
+    for (struct view rest = view_of_text(name); rest.size > 0;) {
+        const struct view part = text_cut(&rest, '/');
+
+        if (may_have_upper_case(part))
+            directory_probe_spelling(directory, part, &listed);
+        else
+            bytes_append(&listed, part.data, part.size);
+        bytes_append_char(&listed, rest.size > 0 ? '/' : '\0');
+    }
+    return (char *)listed.data;
+}
+
+/* Returns `name` up to the end of the component that follows `beginning`. */
+static struct view extend(const char *name, struct view beginning)
+{
+    return view_of(name, beginning.size + 1 + strcspn(name + beginning.size + 1, "/"));
+}
+
+/* `owners` maps each listed path to the spelling that has claimed it first, which is returned. */
+static struct view claim(json_t *owners, struct view listed, struct view own)
+{
+    char *path = directory_name_new(listed);
+
+    if (json_object_get(owners, path) == NULL)
+        CHECK_ALLOC(json_object_set_new_nocheck(owners, path, json_stringn_nocheck((const char *)own.data, own.size)) ==
+                    0);
+    const char *owner = json_string_value(json_object_get(owners, path));
+    free(path);
+    return view_of_text(owner);
+}
+
+enum claims { CLAIM_UNCHANGED_PATHS, CLAIM_ALL_PATHS };
+
+/* Claims the item's directories and its file, and returns its rival or NULL. */
+static const char *claim_paths(const struct spellings *s, const struct spelling *item, json_t *owners,
+                               enum claims claims)
+{
+    struct view own = {0}, listed = {0};
+
+    while (item->name[own.size] != '\0') {
+        own = extend(item->name, own);
+        listed = extend(item->listed, listed);
+        if (claims == CLAIM_UNCHANGED_PATHS && !view_equal(own, listed))
+            return NULL;
+        const struct view owner = claim(owners, listed, own);
+        if (!view_equal(owner, own))
+            return spellings_find(s, owner)->name;
+    }
+    return NULL;
+}
+
+void spellings_resolve(struct spellings *s, struct directory *directory)
+{
+    if (!needs_probe(s, directory) || !directory_lists_lower_case(directory)) {
+        for (size_t i = 0; i < s->count; i++)
+            s->items[i].listed = xstrdup(s->items[i].name);
+        return;
+    }
+    json_t *owners = json_object();
+
+    for (size_t i = 0; i < s->count; i++) {
+        s->items[i].listed = listed_name_new(directory, s->items[i].name);
+        (void)claim_paths(s, &s->items[i], owners, CLAIM_UNCHANGED_PATHS);
+    }
+    for (size_t i = 0; i < s->count; i++)
+        s->items[i].rival = claim_paths(s, &s->items[i], owners, CLAIM_ALL_PATHS);
+    json_decref(owners);
+}
+
+static int compare_with_name(const void *beginning, const void *item)
+{
+    return directory_compare_beginning(*(const struct view *)beginning, ((const struct spelling *)item)->name);
+}
+
+static const struct spelling *find_beginning(const struct spellings *s, struct view beginning)
+{
+    return s->count > 0 ? bsearch(&beginning, s->items, s->count, sizeof *s->items, compare_with_name) : NULL;
+}
+
+const struct spelling *spellings_find(const struct spellings *s, struct view path)
+{
+    const struct spelling *found = find_beginning(s, path);
+    struct bytes directory = {.limit = BYTES_NO_LIMIT};
+
+    if (found != NULL)
+        return found;
+    bytes_printf(&directory, "%.*s/", (int)path.size, path.data);
+    found = find_beginning(s, bytes_view(&directory));
+    bytes_clear(&directory);
+    return found;
+}
+
+void spellings_clear(struct spellings *s)
+{
+    for (size_t i = 0; i < s->count; i++) {
+        free(s->items[i].name);
+        free(s->items[i].listed);
+    }
+    free(s->items);
+}
