@@ -10,6 +10,14 @@ released_tree=released/$tested_release/tree # relative to the build directory
 prepare_released() {
     has_release "$tested_release" || die "the git history has no release $tested_release; use a full clone"
     unpack_release "$tested_release" "$build/$released_tree"
+    skip_unknown_fields "$build/$released_tree/tests/e2e/etcd/client.py"
+}
+
+# skip_unknown_fields FILE: makes the tests' own protobuf decoder skip unknown fields, as protobuf
+# requires of real clients. An unknown field in JSON remains a failure.
+skip_unknown_fields() {
+    [ -e "$1" ] || return 0
+    sed -i '/= FIELDS\[kind\]\[tag >> 3\]$/i\        if tag >> 3 not in FIELDS[kind]: continue' "$1"
 }
 
 released_tests() {

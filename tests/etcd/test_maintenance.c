@@ -56,6 +56,19 @@ START_TEST(the_status_tells_the_leader_and_the_log)
 }
 END_TEST
 
+/* etcdctl 3.6 prints the difference as "percentage not in use". */
+START_TEST(the_size_in_use_never_exceeds_the_size)
+{
+    start_member();
+    for (int i = 0; i < 600; i++) {
+        put("a", letters(3000));
+        post("maintenance/status", "{}");
+        ck_assert_int_le(number_at("dbSizeInUse"), number_at("dbSize"));
+    }
+    stop_member();
+}
+END_TEST
+
 START_TEST(a_client_cannot_set_alarms)
 {
     start_member();
@@ -354,7 +367,7 @@ START_TEST(each_handler_passes_on_a_refusal_of_the_node)
 END_TEST
 
 TEST_MAIN("etcd maintenance", the_list_of_members_has_their_urls, a_member_of_another_profile_has_no_url_for_clients,
-          the_status_tells_the_leader_and_the_log, a_client_cannot_set_alarms,
+          the_status_tells_the_leader_and_the_log, the_size_in_use_never_exceeds_the_size, a_client_cannot_set_alarms,
           defragmenting_and_disarming_succeed_and_end_no_alarm, a_change_of_members_needs_a_member_that_it_fits,
           a_follower_does_not_transfer_leadership, a_quarantined_store_is_an_alarm,
           the_only_voter_refuses_with_the_cause_and_the_next_step,

@@ -331,6 +331,9 @@ START_TEST(read_transactions_are_limited_and_reused)
         n++;
     ck_assert_int_eq(err, ERR_NO_RESOURCES);
     ck_assert_uint_ge(n, READERS);
+    ck_assert_int_eq(kv_store_stats(s, &stats), ERR_NO_RESOURCES);
+    ck_assert_uint_gt(stats.bytes_file, 0); /* etcdctl 3.6 divides by it */
+    ck_assert_uint_eq(stats.bytes_max, MAP_SIZE);
     while (n > 0)
         kv_read_txn_close(views[--n]);
     for (unsigned i = 0; i < 1000; i++) {

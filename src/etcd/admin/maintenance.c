@@ -20,10 +20,19 @@
 #include "etcd/rpc/rpc_permissions.h"
 #include "etcd/rpc/rpc_reads.h"
 #include "etcd/rpc/rpc_waits.h"
+#include "etcd/rpc/transport.h"
 #include "server/service/limits.h"
 #include "wire/dump.h"
 
 #define NEVER_COMPACTED (-1) /* as etcd's compact_revision */
+
+/* Returns the value for a field that etcd 3.6 added; 0 omits the field. Protobuf decoders skip
+ * unknown fields, but JSON decoders may reject them, so the gateway has only those of
+ * ETCD_VERSION. */
+static int64_t newer_field(const struct rpc *r, uint64_t value)
+{
+    return r->caller.transport->has_json ? 0 : (int64_t)value;
+}
 
 /* ---- Status ---- */
 
@@ -34,7 +43,8 @@ static void respond_with_status(struct rpc *r)
 
     service_status(r->api->node, &s);
     (void)service_allows(r->api->node, USE_READYZ, &not_ready);
-    const uint64_t in_use = s.store_used + s.history_bytes + s.store_queued;
+    /* The sum includes changes that are not in the file yet. */
+    const uint64_t in_use = MIN(s.store_used + s.history_bytes + s.store_queued, s.store_file);
     rpc_respond(r, &(struct etcd_status_response){.version = view_of_text(ETCD_VERSION),
                                                   .dbSize = (int64_t)s.store_file,
                                                   .leader = (int64_t)s.leader,
@@ -43,7 +53,8 @@ static void respond_with_status(struct rpc *r)
                                                   .raftAppliedIndex = (int64_t)s.applied,
                                                   .errors = view_of_text(not_ready.text),
                                                   .dbSizeInUse = (int64_t)in_use,
-                                                  .isLearner = strcmp(s.role, "learner") == 0});
+                                                  .isLearner = strcmp(s.role, "learner") == 0,
+                                                  .dbSizeQuota = newer_field(r, s.store_quota)});
 }
 
 void maintenance_handle_status(struct rpc *r)
@@ -232,9 +243,9 @@ static void read_hash_kv(struct rpc *r)
     hash.value = keys.hash;
     if (!fit_to_user(r, &hash))
         return;
-    rpc_respond(r,
-                &(struct etcd_hash_kv_response){.hash = (uint32_t)hash.value,
-                                                .compact_revision = compact_revision_of(r->result->compact_revision)});
+    rpc_respond(r, &(struct etcd_hash_kv_response){.hash = (uint32_t)hash.value,
+                                                   .compact_revision = compact_revision_of(r->result->compact_revision),
+                                                   .hash_revision = newer_field(r, hash.at)});
 }
 
 static void after_hash_kv_barrier(struct rpc *r)

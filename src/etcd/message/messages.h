@@ -271,7 +271,8 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
       F(7, INT, raftAppliedIndex, ) \
       F(8, TEXT, errors, .repeated = true) \
       F(9, INT, dbSizeInUse, ) \
-      F(10, BOOL, isLearner, )) \
+      F(10, BOOL, isLearner, ) \
+      F(12, INT, dbSizeQuota, )) \
     M(move_leader_request, \
       F(1, INT, targetID, )) \
     M(alarm_request, \
@@ -289,7 +290,8 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
     M(hash_kv_response, \
       ETCD_HEADER(F) \
       F(2, SMALL, hash, ) \
-      F(3, INT, compact_revision, )) \
+      F(3, INT, compact_revision, ) \
+      F(4, INT, hash_revision, )) \
     M(snapshot_response, \
       ETCD_HEADER(F) \
       F(2, INT, remaining_bytes, ) \

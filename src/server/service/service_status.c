@@ -32,7 +32,7 @@ void service_status(struct node *n, struct service_status *out)
     struct shared *s = NULL;
 
     memset(out, 0, sizeof *out);
-    (void)kv_store_stats(n->kv, &stats); /* zeros if it cannot be read */
+    (void)kv_store_stats(n->kv, &stats); /* no keys if it cannot be read */
     out->backup_bytes = atomic_load(&n->backup_bytes);
     out->restore_percent = atomic_load(&n->restore_percent);
     out->log_file = log_store_disk_size(n->log);

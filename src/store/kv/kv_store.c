@@ -548,18 +548,18 @@ int kv_store_stats(struct kv_store *s, struct kv_stats *out)
         has_users = auth_metadata_is_used(&t->state.metadata.auth);
     }
     kv_read_txn_close(t);
-    if (err != 0)
-        return err;
-    *out = (struct kv_stats){.keys = keys,
-                             .applied_keys = open_keys >= 0 ? (uint64_t)open_keys : keys,
-                             .leases = leases,
-                             .has_users = has_users,
-                             .bytes_used = kv_store_used(s),
+    *out = (struct kv_stats){.bytes_used = kv_store_used(s),
                              .bytes_queued = atomic_load(&s->queue_committed),
                              .bytes_file = env_disk_size(s->env),
                              .bytes_max = s->max_size,
                              .bytes_for_sets = s->max_size - s->reserve,
                              .readers = s->env->open};
+    if (err != 0)
+        return err;
+    out->keys = keys;
+    out->applied_keys = open_keys >= 0 ? (uint64_t)open_keys : keys;
+    out->leases = leases;
+    out->has_users = has_users;
     return 0;
 }
 

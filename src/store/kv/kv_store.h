@@ -280,6 +280,7 @@ struct kv_stats {
     uint64_t bytes_for_sets; /* bytes_max without the reserve that only deletes may use */
     unsigned readers;        /* open read transactions */
 };
+/* If the store cannot be read, this returns the error, but still sets the sizes. */
 int kv_store_stats(struct kv_store *s, struct kv_stats *out);
 /* Returns the bytes that the store uses without its history (kv_stats.bytes_used), including
  * applied but uncommitted changes. Any thread may call it. */

@@ -254,4 +254,13 @@ def members_agree_on_the_cluster_and_the_hash(client):
     assert len(hashes) == 1 and before not in hashes, hashes
 
 
+@case()
+def grpc_has_the_fields_that_etcd_3_6_added():
+    c = Grpc(follower())
+    old, present = c.set(fresh()), c.set(fresh())
+    same([c.hashkv(revision=revision).hash_revision for revision in [old, 0]], [old, present])
+    metrics = plain(follower(), "GET", "/metrics").body.decode().splitlines()
+    assert f"etcd_server_quota_backend_bytes {c.status().dbSizeQuota}" in metrics
+
+
 run()

@@ -78,10 +78,10 @@ METHODS = {
     "members": ("Cluster/MemberList", "cluster/member/list", "Empty", "members:Member*"),
     "status": ("Maintenance/Status", "maintenance/status", "Empty",
                "version:text dbSize leader raftIndex raftTerm raftAppliedIndex errors:text* dbSizeInUse "
-               "isLearner:bool"),
+               "isLearner:bool dbSizeQuota=12"),
     "alarm": ("Maintenance/Alarm", "maintenance/alarm", "Action", "alarms:Alarm*"),
     "hash": ("Maintenance/Hash", "maintenance/hash", "Empty", "hash:uint32"),
-    "hashkv": ("Maintenance/HashKV", "maintenance/hashkv", "Revision", "hash:uint32 compact_revision"),
+    "hashkv": ("Maintenance/HashKV", "maintenance/hashkv", "Revision", "hash:uint32 compact_revision hash_revision"),
     "snapshot": ("Maintenance/Snapshot", "maintenance/snapshot", "Empty", "remaining_bytes blob:bytes"),
     "authenticate": ("Auth/Authenticate", "auth/authenticate", "Login", "token:text"),
     "auth_enable": ("Auth/AuthEnable", "auth/enable", "Empty", ""),
