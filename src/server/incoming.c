@@ -19,17 +19,20 @@ void incoming_recover(struct shared *s, const char *path)
         (void)dump_file_remove(path); /* if it cannot be removed, the next snapshot replaces it */
 }
 
-int incoming_write(const char *path, const struct chunk *c)
+/* A new member has no log that needs the disk. For the others, the leader makes the pauses. */
+enum dump_file_pace incoming_pace(const struct shared *s)
 {
-    uint64_t end = c->offset + c->bytes.size;
+    return raft_last_index(s->raft) == 0 ? DUMP_FILE_DEFERS : DUMP_FILE_OVERLAPS;
+}
+
+int incoming_write(const char *path, const struct chunk *c, enum dump_file_pace pace)
+{
     struct dump_file *f = dump_file_new(path);
     int err = c->offset == 0 ? dump_file_create(f) : 0;
 
-    dump_file_set_pace(f, DUMP_FILE_OVERLAPS); /* the leader makes the pauses */
+    dump_file_set_pace(f, pace);
     if (err == 0)
         err = dump_file_write(f, c->offset, c->bytes);
-    if (err == 0 && end == c->dump.size)
-        err = dump_file_sync(f);
     dump_file_free(f);
     FAILPOINT("chunk-written");
     return err;

@@ -313,13 +313,14 @@ static int receive_one(struct receiver *r, struct incoming *in, int timeout_ms, 
         err = deliver_survey(s, r, type, payload);
     else if (type != FRAME_ENTRY_PIECE)
         err = deliver_short_frame(s, &r->hello, type, payload);
+    const enum dump_file_pace pace = incoming_pace(s);
     node_unlock(r->node, &s);
     incoming_clear(in);
     if (err == ERR_REFUSED)
         link_refuse(r->link, &refusal, timeout_ms);
     if (err != SNAPSHOT_WRITE)
         return err;
-    err = incoming_write(datadir_path(r->node->datadir, DATADIR_INCOMING), &chunk);
+    err = incoming_write(datadir_path(r->node->datadir, DATADIR_INCOMING), &chunk, pace);
     s = node_lock(r->node);
     snapshot_wrote(s, &chunk, err);
     node_unlock(r->node, &s);

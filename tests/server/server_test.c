@@ -80,11 +80,23 @@ static void open_shared(struct test_member *m)
         m->senders[context.which] = task_job_new(&sender_ops, &context);
 }
 
-static void init_member(struct test_member *m, raft_id self, unsigned count, uint16_t port)
+static void write_first_entry(struct test_member *m, unsigned count, uint16_t port)
 {
     struct members members;
     struct entry *first = NULL;
 
+    make_members(&members, count, port);
+    /* The timer would propose a new configuration if a member's own address differed. */
+    snprintf(members.list[m->self - 1].client, ADDRESS_MAX, "127.0.0.1:1001");
+    snprintf(members.list[m->self - 1].peer, ADDRESS_MAX, "127.0.0.1:1");
+    first = members_entry_at(1, 1, &members);
+    ck_assert_int_eq(
+        log_store_write(m->log, &(struct log_write){.hard = {.term = 1}, .first = 1, .last = 1, .entries = &first}), 0);
+    entry_unref(first);
+}
+
+static void init_member(struct test_member *m, raft_id self, unsigned count, uint16_t port)
+{
     m->self = self;
     m->now = 1000;
     logger_configure(LOG_LEVEL_ERROR, LOG_FORMAT_TEXT, "test");
@@ -93,14 +105,8 @@ static void init_member(struct test_member *m, raft_id self, unsigned count, uin
     snprintf(m->dump_fresh, sizeof m->dump_fresh, "%s", temp_path("dump.new"));
     snprintf(m->incoming, sizeof m->incoming, "%s", temp_path("incoming"));
     open_stores(m);
-    make_members(&members, count, port);
-    /* The timer would propose a new configuration if a member's own address differed. */
-    snprintf(members.list[self - 1].client, ADDRESS_MAX, "127.0.0.1:1001");
-    snprintf(members.list[self - 1].peer, ADDRESS_MAX, "127.0.0.1:1");
-    first = members_entry_at(1, 1, &members);
-    ck_assert_int_eq(
-        log_store_write(m->log, &(struct log_write){.hard = {.term = 1}, .first = 1, .last = 1, .entries = &first}), 0);
-    entry_unref(first);
+    if (count > 0)
+        write_first_entry(m, count, port);
     open_shared(m);
 }
 

@@ -32,7 +32,8 @@ struct test_member {
 void make_members(struct members *m, unsigned count, uint16_t port);
 struct entry *members_entry_at(raft_index index, raft_term term, const struct members *m);
 
-/* Member `self` of a cluster with the members 1 .. count in entry 1, in a temporary directory. */
+/* Member `self` of a cluster with the members 1 .. count in entry 1, in a temporary directory. With
+ * a count of 0, the log is empty. */
 void member_open(struct test_member *m, raft_id self, unsigned count, uint16_t port);
 /* A cluster of one whose stores have these limits. */
 void member_open_small(struct test_member *m, uint64_t log_max, uint64_t kv_max);

@@ -180,7 +180,7 @@ static void send_false_snapshot(struct test_member *m, const struct hello *h)
     bytes_append(&out, bytes, below(sizeof bytes + 1));
     if (chunk_decode(bytes_view(&out), &decoded) == 0 &&
         snapshot_receive_chunk(&m->s, m->now, h, &decoded) == SNAPSHOT_WRITE)
-        snapshot_wrote(&m->s, &decoded, incoming_write(m->incoming, &decoded));
+        snapshot_wrote(&m->s, &decoded, incoming_write(m->incoming, &decoded, incoming_pace(&m->s)));
     t.dump = below(2) == 0 ? m->s.snapshot.dump.id : c.dump;
     t.offset = t.dump.size > 0 ? below(t.dump.size + 1) : 0;
     (void)snapshot_handle_response(&m->s, m->now, h, &t);

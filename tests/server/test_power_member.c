@@ -323,7 +323,7 @@ static void send_snapshot(const char *path, const struct dump_id *id, uint64_t e
         ck_assert_int_gt((int)n, 0);
         c.bytes = view_of(bytes, (size_t)n);
         if (snapshot_receive_chunk(&m.s, m.now, &h, &c) == SNAPSHOT_WRITE)
-            snapshot_wrote(&m.s, &c, incoming_write(m.incoming, &c));
+            snapshot_wrote(&m.s, &c, incoming_write(m.incoming, &c, incoming_pace(&m.s)));
         if (random_below(8) == 0) /* entries that were in flight arrive in between */
             follow();
     }

@@ -91,6 +91,13 @@ static bool next(uint64_t *offset, size_t *size)
     return true;
 }
 
+static void commit_a_write(void)
+{
+    propose_set(&m, "k", "v");
+    run_all(&m);
+    deliver_ack(&m, 2, status_of(&m).last);
+}
+
 START_TEST(a_transfer_resumes_where_the_receiver_is)
 {
     uint64_t offset = 1;
@@ -101,6 +108,7 @@ START_TEST(a_transfer_resumes_where_the_receiver_is)
     ck_assert_uint_eq(size, 0); /* a probe: it asks for the receiver's position */
     ck_assert(!next(&offset, &size));
     respond_from(3, 2500);
+    commit_a_write();
 
     ck_assert(next(&offset, &size));
 
@@ -124,19 +132,17 @@ START_TEST(only_a_cluster_with_writes_pauses_between_chunks)
     ck_assert(next(&offset, &size));
     respond_from(3, 0);
     ck_assert(next(&offset, &size));
-    ck_assert_uint_gt(peer(3)->out.send_at, m.now);
+    ck_assert_uint_eq(peer(3)->out.send_at, m.now);
+
+    commit_a_write();
+    ck_assert(next(&offset, &size));
+    ck_assert(!next(&offset, &size));
+    ck_assert_uint_eq(peer(3)->out.pauses_until, m.now + SNAPSHOT_REST_PERIOD_MS);
 
     peer(3)->out.pauses_until = ++m.now; /* as after SNAPSHOT_REST_PERIOD_MS without a write */
     ck_assert(next(&offset, &size));
     ck_assert(next(&offset, &size));
-    ck_assert_uint_eq(offset, 2000);
-
-    propose_set(&m, "k", "v");
-    run_all(&m);
-    deliver_ack(&m, 2, status_of(&m).last);
-    ck_assert(next(&offset, &size));
-    ck_assert(!next(&offset, &size));
-    ck_assert_uint_eq(peer(3)->out.pauses_until, m.now + SNAPSHOT_REST_PERIOD_MS);
+    ck_assert_uint_eq(offset, 3000);
     member_destroy(&m);
 }
 END_TEST
@@ -391,7 +397,7 @@ static int came(const struct chunk *c)
 
     if (err != SNAPSHOT_WRITE)
         return err;
-    snapshot_wrote(&m.s, c, incoming_write(m.incoming, c));
+    snapshot_wrote(&m.s, c, incoming_write(m.incoming, c, incoming_pace(&m.s)));
     return SNAPSHOT_WRITE;
 }
 
@@ -403,6 +409,18 @@ static void owes(uint64_t offset)
     ck_assert_uint_eq(p->response.offset, offset);
     p->response_owed = false;
 }
+
+START_TEST(only_a_member_without_a_log_leaves_chunks_in_the_page_cache)
+{
+    member_open(&m, 1, 0, CLOSED_PORT);
+    ck_assert_int_eq(incoming_pace(&m.s), DUMP_FILE_DEFERS);
+    member_destroy(&m);
+
+    member_open(&m, 1, 3, CLOSED_PORT);
+    ck_assert_int_eq(incoming_pace(&m.s), DUMP_FILE_OVERLAPS);
+    member_destroy(&m);
+}
+END_TEST
 
 START_TEST(chunks_become_a_file)
 {
@@ -666,7 +684,8 @@ TEST_MAIN("transfer", only_a_cluster_with_writes_pauses_between_chunks, a_failed
           a_receiver_that_restarts_goes_on, a_transfer_resumes_where_the_receiver_is,
           a_repeated_response_resends_a_lost_chunk_at_once, a_quarantined_member_with_its_log_needs_no_entries,
           no_more_is_in_flight_than_the_window, the_window_follows_the_link, a_silent_receiver_is_asked_again,
-          a_receiver_that_is_gone_pins_nothing, responses_of_others_change_nothing, chunks_become_a_file,
+          a_receiver_that_is_gone_pins_nothing, responses_of_others_change_nothing,
+          only_a_member_without_a_log_leaves_chunks_in_the_page_cache, chunks_become_a_file,
           a_newer_snapshot_restarts_the_transfer_and_an_older_one_does_not,
           a_chunk_that_comes_while_one_is_written_is_dropped, a_snapshot_that_was_not_offered_is_dropped,
           after_a_snapshot_that_did_not_fit_only_a_smaller_one_is_accepted_at_once, a_disk_that_is_gone_or_broken,

@@ -158,12 +158,6 @@ int dump_file_write(struct dump_file *f, uint64_t offset, struct view bytes)
     return 0;
 }
 
-int dump_file_sync(struct dump_file *f)
-{
-    (void)f;
-    return 0;
-}
-
 void kv_store_remove_snapshot(struct kv_store *s, const char *path)
 {
     (void)s;

@@ -320,7 +320,7 @@ static void deliver_chunk(struct world *w, struct machine *m, struct packet *p)
     wanted = snapshot_receive_chunk(&m->shared, machine_ms(m), &p->conn->hello, &chunk) == SNAPSHOT_WRITE;
     m->snapshots_begun += p->sent_at > w->healed_at && is_another(&m->shared.snapshot.incoming, &before);
     if (wanted)
-        snapshot_wrote(&m->shared, &chunk, incoming_write(SIM_INCOMING, &chunk));
+        snapshot_wrote(&m->shared, &chunk, incoming_write(SIM_INCOMING, &chunk, incoming_pace(&m->shared)));
 }
 
 static void deliver_taken(struct world *w, struct machine *m, struct packet *p)

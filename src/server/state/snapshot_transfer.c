@@ -188,7 +188,8 @@ bool snapshot_next(struct shared *s, raft_time now, struct peer *p, struct chunk
                                    .is_full = t->is_full,
                                    .begun = true,
                                    .id = s->snapshot.dump.id,
-                                   .window = SNAPSHOT_WINDOW_FIRST};
+                                   .window = SNAPSHOT_WINDOW_FIRST,
+                                   .commit = raft_status(s->raft).commit};
     if (t->query_at <= now) {
         if (t->sent > t->acked)
             fit_window(s, t, s->snapshot.response_ms);

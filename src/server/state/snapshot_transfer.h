@@ -70,7 +70,7 @@ struct snapshot_out {
     uint64_t mark;
     raft_time marked_at;
     raft_time send_at;      /* the earliest time for the next chunk */
-    raft_index commit;      /* the commit index when the previous chunk was sent; 0 at first */
+    raft_index commit;      /* the commit index at the previous chunk, or at the transfer's start */
     raft_time pauses_until; /* the time until which each chunk is followed by a pause */
     /* If there is no response by this time, the leader queries how many bytes the peer has. */
     raft_time query_at;
@@ -83,7 +83,7 @@ enum snapshot_in_state {
      * until a leader offers the same snapshot again. */
     SNAPSHOT_LEFT,
     SNAPSHOT_RECEIVING,
-    SNAPSHOT_COMPLETE, /* the file is complete on disk, and is waiting for the applier */
+    SNAPSHOT_COMPLETE, /* the file is complete, and is waiting for the applier */
     SNAPSHOT_LOADING,  /* the applier is loading the file */
     SNAPSHOT_TOO_LARGE /* the snapshot does not fit, so the snapshotter deletes the file */
 };

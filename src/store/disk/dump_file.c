@@ -233,7 +233,15 @@ int dump_file_write(struct dump_file *f, uint64_t offset, struct view bytes)
     f->size += added;
     if (f->observer != NULL)
         f->observer(f->observer_context, added);
-    return f->pace == DUMP_FILE_OVERLAPS ? file_write_behind(f->fd) : file_write_out(f->fd, offset, bytes.size);
+    switch (f->pace) {
+    case DUMP_FILE_WAITS:
+        return file_write_out(f->fd, offset, bytes.size);
+    case DUMP_FILE_OVERLAPS:
+        return file_write_behind(f->fd);
+    case DUMP_FILE_DEFERS:
+        break;
+    }
+    return 0;
 }
 
 int dump_file_append(struct dump_file *f, struct bytes *bytes, const atomic_bool *cancel)

@@ -46,16 +46,22 @@ void dump_file_set_reserve(struct dump_file *f, uint64_t bytes);
  * when it is closed. A crash during the call can leave an empty PATH.XXXXXX, which datadir_open
  * removes. */
 int dump_file_create_nameless(struct dump_file *f);
-/* By default, each write waits for the disk. With DUMP_FILE_OVERLAPS it waits only for the previous
- * write, which is faster, but leaves the disk no idle time for the log. */
-enum dump_file_pace { DUMP_FILE_WAITS, DUMP_FILE_OVERLAPS };
+enum dump_file_pace {
+    DUMP_FILE_WAITS, /* the default: each write waits for the disk */
+    /* Each write waits only for the previous write. This is faster, but leaves the disk no idle
+     * time for the log. */
+    DUMP_FILE_OVERLAPS,
+    /* The kernel decides when to write. A short-lived file may never reach the disk, but any other
+     * is written in bursts that delay the log. */
+    DUMP_FILE_DEFERS
+};
 void dump_file_set_pace(struct dump_file *f, enum dump_file_pace pace);
 /* Sets a function that is called after each write, with the bytes by which the file has grown. */
 typedef void dump_file_observer(void *context, uint64_t added);
 void dump_file_observe(struct dump_file *f, dump_file_observer *observer, void *context);
-/* Opens the file if needed, and writes `bytes` at `offset`. On return the data has been sent to the
- * disk, but is not durable yet. Sending the data early keeps dump_file_sync short, so that it does
- * not delay the syncs of other files.
+/* Opens the file if needed, and writes `bytes` at `offset`. The data is sent to the disk at the
+ * file's pace, but is not durable yet. Sending the data early keeps dump_file_sync short, so that
+ * it does not delay the syncs of other files.
  *
  * Returns ERR_NO_SPACE if the write would need the last few megabytes of the disk, which are
  * reserved for the log and the store. Such a write can be retried. The other error is ERR_IO. */
