@@ -19,7 +19,7 @@ base:
 wire:   base/* raft/raft.h raft/field.h raft/input.h
 net:    base/* raft/raft.h wire/*
 store:  base/* raft/raft.h wire/*
-etcd_files: base/* wire/* store/disk/dump_file.h store/disk/file.h
+etcd_files: base/* wire/* store/disk/dump_file.h store/disk/file.h store/disk/mapped_file.h
 server/state:   base/* raft/raft.h wire/* net/secret.h store/kv/kv_store.h store/kv/auth_mirror.h server/service/service.h server/service/condition.h server/service/service_events.h
 server/tasks:   base/* raft/raft.h raft/input.h wire/* net/* store/log/log_store.h store/kv/kv_store.h store/kv/auth_mirror.h store/kv/kv_cost.h store/kv/history/kv_history.h store/disk/dump_file.h store/disk/file.h store/backup_directory.h server/task.h server/event.h server/state/*
 server/service: base/* raft/raft.h wire/* etcd_files/export.h etcd_files/import.h net/* store/log/log_store.h store/kv/kv_store.h store/kv/auth_mirror.h store/kv/kv_cost.h store/kv/history/kv_history.h store/kv/history/kv_catch_up.h store/kv/history/kv_pages.h store/kv/kv_overlay.h store/kv/kv_range.h store/disk/dump_file.h store/disk/file.h store/backup_directory.h store/datadir.h server/node.h server/event.h server/state/* server/join/join.h

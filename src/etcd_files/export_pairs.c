@@ -42,12 +42,15 @@ void export_pairs_init(struct export_pairs *p, const char *scratch, struct dump_
                                .sorted_key.limit = BYTES_NO_LIMIT,
                                .read.limit = BYTES_NO_LIMIT,
                                .encoded.limit = BYTES_NO_LIMIT};
+    if (dump != NULL)
+        mapped_file_open(&p->mapped_dump, dump_file_descriptor(dump));
     if (succeeds(p, dump_file_create_nameless(p->values)))
         (void)succeeds(p, sorter_new(scratch, SORTER_MEMORY_BYTES, &p->sorter));
 }
 
 void export_pairs_clear(struct export_pairs *p)
 {
+    mapped_file_close(&p->mapped_dump);
     dump_file_free(p->values);
     sorter_free(p->sorter);
     bytes_clear(&p->unwritten);
@@ -142,14 +145,22 @@ static size_t size_at(const struct location *location)
     return location->key_size == 0 ? (size_t)location->size : pb_size(bucket_key_value_fields, &sizes);
 }
 
+static int read_at(struct export_pairs *p, const struct location *location, void *out)
+{
+    const bool is_in_dump = location->key_size != 0 && p->dump != NULL;
+
+    if (is_in_dump)
+        return mapped_file_read(&p->mapped_dump, location->offset, out, (size_t)location->size);
+    return dump_file_read(p->values, location->offset, out, (size_t)location->size);
+}
+
 static bool read_value(struct export_pairs *p, const struct location *location, struct view *out)
 {
     const size_t size = (size_t)location->size, key_size = (size_t)location->key_size;
-    struct dump_file *file = key_size != 0 && p->dump != NULL ? p->dump : p->values;
 
     bytes_reset(&p->read);
     uint8_t *bytes = bytes_reserve(&p->read, size);
-    const int err = dump_file_read(file, location->offset, bytes, size);
+    const int err = read_at(p, location, bytes);
 
     if (err != 0) {
         p->err = why_set(&p->why, err, "a value cannot be read again: %s", err_text(err));
@@ -180,7 +191,9 @@ bool export_pairs_next(struct export_pairs *p, enum export_detail detail, struct
     CHECK(pair.value.size == sizeof location);
     memcpy(&location, pair.value.data, sizeof location);
     *out = (struct export_pair){.bucket = (enum export_bucket)pair.key.data[0],
-                                .key = view_of(pair.key.data + 1, pair.key.size - 1),
-                                .value = view_of(NULL, size_at(&location))};
-    return detail == EXPORT_SIZES || read_value(p, &location, &out->value);
+                                .key = view_of(pair.key.data + 1, pair.key.size - 1)};
+    if (detail == EXPORT_VALUES)
+        return read_value(p, &location, &out->value);
+    out->value = view_of(NULL, size_at(&location));
+    return true;
 }

@@ -9,6 +9,7 @@
 #include "etcd_files/buckets.h"
 #include "etcd_files/sorter.h"
 #include "store/disk/dump_file.h"
+#include "store/disk/mapped_file.h"
 
 /* The snapshot's buckets (buckets.h), in the order of their names. */
 enum export_bucket {
@@ -33,8 +34,9 @@ struct export_pairs {
     /* The dump file of the backup that is being exported. The keys and values are read from this
      * file. If this field is NULL, they are copied to the file `values` instead. */
     struct dump_file *dump;
-    struct dump_file *values; /* a temporary file */
-    struct bytes unwritten;   /* bytes for `values` that are not written yet */
+    struct mapped_file mapped_dump; /* it saves a quarter of the time for small values */
+    struct dump_file *values;       /* a temporary file */
+    struct bytes unwritten;         /* bytes for `values` that are not written yet */
     struct sorter *sorter;
     struct bytes sorted_key, read, encoded;
 };

@@ -203,18 +203,35 @@ static int fill(const struct sorter *s, struct run *r)
     return has_item(r) ? 0 : ERR_CORRUPT;
 }
 
+/* Returns the number of merged runs whose first item is greater than `item`. */
+static unsigned count_greater(const struct sorter *s, const uint8_t *item)
+{
+    unsigned begin = 0, end = s->merged_count;
+
+    while (begin < end) {
+        const unsigned middle = begin + (end - begin) / 2;
+
+        if (compare_items(s->merged[middle]->rest.data, item) > 0)
+            begin = middle + 1;
+        else
+            end = middle;
+    }
+    return begin;
+}
+
 /* Takes the run over: it gets its place in `merged`, where the least item is last, or is freed. */
 static int place(struct sorter *s, struct run *r)
 {
     const int err = fill(s, r);
-    unsigned at = s->merged_count;
 
     if (err != 0) {
         free(r);
         return err == ERR_NOT_FOUND ? 0 : err;
     }
-    for (; at > 0 && compare_items(s->merged[at - 1]->rest.data, r->rest.data) < 0; at--)
-        s->merged[at] = s->merged[at - 1];
+    const unsigned at = count_greater(s, r->rest.data);
+
+    for (unsigned i = s->merged_count; i > at; i--)
+        s->merged[i] = s->merged[i - 1];
     s->merged[at] = r;
     s->merged_count++;
     return 0;

@@ -18,6 +18,8 @@ libstore_a_SOURCES = \
 	src/store/disk/file.h \
 	src/store/disk/flush.c \
 	src/store/disk/limits.h \
+	src/store/disk/mapped_file.c \
+	src/store/disk/mapped_file.h \
 	src/store/disk/whole_write.c \
 	src/store/disk/whole_write.h \
 	src/store/kv/auth_mirror.c \

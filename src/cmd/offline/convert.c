@@ -98,7 +98,6 @@ static int open_datadir(struct conversion *c, const char *path, struct why *why)
     c->dump = dump_file_new(c->draft.text);
     int err = file_explain(why, dump_file_create_nameless(c->dump), "create", c->draft.text);
 
-    guard_install();
     dump_file_observe(c->dump, report_dumping, c);
     if (err == 0)
         err = datadir_backup(path, c->draft.text, c->dump, &c->progress, why);
@@ -352,6 +351,7 @@ int convert_main(int argc, char **argv)
     c.source = arguments[0];
     c.target = arguments[1];
     c.draft = path_add(c.target, ".part");
+    guard_install();
     const int err = convert(&c, &why);
 
     progress_line_erase(&c.progress);

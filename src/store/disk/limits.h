@@ -43,5 +43,8 @@ _Static_assert(BALLAST_STEP_MIN <= BALLAST_STEP_MAX, "the ballast can grow");
 /* Minimum bytes of the disk that snapshots and backups leave free for the log and the store, which
  * matter more. */
 #define DUMP_FILE_RESERVE (8u << 20)
+/* Maximum size of a read that mapped_file.c copies from its mapping. For a larger read, the system
+ * call costs little, and fetches all uncached pages with one disk request. */
+#define MAPPED_READ_MAX_BYTES 2048u
 
 #endif

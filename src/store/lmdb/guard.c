@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "store/disk/mapped_file.h"
 #include "store/lmdb/limits.h"
 
 static _Atomic(struct guarded_file *) watched[GUARDS_MAX];
@@ -77,6 +78,7 @@ static void on_fault(int number, siginfo_t *info, void *context)
         (void)signal(number, SIG_DFL);
         return;
     }
+    mapped_file_handle_fault();
     if (g != NULL)
         guard_end(g, "it cannot be read: the disk is failing, or the file was truncated or is corrupt");
     put(STDERR_FILENO, "raftd: a file of DATADIR cannot be read: the disk is failing, or the file was truncated; "
@@ -89,9 +91,10 @@ void guard_install(void)
     struct sigaction action = {.sa_sigaction = on_fault, .sa_flags = SA_SIGINFO};
 
     sigemptyset(&action.sa_mask);
-    (void)sigaction(SIGBUS, &action, NULL);
     (void)sigaction(SIGSEGV, &action, NULL);
     (void)sigaction(SIGFPE, &action, NULL); /* LMDB divides by the page size in the file */
+    action.sa_flags |= SA_NODEFER;          /* for mapped_file_handle_fault */
+    (void)sigaction(SIGBUS, &action, NULL);
 }
 
 void guard_replace(struct guarded_file *old, struct guarded_file *fresh)

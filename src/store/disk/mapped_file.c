@@ -1,0 +1,83 @@
+#include "store/disk/mapped_file.h"
+
+#include <setjmp.h>
+#include <signal.h>
+#include <stdatomic.h>
+#include <stdbool.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+
+#include "store/disk/file.h"
+#include "store/disk/limits.h"
+
+static _Thread_local volatile sig_atomic_t is_copying;
+static _Thread_local sigjmp_buf copy_failed;
+
+static bool address_space_is_limited(void)
+{
+    struct rlimit limit;
+
+    return getrlimit(RLIMIT_AS, &limit) != 0 || limit.rlim_cur != RLIM_INFINITY;
+}
+
+void mapped_file_open(struct mapped_file *f, int fd)
+{
+    struct stat status;
+
+    *f = (struct mapped_file){.fd = fd};
+    if (address_space_is_limited()) /* the mapping could make an allocation fail */
+        return;
+    if (fstat(fd, &status) != 0)
+        return;
+    void *base = mmap(NULL, (size_t)status.st_size, PROT_READ, MAP_SHARED, fd, 0);
+    if (base == MAP_FAILED)
+        return;
+    f->base = base;
+    f->size = (size_t)status.st_size;
+    /* By default, each fault on an uncached page would read the pages around it too. */
+    (void)madvise(f->base, f->size, MADV_RANDOM);
+}
+
+void mapped_file_close(struct mapped_file *f)
+{
+    if (f->base != NULL)
+        (void)munmap(f->base, f->size);
+    *f = (struct mapped_file){.fd = -1};
+}
+
+void mapped_file_handle_fault(void)
+{
+    if (is_copying)
+        siglongjmp(copy_failed, 1);
+}
+
+/* The signal mask is not saved, because that would take a system call. */
+static bool try_copy(void *out, const void *mapped, size_t size)
+{
+    if (sigsetjmp(copy_failed, 0) != 0) {
+        is_copying = false;
+        return false;
+    }
+    is_copying = true;
+    atomic_signal_fence(memory_order_seq_cst);
+    memcpy(out, mapped, size);
+    atomic_signal_fence(memory_order_seq_cst);
+    is_copying = false;
+    return true;
+}
+
+static bool copy_from_mapping(const struct mapped_file *f, uint64_t offset, void *out, size_t size)
+{
+    if (size > MAPPED_READ_MAX_BYTES)
+        return false;
+    if (offset >= f->size || size > f->size - offset)
+        return false;
+    return try_copy(out, f->base + offset, size);
+}
+
+int mapped_file_read(const struct mapped_file *f, uint64_t offset, void *out, size_t size)
+{
+    return copy_from_mapping(f, offset, out, size) ? 0 : file_read(f->fd, offset, out, size);
+}
