@@ -10,6 +10,11 @@ AM_SILENT_RULES([yes])
 AS_IF([test -n "${CFLAGS+set}"], [raftd_own_cflags=yes], [raftd_own_cflags=no])
 
 AC_PROG_CC
+AC_MSG_CHECKING([whether $CC builds for Linux with glibc])
+AC_COMPILE_IFELSE([AC_LANG_PROGRAM([[#include <stdio.h>]], [[return __linux__ + __GLIBC__;]])],
+  [AC_MSG_RESULT([yes])],
+  [AC_MSG_RESULT([no])
+   AC_MSG_ERROR([raftd needs Linux with glibc; elsewhere, use the container image (man/raftd-containers.7)])])
 AC_SUBST([ARFLAGS], [cr]) # automake's "cru" makes ar warn
 AM_PROG_AR
 AC_PROG_RANLIB
@@ -147,13 +152,21 @@ AS_IF([test "$enable_hardening" != no],
 
 # ---- libraries ----
 
-# What is missing is collected, so that one line names all of it.
-raftd_missing= raftd_packages=
+# What is missing or too old is collected, so that one run names all of it.
+raftd_missing= raftd_packages= raftd_too_old=
 
 # RAFTD_MISSING(NAME, DEBIAN-PACKAGE)
 AC_DEFUN([RAFTD_MISSING], [
   raftd_missing="$raftd_missing${raftd_missing:+, }$1"
   raftd_packages="$raftd_packages $2"
+])
+
+# RAFTD_LIBRARY(PREFIX, PKG-CONFIG-MODULE, MINIMUM-VERSION, DEBIAN-PACKAGE, [OTHER-MODULES])
+AC_DEFUN([RAFTD_LIBRARY], [
+  PKG_CHECK_MODULES([$1], [$2 >= $3 $5], [],
+    [AS_IF([$PKG_CONFIG --exists '$2 < $3'],
+       [raftd_too_old="$raftd_too_old${raftd_too_old:+, }$2 $3 or later (found $($PKG_CONFIG --modversion $2))"],
+       [RAFTD_MISSING([$2], [$4])])])
 ])
 
 AC_CHECK_HEADER([pthread.h], [], [RAFTD_MISSING([pthread], [libc6-dev])])
@@ -167,18 +180,41 @@ AC_CHECK_HEADER([civetweb.h],
   [RAFTD_MISSING([civetweb], [libcivetweb-dev])])
 LIBS=$raftd_saved_libs
 
-PKG_CHECK_MODULES([LMDB], [lmdb >= 0.9.22], [], [RAFTD_MISSING([lmdb], [liblmdb-dev])])
-PKG_CHECK_MODULES([XXHASH], [libxxhash >= 0.8.0], [], [RAFTD_MISSING([xxhash], [libxxhash-dev])])
-PKG_CHECK_MODULES([CRYPTO], [libssl >= 3.0.3 libcrypto >= 3.0.3], [], [RAFTD_MISSING([libssl], [libssl-dev])])
-PKG_CHECK_MODULES([CRYPT], [libxcrypt >= 4.4], [], [RAFTD_MISSING([libcrypt], [libcrypt-dev])])
-PKG_CHECK_MODULES([NGHTTP2], [libnghttp2 >= 1.52], [], [RAFTD_MISSING([nghttp2], [libnghttp2-dev])])
-PKG_CHECK_MODULES([YAML], [yaml-0.1], [], [RAFTD_MISSING([libyaml], [libyaml-dev])])
-PKG_CHECK_MODULES([JANSSON], [jansson >= 2.11], [], [RAFTD_MISSING([jansson], [libjansson-dev])])
-PKG_CHECK_MODULES([CURL], [libcurl >= 7.84], [], [RAFTD_MISSING([libcurl (for raftctl)], [libcurl4-openssl-dev])])
-PKG_CHECK_MODULES([CHECK], [check >= 0.15], [], [RAFTD_MISSING([check (for its tests)], [check])])
+# mg_get_thread_pointer is new in civetweb 1.12.
+AS_IF([test -n "$CIVETWEB_LIBS"],
+  [AC_CHECK_DECL([mg_get_thread_pointer], [],
+     [AC_COMPUTE_INT([raftd_minor], [CIVETWEB_VERSION_MINOR], [#include <civetweb.h>], [raftd_minor="9 or earlier"])
+      raftd_too_old="civetweb 1.12 or later (found 1.$raftd_minor)"],
+     [#include <civetweb.h>])])
 
-AS_IF([test -n "$raftd_missing"],
-  [AC_MSG_ERROR([raftd needs $raftd_missing: apt-get install$raftd_packages])])
+# XXH3's results are stable since xxHash 0.8.0, and raftd uses the API of OpenSSL 3. The minimums of
+# nghttp2 and libcurl are RHEL 9's versions, the oldest that were tested.
+RAFTD_LIBRARY([LMDB], [lmdb], [0.9.22], [liblmdb-dev])
+RAFTD_LIBRARY([XXHASH], [libxxhash], [0.8.0], [libxxhash-dev])
+RAFTD_LIBRARY([CRYPTO], [libssl], [3.0.0], [libssl-dev], [libcrypto])
+RAFTD_LIBRARY([CRYPT], [libxcrypt], [4.4], [libcrypt-dev])
+RAFTD_LIBRARY([NGHTTP2], [libnghttp2], [1.43], [libnghttp2-dev])
+RAFTD_LIBRARY([YAML], [yaml-0.1], [0.1], [libyaml-dev])
+RAFTD_LIBRARY([JANSSON], [jansson], [2.11], [libjansson-dev])
+RAFTD_LIBRARY([CURL], [libcurl], [7.76], [libcurl4-openssl-dev])
+RAFTD_LIBRARY([CHECK], [check], [0.15], [check])
+
+AS_IF([command -v apt-get >/dev/null],
+  [raftd_advice="apt-get install$raftd_packages"],
+  [raftd_advice="install this system's counterparts of Debian's$raftd_packages"])
+AS_IF([test -n "$raftd_too_old"],
+  [AC_MSG_ERROR([raftd needs $raftd_too_old.
+Select newer libraries with PKG_CONFIG_PATH, CPPFLAGS and LDFLAGS, or use the container image
+(man/raftd-containers.7).${raftd_missing:+ It also needs $raftd_missing: $raftd_advice}])])
+AS_IF([test -n "$raftd_missing"], [AC_MSG_ERROR([raftd needs $raftd_missing: $raftd_advice])])
+
+# This function is new in nghttp2 1.57, but distributions have added it to older versions.
+raftd_saved_libs=$LIBS
+LIBS="$NGHTTP2_LIBS $LIBS"
+AC_CHECK_FUNC([nghttp2_option_set_stream_reset_rate_limit], [],
+  [RAFTD_CPPFLAGS="$RAFTD_CPPFLAGS -DNGHTTP2_LACKS_RESET_LIMIT=1"
+   AC_MSG_WARN([this nghttp2 cannot limit HTTP/2 stream resets (CVE-2023-44487); update it before serving untrusted clients])])
+LIBS=$raftd_saved_libs
 
 # A test alone wants it: power cuts of real members.
 PKG_CHECK_MODULES([FUSE], [fuse3 >= 3.10], [raftd_fuse=yes], [raftd_fuse=no])

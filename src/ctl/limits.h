@@ -34,6 +34,8 @@
 /* Maximum size of a -cert file that raftctl reads into memory. For a larger file, it passes the
  * path to libcurl. */
 #define CLIENT_CERT_FILE_MAX_BYTES (1 << 20)
+/* Maximum size of a response's head, as in libcurl 8.3. A longer head fails the request. */
+#define CLIENT_HEAD_MAX_BYTES (300U << 10)
 /* After a token is rejected, raftctl rereads the token file. If the file is being replaced just
  * then, raftctl waits at most this long for the new token. */
 #define CLIENT_TOKEN_FILE_WAIT_MS 10000

@@ -27,6 +27,7 @@ struct transfer {
     CURL *curl;
     const struct http_server *server;
     const struct http_request *request;
+    struct bytes head; /* the lines of the response's head, trimmed, each followed by a NUL */
     struct bytes *body;
     uint64_t active_at_ms; /* when bytes were last sent, or while_waiting has last returned */
     bool stream_has_begun;
@@ -169,20 +170,41 @@ static int note_progress(void *context, curl_off_t to_receive, curl_off_t receiv
     return 0;
 }
 
-/* The value of the header with this name, counted from 0; "" if there is none. */
-static const char *nth_header(CURL *curl, const char *name, size_t n)
+/* libcurl calls it with each line of a head or trailer. curl_easy_header needs libcurl 7.84. */
+static size_t receive_head(char *data, size_t one, size_t size, void *context)
 {
-    const int last_request = -1;
-    struct curl_header *found = NULL;
+    struct transfer *t = context;
+    const struct view line = text_trim(view_of(data, size), " \t\r\n");
 
-    if (curl_easy_header(curl, name, n, CURLH_HEADER, last_request, &found) != CURLHE_OK)
-        return "";
-    return found->value;
+    if (view_starts_with(line, view_of_text("HTTP/"))) /* it may follow "100 Continue" */
+        bytes_reset(&t->head);
+    if (t->head.size + line.size >= CLIENT_HEAD_MAX_BYTES)
+        return 0;
+    bytes_append(&t->head, line.data, line.size);
+    bytes_append_char(&t->head, '\0');
+    return one * size;
 }
 
-static const char *header(CURL *curl, const char *name)
+/* The value of the header with this name, counted from 0; "" if there is none. */
+static const char *nth_header(const struct transfer *t, const char *name, size_t n)
 {
-    return nth_header(curl, name, 0);
+    for (struct view rest = bytes_view(&t->head); rest.size > 0;) {
+        struct view line = text_cut(&rest, '\0');
+
+        if (line.size == 0) /* trailers follow */
+            break;
+        if (!text_equals_in_any_case(text_cut(&line, ':'), name))
+            continue;
+        if (n == 0)
+            return line.size > 0 ? (const char *)text_trim(line, " \t").data : "";
+        n--;
+    }
+    return "";
+}
+
+static const char *header(const struct transfer *t, const char *name)
+{
+    return nth_header(t, name, 0);
 }
 
 /* "17" in quotes, or W/"17" from a proxy that compresses. 0: there is none. */
@@ -208,7 +230,7 @@ static void read_location(const char *url, struct http_response *response)
 static void read_error(const struct transfer *t, struct http_response *response)
 {
     json_auto_t *error = fields_parse(t->body);
-    const char *code = header(t->curl, "Raftd-Error");
+    const char *code = header(t, "Raftd-Error");
     struct view message = t->body->size > 0 ? bytes_view(t->body) : view_of_text("");
 
     if (field_has_text(error, "error") && field_has_text(error, "message")) {
@@ -216,7 +238,7 @@ static void read_error(const struct transfer *t, struct http_response *response)
         message = view_of_text(field_text(error, field_has_text(error, "fault") ? "fault" : "message"));
     }
     snprintf(response->code, sizeof response->code, "%s", code);
-    snprintf(response->cause, sizeof response->cause, "%s", header(t->curl, "Raftd-Cause"));
+    snprintf(response->cause, sizeof response->cause, "%s", header(t, "Raftd-Cause"));
     struct view line = text_cut(&message, '\n');
     (void)text_skip(&line, "raftd: ");
     why_set(&response->why, 0, "%.*s", (int)line.size, (const char *)line.data);
@@ -228,25 +250,25 @@ static void read_response(const struct transfer *t, const char *address, struct 
 
     /* Every response of raftd has this header. A proxy's 503 does not promise that nothing was
      * written, as raftd's does. */
-    if (header(t->curl, "Raftd-Term")[0] == '\0') {
+    if (header(t, "Raftd-Term")[0] == '\0') {
         http_fail(response, CONTACT_LOST, "%s: the response (status %ld) is not from raftd", address, status);
         return;
     }
     *response = (struct http_response){
         .contact = CONTACT_RESPONDED,
         .status = status,
-        .etag = parse_etag(header(t->curl, "ETag")),
+        .etag = parse_etag(header(t, "ETag")),
         /* The first of these headers asks for a token. */
-        .offers_secret = nth_header(t->curl, "WWW-Authenticate", 1)[0] != '\0',
+        .offers_secret = nth_header(t, "WWW-Authenticate", 1)[0] != '\0',
     };
-    (void)text_u64(header(t->curl, "Raftd-Index"), INT64_MAX, &response->index);
-    (void)text_u64(header(t->curl, "Raftd-At"), INT64_MAX, &response->at);
-    (void)text_u64(header(t->curl, "Raftd-Written"), INT64_MAX, &response->lines_written);
-    (void)text_u64(header(t->curl, "Raftd-Max-Value-Size"), INT64_MAX, &response->max_value_size);
-    (void)text_u64(header(t->curl, "Retry-After"), INT32_MAX, &response->retry_after_s);
-    response->leaves_out_users = strcmp(header(t->curl, "Raftd-Users"), "left-out") == 0;
-    why_set(&response->reason, 0, "%s", header(t->curl, "Raftd-Reason"));
-    read_location(header(t->curl, "Location"), response);
+    (void)text_u64(header(t, "Raftd-Index"), INT64_MAX, &response->index);
+    (void)text_u64(header(t, "Raftd-At"), INT64_MAX, &response->at);
+    (void)text_u64(header(t, "Raftd-Written"), INT64_MAX, &response->lines_written);
+    (void)text_u64(header(t, "Raftd-Max-Value-Size"), INT64_MAX, &response->max_value_size);
+    (void)text_u64(header(t, "Retry-After"), INT32_MAX, &response->retry_after_s);
+    response->leaves_out_users = strcmp(header(t, "Raftd-Users"), "left-out") == 0;
+    why_set(&response->reason, 0, "%s", header(t, "Raftd-Reason"));
+    read_location(header(t, "Location"), response);
     if (!http_is_success(response))
         read_error(t, response);
 }
@@ -428,7 +450,13 @@ void http_perform(const struct http_server *server, const struct http_request *r
                   struct bytes *body)
 {
     struct transfer t = {
-        .curl = curl_easy_init(), .server = server, .request = r, .body = body, .active_at_ms = clock_now_ms()};
+        .curl = curl_easy_init(),
+        .server = server,
+        .request = r,
+        .head = {.limit = BYTES_NO_LIMIT},
+        .body = body,
+        .active_at_ms = clock_now_ms(),
+    };
     struct curl_slist *headers = headers_new(r);
     struct curl_slist *resolved_names = resolved_names_new(server);
 
@@ -444,6 +472,8 @@ void http_perform(const struct http_server *server, const struct http_request *r
         curl_easy_setopt(t.curl, CURLOPT_POSTFIELDS, r->body.data);
     }
     curl_easy_setopt(t.curl, CURLOPT_ERRORBUFFER, t.error);
+    curl_easy_setopt(t.curl, CURLOPT_HEADERFUNCTION, receive_head);
+    curl_easy_setopt(t.curl, CURLOPT_HEADERDATA, &t);
     curl_easy_setopt(t.curl, CURLOPT_WRITEFUNCTION, receive);
     curl_easy_setopt(t.curl, CURLOPT_WRITEDATA, &t);
     if (r->progress != NULL) {
@@ -459,6 +489,7 @@ void http_perform(const struct http_server *server, const struct http_request *r
         read_failure(&t, server, result, response);
     response->has_broken_off = t.stream_has_begun && result != CURLE_OK;
     curl_easy_cleanup(t.curl);
+    bytes_clear(&t.head);
     curl_slist_free_all(resolved_names);
     curl_slist_free_all(headers);
 }
