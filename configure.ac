@@ -89,6 +89,11 @@ RAFTD_LDFLAGS=-pthread
 m4_foreach_w([flag], [-Wall -Wextra -Wpedantic -Wshadow -Wstrict-prototypes -Wmissing-prototypes
                       -Wold-style-definition -Wwrite-strings -Wcast-qual -Wformat=2 -Wundef -Wvla -Wswitch-enum],
   [RAFTD_TRY_FLAG([RAFTD_CFLAGS], flag)])
+# gcc 11 reports the omitted fields of a designated initializer that ends with a compound literal.
+AC_COMPILE_IFELSE([AC_LANG_SOURCE([[#pragma GCC diagnostic error "-Wmissing-field-initializers"
+                                    struct outer { struct inner { int a; } given; int omitted; };
+                                    struct outer probe(int a) { return (struct outer){.given = (struct inner){.a = a}}; }]])],
+  [], [RAFTD_TRY_FLAG([RAFTD_CFLAGS], [-Wno-missing-field-initializers])])
 RAFTD_TRY_FLAG([RAFTD_SRC_CFLAGS], [-Wconversion])
 # Handlers of civetweb have some 79 KB of stack: what is large goes on the heap.
 RAFTD_TRY_FLAG([RAFTD_SRC_CFLAGS], [-Wframe-larger-than=32768])
@@ -165,7 +170,8 @@ AC_DEFUN([RAFTD_MISSING], [
 AC_DEFUN([RAFTD_LIBRARY], [
   PKG_CHECK_MODULES([$1], [$2 >= $3 $5], [],
     [AS_IF([$PKG_CONFIG --exists '$2 < $3'],
-       [raftd_too_old="$raftd_too_old${raftd_too_old:+, }$2 $3 or later (found $($PKG_CONFIG --modversion $2))"],
+       [raftd_found=$($PKG_CONFIG --modversion $2)
+        raftd_too_old="$raftd_too_old${raftd_too_old:+, }$2 $3 or later (found ${raftd_found:-no version in $2.pc})"],
        [RAFTD_MISSING([$2], [$4])])])
 ])
 

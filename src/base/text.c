@@ -399,7 +399,7 @@ size_t text_plain_length(struct view in)
         uint8_t others = 0;
 
         for (size_t i = 0; i < BLOCK; i++)
-            others |= !is_plain(in.data[at + i]);
+            others = (uint8_t)(others | !is_plain(in.data[at + i]));
         if (others != 0)
             break;
     }

@@ -150,7 +150,7 @@ struct head {
 
 static void walk_head(struct codec *c, struct head *h)
 {
-    uint16_t size_and_flag = h->key_size | (h->of_lease ? OF_LEASE : 0);
+    uint16_t size_and_flag = (uint16_t)(h->key_size | (h->of_lease ? OF_LEASE : 0));
 
     codec_u16(c, &size_and_flag);
     h->key_size = size_and_flag & (uint16_t)~OF_LEASE;

@@ -109,7 +109,7 @@ static void walk_short_skip(struct codec *c, struct txn_step *s)
 
 static void walk_step(struct codec *c, struct txn_step *s)
 {
-    uint8_t kind_and_form = s->kind | form_of(s) | (has_long_skip(s) ? LONG_SKIP : 0);
+    uint8_t kind_and_form = (uint8_t)(s->kind | form_of(s) | (has_long_skip(s) ? LONG_SKIP : 0));
     struct slots slots;
 
     codec_u8(c, &kind_and_form);
