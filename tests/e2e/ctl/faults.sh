@@ -44,6 +44,10 @@ class Relay(http.server.BaseHTTPRequestHandler):
         if fault == "unjoined":
             body = re.sub(rb"localhost:\d+", b"", body)
         body = {"cut": body[:-9], "flip": body.replace(b"value", b"walue")}.get(fault, body)
+        if fault == "respelled":
+            self.wfile.write(b"HTTP/1.1 100 Continue\r\nRaftd-Term:\r\n\r\n")
+            self.wfile.write(b"HTTP/1.1 200 OK\nraftd-term:\t1 \ncontent-length:%d\n\n%s" % (len(body), body))
+            return
         self.send_response_only({"proxy": 503, "late": 504, "full": 507}.get(fault, got.status))
         if fault != "proxy":
             self.send_header("Raftd-Term", got.getheader("Raftd-Term"))
@@ -71,6 +75,8 @@ for fault in drop proxy late; do
 done
 gives 4 'unknown: standard input, from line 1 on' -servers "$(at 8)" -timeout $((2 * slow)) import - \
     <<<'{"key":"imported","value":"2"}'
+echo respelled >fault # headers after an interim response, in another case, spacing and line end
+gives 0 '^2$' -servers "$(at 8)" get imported
 echo short >fault
 gives 3 '^raftctl: the listing was interrupted' "${relayed[@]}" get -all -json
 for fault in tunnel unjoined; do
