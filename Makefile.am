@@ -121,10 +121,12 @@ EXTRA_DIST += \
 	scripts/fuzz.sh \
 	scripts/lib.sh \
 	scripts/lint.sh \
+	scripts/make-relocatable.sh \
 	scripts/members.sh \
 	scripts/one-test.sh \
 	scripts/package.sh \
 	scripts/packages-of.sh \
+	scripts/platform.sh \
 	scripts/power-hunt.sh \
 	scripts/quickstart \
 	scripts/released.sh \

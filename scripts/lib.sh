@@ -6,14 +6,15 @@
 # The top of the source tree and the build tree that the scripts use.
 top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 build=${RAFTD_BUILD:-$top/build}
+[[ $OSTYPE == linux-gnu* ]] || . "$top/scripts/platform.sh"
 
 # DEPENDENCIES in src/README and tests/README explains the purpose of these Debian packages.
 packages_to_build="gcc libc6-dev make autoconf automake pkg-config libcivetweb-dev liblmdb-dev libxxhash-dev libssl-dev libjansson-dev libcurl4-openssl-dev libnghttp2-dev libcrypt-dev libyaml-dev check"
 packages_to_run="curl"
 packages_to_test="mandoc openssl ca-certificates python3 python3-jsonschema openapi-specification libfuse3-dev zsh git"
-packages_to_package="build-essential debhelper flit"
+packages_to_package="build-essential debhelper flit patchelf"
 packages_to_test_package="$packages_to_package lintian"
-packages_to_test_all="chromium-driver haproxy iproute2 nftables nodejs systemd tzdata"
+packages_to_test_all="chromium-driver haproxy iproute2 nftables nodejs patchelf systemd tzdata"
 packages_to_lint="clang libclang-rt-dev clang-format clang-tidy cppcheck shellcheck mandoc flake8 mypy eslint node-typescript"
 
 say() {
@@ -31,8 +32,12 @@ as_root() {
     elif command -v sudo >/dev/null; then
         sudo "$@"
     else
-        die "installing needs root: run as root, or install sudo, or install these yourself: $missing"
+        die "ask an administrator to run as root: $*"
     fi
+}
+
+can_become_root() {
+    (as_root env true) 2>/dev/null # sudo asks for a password on the terminal
 }
 
 package_is_installed() {
@@ -42,8 +47,7 @@ package_is_installed() {
 # install_packages NAME...: those that are not there yet, with apt-get; RAFTD_NO_INSTALL=1 forbids
 # it.
 install_packages() {
-    local package log
-    missing=
+    local package log missing=
     if ! command -v apt-get >/dev/null || ! command -v dpkg-query >/dev/null; then
         say "no apt-get on this machine: taking for granted that it has the counterparts of: $*"
         return 0
@@ -54,6 +58,10 @@ install_packages() {
     [ -n "$missing" ] || return 0
     [ -z "${RAFTD_NO_INSTALL:-}" ] || die "these packages are missing and RAFTD_NO_INSTALL is set: apt-get install $missing"
     say "installing with apt-get: $missing"
+    if ! can_become_root; then
+        die "installing packages needs root. Ask an administrator to run this as root, and try again:
+  apt-get update && apt-get install -y --no-install-recommends $missing"
+    fi
     log=$(mktemp)
     # shellcheck disable=SC2086 # a list of words
     if ! apt_install $missing >"$log" 2>&1; then
@@ -78,7 +86,7 @@ quietly() {
         rm -f "$log"
         die "$what failed (see above)"
     fi
-    grep -E 'warning:' "$log" | sort -u || true
+    grep -E 'warning:|configure: WARNING:' "$log" | sort -u || true
     rm -f "$log"
 }
 

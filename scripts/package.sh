@@ -1,14 +1,14 @@
 #!/usr/bin/env bash
 # Builds the files of a release in the build tree, from a checkout or an unpacked tarball: the
-# source tarball, the Debian packages raftd and raftd-client, the client modules for pip and npm,
-# and SHA256SUMS.
+# source tarball, the Debian packages raftd and raftd-client, a binary tarball that runs wherever it
+# is unpacked, the client modules for pip and npm, and SHA256SUMS.
 #
 # The same commit and the same versions of the build dependencies give the same bytes, regardless of
 # the directory, user, umask, locale and time.
 set -eu
 . "$(dirname "$0")/lib.sh"
 
-usage="usage: package.sh    build the source tarball, the Debian, pip and npm packages, and their checksums
+usage="usage: package.sh    build the source and binary tarballs, the Debian, pip and npm packages, and their checksums
 environment: RAFTD_BUILD (build), RAFTD_NO_INSTALL=1, DEB_BUILD_OPTIONS"
 
 # from_commit FORMAT: prints that of the last commit, as git log does; fails outside a checkout.
@@ -75,6 +75,16 @@ build_debian_packages() (
         dpkg-buildpackage -b -us -uc
 )
 
+# It has the programs of the Debian packages.
+build_binary_tarball() {
+    local package
+    for package in "$work"/raftd{,-client}_*.deb; do
+        dpkg-deb -x "$package" "$work/installed"
+    done
+    "$top/scripts/make-relocatable.sh" "$work/$binary_name" "$work/installed/usr"
+    archive "$binary_name" "$binary_name.tar.gz"
+}
+
 case ${1:-} in
 '') ;;
 -h | -help | --help)
@@ -99,11 +109,12 @@ work=$build/package
 version=$(sed -n 's/^AC_INIT(\[raftd\], \[\(.*\)\])$/\1/p' "$top/configure.ac")
 [ -n "$version" ] || die "configure.ac names no version"
 name=raftd-$version
+binary_name=raftd_${version}_linux_$(dpkg --print-architecture) # raftd-*.tar.gz is only the source
 if from_commit %H >/dev/null && [ -n "$(git -C "$top" status --porcelain)" ]; then
     say "warning: the checkout has uncommitted changes, so others may not be able to reproduce these files" >&2
 fi
 
-say "building the tarball and the packages in $work"
+say "building the tarballs and the packages in $work"
 rm -rf "$work"
 mkdir "$work"
 build_tarball
@@ -111,10 +122,11 @@ tar -C "$work" -xf "$work/$name.tar.gz" # building from the tarball proves that 
 build_wheel
 build_npm_archive
 build_debian_packages
-rm -f "$build"/{raftd_client-*.whl,raftd-client-*.tgz,raftd{,-client}_*.deb}
+build_binary_tarball
+rm -f "$build"/{raftd_*_linux_*.tar.gz,raftd_client-*.whl,raftd-client-*.tgz,raftd{,-client}_*.deb}
 (
     cd "$work"
-    files=("$name.tar.gz" raftd_client-*.whl raftd-client-*.tgz raftd{,-client}_*.deb)
+    files=("$name.tar.gz" "$binary_name.tar.gz" raftd_client-*.whl raftd-client-*.tgz raftd{,-client}_*.deb)
     sha256sum "${files[@]}" >SHA256SUMS
     mv "${files[@]}" SHA256SUMS "$build"
 )
@@ -123,4 +135,5 @@ packages=$(echo "$build"/raftd{,-client}_*.deb)
 say "built in $build, and listed in SHA256SUMS:
 $(cat "$build/SHA256SUMS")
 To install the packages:  apt install $packages
-Then \"raftctl init HOST HOST HOST\" prints the commands that start a secured cluster."
+Then \"raftctl init HOST HOST HOST\" prints the commands that start a secured cluster.
+Without root or apt, unpack $binary_name.tar.gz and read its README."

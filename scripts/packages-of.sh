@@ -14,7 +14,8 @@ install  ^tests/(e2e|nemesis)/                   curl openssl python3
 install  ^tests/e2e/console/                     chromium-driver
 install  \<node.-e                               nodejs
 install  ^tests/e2e/api/openapi                  python3-jsonschema openapi-specification
-install  ^tests/e2e/cmd/(package|release)        build-essential debhelper lintian git
+install  ^tests/e2e/cmd/(package|release)        build-essential debhelper flit lintian git
+install  command.-v.patchelf                     patchelf
 install  ^tests/e2e/store/(power-cut|cloud-disk) libfuse3-dev
 install  ^tests/nemesis/|command.-v.nft          iproute2 nftables
 install  \<mandoc\>                              mandoc

@@ -71,7 +71,7 @@ times=$build/times.tsv
 # timed PART STEP COMMAND...: runs it in a subshell, and records its duration.
 timed() {
     local TIMEFORMAT='%1R %1U %1S'
-    { { time "${@:3}" >&4 2>&5 4>&- 5>&-; } 2>&1 | record_time "$1" "$2"; } 4>&1 5>&2
+    { { time { ("${@:3}") >&4 2>&5 4>&- 5>&-; }; } 2>&1 | record_time "$1" "$2"; } 4>&1 5>&2
     return "${PIPESTATUS[0]}"
 }
 

@@ -2,30 +2,28 @@
 # Collects the files of the container image on a Debian system, as root: the programs, their
 # libraries, the public CA certificates, the time zones, the user raftd and its directories.
 #
-#   make-root.sh DIRECTORY PROGRAM...
+#   make-root.sh [-programs-only] DIRECTORY PROGRAM...
+#
+# -programs-only collects only the programs, libraries and licences, and does not need root.
 set -euo pipefail
 
-[ $# -ge 2 ] || { echo "usage: make-root.sh DIRECTORY PROGRAM..." >&2 && exit 64; }
+programs_only=
+if [ "${1:-}" = -programs-only ]; then
+    programs_only=yes
+    shift
+fi
+[ $# -ge 2 ] || { echo "usage: make-root.sh [-programs-only] DIRECTORY PROGRAM..." >&2 && exit 64; }
 root=$1
 shift
 id=4001 # USER in the Containerfile
 ca_file=/etc/ssl/certs/ca-certificates.crt
 umask 022
 
-mkdir -p "$root"/{dev,etc/raftd,proc,sys,usr/bin,usr/lib/ssl,usr/local/bin,var/backups,var/lib/dpkg/status.d}
-install -d -m 1777 "$root/tmp" "$root/var/tmp"
-install -d -m 700 -o $id -g $id "$root/var/lib/raftd" "$root/var/backups/raftd"
-echo "raftd:x:$id:$id::/var/lib/raftd:/usr/sbin/nologin" >"$root/etc/passwd"
-echo "raftd:x:$id:" >"$root/etc/group"
-echo "hosts: files dns" >"$root/etc/nsswitch.conf"
-
+mkdir -p "$root"/{usr/bin,var/lib/dpkg/status.d}
 install "$@" "$root/usr/bin"
-ln -s ../../bin/raftd "$root/usr/local/bin/etcd"
 install -D -m 644 "$(dirname "$0")/../../LICENSE" "$root/usr/share/doc/raftd/copyright"
 mapfile -t libraries < <(ldd "$@" | grep -oP '/\S+(?= \(0x)' | sort -u)
-cp --dereference --parents "${libraries[@]}" $ca_file /etc/os-release "$root"
-ln -s $ca_file "$root/usr/lib/ssl/cert.pem"
-tar -C / -c --exclude={right,posix,localtime} usr/share/zoneinfo | tar -C "$root" -x
+cp --dereference --parents "${libraries[@]}" "$root"
 
 # packages_of FILE...: dpkg knows some libraries below /lib and others below /usr/lib, so it is
 # queried for both paths, and reports an error for one of them.
@@ -43,3 +41,15 @@ for package in "${packages[@]}"; do
     [ ! -e "$licence" ] || install -D -m 644 "$licence" "$root$licence"
 done
 cp -R --parents /usr/share/common-licenses "$root"
+[ -z "$programs_only" ] || exit 0
+
+mkdir -p "$root"/{dev,etc/raftd,proc,sys,usr/lib/ssl,usr/local/bin,var/backups}
+install -d -m 1777 "$root/tmp" "$root/var/tmp"
+install -d -m 700 -o $id -g $id "$root/var/lib/raftd" "$root/var/backups/raftd"
+echo "raftd:x:$id:$id::/var/lib/raftd:/usr/sbin/nologin" >"$root/etc/passwd"
+echo "raftd:x:$id:" >"$root/etc/group"
+echo "hosts: files dns" >"$root/etc/nsswitch.conf"
+ln -s ../../bin/raftd "$root/usr/local/bin/etcd"
+ln -s $ca_file "$root/usr/lib/ssl/cert.pem"
+tar -C / -c --exclude={right,posix,localtime} usr/share/zoneinfo | tar -C "$root" -x
+cp --dereference --parents $ca_file /etc/os-release "$root"

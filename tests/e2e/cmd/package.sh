@@ -24,6 +24,7 @@ package_release() (
 
 command -v dh >/dev/null || skip "debhelper is not installed"
 command -v flit >/dev/null || skip "flit is not installed"
+command -v patchelf >/dev/null || skip "patchelf is not installed"
 package=$(echo "$build"/raftd_*.deb)
 if ! is_current "$package"; then
     check "the package is built" env RAFTD_NO_INSTALL=1 RAFTD_BUILD="$build" "$top/scripts/package.sh"

@@ -3,6 +3,7 @@
 . "$(dirname "$0")/../lib.sh"
 command -v dh >/dev/null || skip "debhelper is not installed"
 command -v flit >/dev/null || skip "flit is not installed"
+command -v patchelf >/dev/null || skip "patchelf is not installed"
 [ -e "$top/.git" ] || skip "this is not a git checkout"
 begin 1
 cd "$dir" || exit 1
@@ -30,6 +31,14 @@ matches "the tarball and the Debian packages have checksums" ' raftd-[0-9.]+\.ta
 matches "and so have the client modules" ' raftd_client-.*\.whl.* raftd-client-.*\.tgz' "$(cat a/build/SHA256SUMS)"
 check "which are correct" env -C a/build sha256sum --quiet --check SHA256SUMS
 check "also for the second build" env -C other/clone/build sha256sum --quiet --check "$dir/a/build/SHA256SUMS"
+
+matches "the binary tarball has a checksum" ' raftd_[0-9.]+_linux_[a-z0-9]+\.tar\.gz' "$(cat a/build/SHA256SUMS)"
+if may_mount; then
+    check "the binary tarball runs where it is unpacked" \
+        env top_builddir="$build" "$top/tests/e2e/cmd/relocatable.sh" a/build/raftd_*.tar.gz
+else
+    skip_part "hiding the system's libraries from the binary tarball needs root and namespaces"
+fi
 
 wheel=$(echo a/build/*.whl)
 check "Python imports the wheel" env PYTHONPATH="$wheel" /usr/bin/python3 -c 'from raftd_client import Client'
