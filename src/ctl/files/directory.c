@@ -2,6 +2,7 @@
  * leads nowhere, even if it is made while raftctl runs. */
 #include "ctl/files/directory.h"
 
+#include <ctype.h>
 #include <dirent.h>
 #include <err.h>
 #include <errno.h>
@@ -144,6 +145,14 @@ static void add_entry(struct directory *f, struct view name, const struct stat *
         (struct directory_entry){.name = copy, .is_file = S_ISREG(about->st_mode), .size = (uint64_t)about->st_size};
 }
 
+static void add_subdirectory(struct directory *f, struct view name)
+{
+    char *path = directory_name_new(name);
+
+    CHECK_ALLOC(json_object_set_new_nocheck(f->subdirectories, path, json_true()) == 0);
+    free(path);
+}
+
 /* NULL: there is no other. */
 static const char *next_part(struct directory *f, DIR *dir, struct view name)
 {
@@ -191,7 +200,8 @@ static void list(struct directory *f, int fd, struct bytes *name, unsigned depth
         }
         if (f->filter.excludes != NULL && f->filter.excludes(f->filter.context, bytes_view(name), about.st_mode))
             continue;
-        if (S_ISDIR(about.st_mode) && !is_draft(part)) {
+        if (S_ISDIR(about.st_mode)) {
+            add_subdirectory(f, bytes_view(name));
             bytes_append_char(name, '/');
             list(f, openat(dirfd(dir), part, OPEN_DIRECTORY), name, depth + 1);
         } else if (is_draft(part)) {
@@ -217,6 +227,7 @@ void directory_open(struct directory *f, const char *path, struct directory_filt
 
     *f = (struct directory){.path = path,
                             .filter = filter,
+                            .subdirectories = json_object(),
                             .formatted_path.limit = BYTES_NO_LIMIT,
                             .last_written.limit = BYTES_NO_LIMIT,
                             .alias.limit = BYTES_NO_LIMIT};
@@ -234,6 +245,7 @@ void directory_close(struct directory *f)
     for (size_t i = 0; i < f->count; i++)
         free(f->entries[i].name);
     free(f->entries);
+    json_decref(f->subdirectories);
     bytes_clear(&f->formatted_path);
     bytes_clear(&f->last_written);
     bytes_clear(&f->alias);
@@ -315,6 +327,15 @@ static int compare_with_entry(const void *beginning, const void *item)
 const struct directory_entry *directory_find_entry(const struct directory *f, struct view beginning)
 {
     return f->count > 0 ? bsearch(&beginning, f->entries, f->count, sizeof *f->entries, compare_with_entry) : NULL;
+}
+
+static bool was_listed(const struct directory *f, struct view name)
+{
+    char *path = directory_name_new(name);
+    const bool is_subdirectory = json_object_get(f->subdirectories, path) != NULL;
+
+    free(path);
+    return is_subdirectory || directory_find_entry(f, name) != NULL;
 }
 
 /* This avoids reading a directory again for each of its files. */
@@ -435,6 +456,8 @@ struct view directory_find_alias(struct directory *f, struct view name)
         const struct view part = text_cut(&rest, '/');
         const struct view reached = view_of(name.data, (size_t)(part.data - name.data) + part.size);
 
+        if (!f->has_removed && was_listed(f, reached))
+            continue;
         if (!is_known_spelling(f, view_of(name.data, name.size - rest.size)) && is_alias(f, reached))
             return bytes_view(&f->alias);
     }
@@ -451,10 +474,23 @@ static sigset_t block_signals(void)
     return before;
 }
 
-static bool create_draft_directory(const struct directory *f, char *name, size_t size)
+/* In a container, an export that was killed has often had the same process id. -1: see errno. */
+static int create_draft(const struct place *p, char *name, size_t size)
 {
     for (long number = getpid();; number++) {
         snprintf(name, size, DRAFT_PREFIX "%ld", number);
+        const int fd = openat(p->fd, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
+
+        if (fd >= 0 || errno != EEXIST)
+            return fd;
+    }
+}
+
+/* It is named like a manifest, because no key can have such a name, and listings omit it. */
+static bool create_probe_directory(const struct directory *f, char *name, size_t size)
+{
+    for (long number = getpid();; number++) {
+        snprintf(name, size, MANIFEST_PREFIX "%0*ld", MANIFEST_DIGITS, number);
         if (mkdirat(f->fd, name, S_IRWXU) == 0)
             return true;
         if (errno != EEXIST)
@@ -489,7 +525,7 @@ void directory_probe_spelling(struct directory *f, struct view part, struct byte
     const size_t size_before = out->size;
     char draft[NAME_MAX + 1];
 
-    if (create_draft_directory(f, draft, sizeof draft)) {
+    if (create_probe_directory(f, draft, sizeof draft)) {
         probe_in(f, draft, part, out);
         unlinkat(f->fd, draft, AT_REMOVEDIR);
     }
@@ -498,10 +534,60 @@ void directory_probe_spelling(struct directory *f, struct view part, struct byte
         bytes_append(out, part.data, part.size);
 }
 
+/* Returns false if `part` has no letter. */
+static bool swap_case(char out[NAME_MAX + 1], struct view part)
+{
+    if (text_copy(out, NAME_MAX + 1, part) != 0)
+        return false;
+    for (size_t i = 0; i < part.size; i++)
+        out[i] = (char)(isupper(part.data[i]) ? tolower(part.data[i]) : toupper(part.data[i]));
+    return !view_equal(view_of_text(out), part);
+}
+
+static bool exists(const struct directory *f, const char *part)
+{
+    struct stat about;
+
+    return fstatat(f->fd, part, &about, AT_SYMLINK_NOFOLLOW) == 0;
+}
+
+static bool finds_draft_in_other_case(const struct directory *f)
+{
+    const sigset_t before = block_signals();
+    char draft[NAME_MAX + 1], swapped[NAME_MAX + 1];
+    const int fd = create_draft(&(struct place){.fd = f->fd}, draft, sizeof draft);
+    bool is_found = false;
+
+    if (fd >= 0) {
+        close(fd);
+        CHECK(swap_case(swapped, view_of_text(draft)));
+        is_found = exists(f, swapped);
+        unlinkat(f->fd, draft, 0);
+    }
+    sigprocmask(SIG_SETMASK, &before, NULL);
+    return is_found;
+}
+
+/* Programs that watch the directory would see a probe, so an existing name is preferred. */
+static bool may_ignore_case(const struct directory *f)
+{
+    char swapped[NAME_MAX + 1];
+
+    for (size_t i = 0; i < f->count; i++) {
+        struct view name = view_of_text(f->entries[i].name);
+
+        if (swap_case(swapped, text_cut(&name, '/')))
+            return exists(f, swapped);
+    }
+    return finds_draft_in_other_case(f);
+}
+
 bool directory_lists_lower_case(struct directory *f)
 {
     struct bytes listed = {.limit = BYTES_NO_LIMIT};
 
+    if (!may_ignore_case(f))
+        return false;
     directory_probe_spelling(f, view_of_text("A"), &listed);
     const bool is_lower_case = view_equal(bytes_view(&listed), view_of_text("a"));
     bytes_clear(&listed);
@@ -621,18 +707,6 @@ static void copy_permissions(struct directory *f, const struct place *p, int fd)
     (void)fchmod(fd, mode); /* some file systems have no modes */
 }
 
-/* In a container, an export that was killed has often had the same process id. -1: see errno. */
-static int create_draft(const struct place *p, char *name, size_t size)
-{
-    for (long number = getpid();; number++) {
-        snprintf(name, size, DRAFT_PREFIX "%ld", number);
-        const int fd = openat(p->fd, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
-
-        if (fd >= 0 || errno != EEXIST)
-            return fd;
-    }
-}
-
 /* A draft takes the place of the file. Writing into that could leave half a value for apply, and
  * would reach its other names outside the directory. False: see errno. */
 static bool replace_file(struct directory *f, const struct place *p, struct view value)
@@ -694,6 +768,7 @@ static int remove_entry(struct directory *f, struct view name, int flags)
 
 void directory_remove(struct directory *f, struct view name)
 {
+    f->has_removed = true;
     errno = remove_entry(f, name, 0);
     if (errno != 0 && errno != ENOENT)
         fail(f, name);

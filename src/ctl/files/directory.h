@@ -8,6 +8,7 @@
 #ifndef CTL_FILES_DIRECTORY_H
 #define CTL_FILES_DIRECTORY_H
 
+#include <jansson.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -38,6 +39,8 @@ struct directory {
      * listed. */
     struct directory_entry *entries;
     size_t count, capacity;
+    json_t *subdirectories;      /* their names, as the keys of an object */
+    bool has_removed;            /* a listed name may since exist in another spelling */
     struct bytes formatted_path; /* the buffer for directory_format_path */
     struct bytes last_written;   /* the name of the file that was written last */
     struct bytes alias;          /* the buffer for directory_find_alias */
@@ -80,9 +83,10 @@ struct view directory_find_obstacle(struct directory *f, struct view name);
  * view if there is none. For example, if the file system ignores case and has a directory App, the
  * result for app/x is App. If the entry cannot be identified, the result is app. */
 struct view directory_find_alias(struct directory *f, struct view name);
-/* Appends the name under which a new file `part` would be listed. This function and the next create
- * a temporary directory to find out. If that fails, they assume that names are listed unchanged. */
+/* Appends the name under which a new file `part` would be listed. It creates a temporary directory
+ * to find out. If that fails, it assumes that the name is listed unchanged. */
 void directory_probe_spelling(struct directory *f, struct view part, struct bytes *out);
+/* Probes likewise, but only if the file system seems to ignore case. */
 bool directory_lists_lower_case(struct directory *f);
 
 enum directory_change { DIRECTORY_UNCHANGED, DIRECTORY_CREATED, DIRECTORY_REPLACED };

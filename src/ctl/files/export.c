@@ -348,6 +348,8 @@ static void write_files(struct exporting *e)
         if (alias.size > 0) {
             progress_end(&progress);
             skip_colliding_key(e, &r, alias);
+            if (e->args->prune)
+                manifest_remove(&e->manifest, listed_name_of(e, &r));
         } else if (write_file(e, &r)) {
             progress_end(&progress);
             warnx("%s had different content, and was overwritten",

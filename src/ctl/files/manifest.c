@@ -76,6 +76,14 @@ void manifest_add(struct manifest *m, struct view name, struct view value)
     free(encoded);
 }
 
+void manifest_remove(struct manifest *m, struct view name)
+{
+    char *encoded = encode(name);
+
+    json_object_del(m->current, encoded);
+    free(encoded);
+}
+
 static void save(const struct manifest *m, const json_t *files)
 {
     char *text = json_dumps(files, JSON_COMPACT);

@@ -24,6 +24,8 @@ bool manifest_has(const struct manifest *m, const struct directory_entry *entry)
  * file. The file is not added if it already has that content although no earlier export wrote it.
  * Such a file belongs to someone else, and must never be pruned. */
 void manifest_add(struct manifest *m, struct view name, struct view value);
+/* Reverts manifest_add for a file that is skipped. */
+void manifest_remove(struct manifest *m, struct view name);
 /* Writes a manifest that lists the files of both this export and earlier ones. If the export fails
  * halfway, a later export can then still prune all of them. Call it before changing any file. */
 void manifest_prepare(const struct manifest *m);

@@ -97,7 +97,7 @@ void spellings_resolve(struct spellings *s, struct directory *directory)
 {
     if (!needs_probe(s, directory) || !directory_lists_lower_case(directory)) {
         for (size_t i = 0; i < s->count; i++)
-            s->items[i].listed = xstrdup(s->items[i].name);
+            s->items[i].listed = s->items[i].name;
         return;
     }
     json_t *owners = json_object();
@@ -137,8 +137,9 @@ const struct spelling *spellings_find(const struct spellings *s, struct view pat
 void spellings_clear(struct spellings *s)
 {
     for (size_t i = 0; i < s->count; i++) {
+        if (s->items[i].listed != s->items[i].name)
+            free(s->items[i].listed);
         free(s->items[i].name);
-        free(s->items[i].listed);
     }
     free(s->items);
 }

@@ -325,6 +325,14 @@ echo 1 >owned/port
 equals "one that SIGKILL left does not block an export with the same process id" 0 $?
 gives 0 'raftctl-draft.[0-9]+ is skipped.*Nothing to change: 1 unchanged' apply -prefix own/ owned -yes
 
+for key in .raftctl-draft.1/x sub/a; do ctl put plain/$key value; done
+gives 0 'Exported 2 keys' export -prefix plain/ plain
+gives 0 '^Nothing to change: 2 unchanged' apply -prefix plain/ plain -prune -check
+ctl put plain/sub/Upper value
+touch -d @1000 plain
+gives 0 'Exported 3 keys' export -prefix plain/ plain
+equals "a new file in a subdirectory does not modify the top directory" 1000 "$(stat -c %Y plain)"
+
 ignoring_case() {
     LD_PRELOAD=$build/tests/e2e/tools/ignore_case.so "$raftctl" "$@" 2>&1
     echo "status $?"
@@ -383,4 +391,12 @@ for name in Dir/HOST Dir/host dir/host other; do
     ctl import -prefix lone/ -format json -prune -yes - <<<"{\"$name\": \"value\", \"same\": \"value\"}" >>raftctl.log
     eventually "-follow -prune renames the file to $name" 10 has_files followed "$name same"
 done
+printf value >followed/mine
+ctl put lone/Mine value
+ctl put lone/x value
+eventually "-follow skips a key that collides with a user's file" 10 has_files followed "mine other same x"
+mv followed/mine followed/Mine
+ctl del lone/Mine
+ctl del lone/x
+eventually "-prune keeps the user's file, which export never wrote" 10 has_files followed "Mine other same"
 finish
