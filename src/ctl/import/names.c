@@ -26,16 +26,25 @@ static struct view path_of(struct view key, size_t prefix_size)
     return path;
 }
 
+/* In a properties file, each further line of a pasted private key becomes a name without a value,
+ * apart from any base64 padding. */
+static bool may_be_secret(const struct tree_child *pair)
+{
+    return text_trim(pair->value->text, "= \t").size == 0;
+}
+
 /* Returns the key with the variable's name in place of the path, or NULL if run cannot set it. The
  * caller frees the result. */
-static char *check_name(struct rejections *r, const struct tree_node *key, struct view path)
+static char *check_name(struct rejections *r, const struct tree_child *pair, struct view path)
 {
+    const struct tree_node *key = pair->name;
     const char *error = variable_name_error(path, NULL);
     struct bytes scoped = {.limit = BYTES_NO_LIMIT};
 
     if (error != NULL) {
         if (++r->count <= IMPORT_WARNINGS_MAX)
-            source_warn(r->source, key->line, "%s: raftctl run rejects this name: %s", path.data, error);
+            source_warn(r->source, key->line, "%s: raftctl run rejects this name: %s",
+                        may_be_secret(pair) ? "a name without a value" : (const char *)path.data, error);
         return NULL;
     }
     char *variable = variable_name_new(path);
@@ -63,9 +72,9 @@ void import_warn_of_rejected_names(const struct source *s, const struct tree_nod
     char **defined = xcalloc(keys->count + 1, sizeof *defined);
 
     for (size_t i = 0; i < keys->count; i++) {
-        const struct tree_node *key = keys->children[i].name;
+        const struct tree_child *pair = &keys->children[i];
 
-        defined[i] = check_name(&r, key, path_of(key->text, prefix_size));
+        defined[i] = check_name(&r, pair, path_of(pair->name->text, prefix_size));
     }
     if (r.count > IMPORT_WARNINGS_MAX)
         warnx("warning: raftctl run rejects %zu names in total", r.count);

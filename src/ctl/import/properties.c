@@ -137,12 +137,13 @@ static const struct tree_node *parse_text(struct parser *p, struct cursor *c, co
 
 /* ---- entries ---- */
 
+/* The name is not printed, because it may be a line of a secret that lacks a backslash. */
 static void warn_if_repeated(struct parser *p, const struct tree_node *name)
 {
     const struct tree_node *earlier = definitions_find(&p->names, name->text);
 
     if (earlier != NULL && ++p->repeated_names <= IMPORT_WARNINGS_MAX)
-        source_warn(&p->tree->source, name->line, "%s is also set in line %zu; the last value is used", name->text.data,
+        source_warn(&p->tree->source, name->line, "this name is also set in line %zu; the last value is used",
                     earlier->line);
     definitions_set(&p->names, name->text, name);
 }

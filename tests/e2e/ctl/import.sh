@@ -153,7 +153,7 @@ a="é"|a=\xe9
 a="1" b="2"|#---\na=1\n# title\n#---\n\n #---\n\n#----\nb=2\n#---
 a="3"|a=1\na=2\na=3
 END
-matches "a repeated property gets a warning" 'line 3: a is also set in line 2' "$said"
+matches "a repeated property gets a warning" 'line 3: this name is also set in line 2' "$said"
 refuses_each properties <<'END'
 3|four hexadecimal digits|a=\\\n1\nb=C:\\users\\hunter2
 1|surrogate pair|a=hunter2\\ud83d
@@ -174,9 +174,12 @@ json|Jwt:Key: .*-separator __|{"Jwt:Key": "hunter2"}
 yaml|line 2: a/b: .*web/a.b also sets A_B|a.b: 1\na: {b: 2}
 properties|a\[0\]: raftctl run rejects|a[0]=hunter2
 env|-allow HTTP_PROXY|http_proxy=hunter2
-consul|1st: raftctl run rejects|[{"key": "1st", "value": ""}]
+consul|1st: raftctl run rejects|[{"key": "1st", "value": "eA=="}]
 properties|^web/server.port|server.port=1
 END
+gives 0 'line 2: a name without a value' import -prefix web/pasted/ -format properties - \
+    <<<$'key=BEGIN\nhunter2+a\nhunter2+b==\nhunter2+b=='
+equals "no warning shows a line of a pasted secret" '' "$(grep hunter2 <<<"$said")"
 gives 0 '^a/x' import -all -format yaml -dry-run - <<<'{a: {x: 1}, python: {x: 1}}'
 
 # ---- JSON and YAML ----
