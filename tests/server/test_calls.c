@@ -361,6 +361,45 @@ START_TEST(a_follower_refuses_calls_at_once)
 }
 END_TEST
 
+/* Server 1 refuses a write as a follower, but the event loop has not taken that result yet. */
+static void begin_write_on_follower(void)
+{
+    start_three();
+    set_until_accepted(&servers[0], "k", "v");
+    write_to(0, "k", "w");
+    service_calls_begin(servers[1].node, calls, 1, &result.stamp);
+    ck_assert_str_eq(result.stamp.leader, "s0");
+}
+
+START_TEST(a_refused_write_waits_if_the_leader_has_gone_meanwhile)
+{
+    begin_write_on_follower();
+    close_server(&servers[2]);
+    close_server(&servers[0]);
+    for (unsigned waited = 0; leader_of(&servers[1]) != 0; waited++) {
+        ck_assert_uint_lt(waited, TIMEOUT_MS);
+        sleep_ms(1);
+    }
+    await_open(servers[1].node, 1);
+    ck_assert_int_eq(codes[0], SERVICE_NO_LEADER);
+    close_server(&servers[1]);
+    end_test();
+}
+END_TEST
+
+START_TEST(a_refused_write_succeeds_if_its_member_has_become_the_leader)
+{
+    begin_write_on_follower();
+    ck_assert_int_eq(remove_member(&servers[0], "s2"), SERVICE_OK);
+    ck_assert(node_transfer_leadership(servers[0].node, TIMEOUT_MS));
+    await_open(servers[1].node, 1);
+    ck_assert_int_eq(codes[0], SERVICE_OK);
+    for (unsigned i = 0; i < 3; i++)
+        close_server(&servers[i]);
+    end_test();
+}
+END_TEST
+
 /* No quorum answers: a write ends as refused or with an unknown outcome, a read without a
  * quorum. */
 START_TEST(calls_without_a_quorum_end)
@@ -803,8 +842,9 @@ TEST_MAIN("calls", many_calls_run_at_once, a_barrier_gives_the_revision_and_the_
           a_renewal_keeps_its_key_until_its_call_ends, renewals_of_a_long_time_share_writes_of_the_log,
           a_renewal_that_loses_against_a_deletion_says_so, a_full_store_renews_all_but_large_values,
           a_serializable_read_sees_a_bulk_write, a_serializable_read_waits_for_a_write_that_was_passed_on,
-          a_follower_refuses_calls_at_once, calls_without_a_quorum_end, calls_wait_for_a_leader,
-          no_key_is_served_on_an_old_store, no_key_is_served_from_before_a_member_has_joined,
+          a_follower_refuses_calls_at_once, a_refused_write_waits_if_the_leader_has_gone_meanwhile,
+          a_refused_write_succeeds_if_its_member_has_become_the_leader, calls_without_a_quorum_end,
+          calls_wait_for_a_leader, no_key_is_served_on_an_old_store, no_key_is_served_from_before_a_member_has_joined,
           an_empty_store_is_not_read, the_first_member_answers_a_stale_read_as_soon_as_it_leads,
           calls_wait_for_the_format_upgrade, a_call_says_why_the_store_is_not_read,
           a_limit_shortens_the_deadline_of_a_call, an_abandoned_write_goes_on, a_wait_ends_when_its_key_changes,

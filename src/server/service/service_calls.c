@@ -778,6 +778,14 @@ static enum service_code code_of_try(const struct service_call *c)
     return code;
 }
 
+/* The leader can change between a follower's refusal and the stamp that names the leader. */
+static bool lacks_redirect_target(const struct service_result *r)
+{
+    if (r->code != SERVICE_NOT_LEADER)
+        return false;
+    return r->stamp.leader_id == 0 || r->stamp.leader_id == r->stamp.id;
+}
+
 bool service_call_ended(struct node *n, struct service_call *c, struct bytes *value, struct service_result *r)
 {
     if (atomic_load(&c->request.state) == REQUEST_WAITING)
@@ -795,6 +803,12 @@ bool service_call_ended(struct node *n, struct service_call *c, struct bytes *va
     r->text[0] = '\0';
     if (c->code != SERVICE_OK || c->retried)
         service_explain(n, r);
+    if (lacks_redirect_target(r)) {
+        c->code = SERVICE_NO_LEADER;
+        r->code = SERVICE_NO_LEADER;
+        if (begin_pause(n, c))
+            return false;
+    }
     if (c->auth_refusal != AUTH_DONE)
         refuse_auth(c->auth_refusal, r);
     if (c->code == SERVICE_OK && !complete(n, c, value, r))
