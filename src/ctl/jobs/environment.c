@@ -22,11 +22,10 @@
 #define INHERITED (-1)
 
 struct variable {
-    char *text;     /* NAME=VALUE; empty if the key gives no valid name */
-    char *error;    /* why the key is unusable; NULL if it is usable */
-    char *key;      /* encoded; NULL if inherited */
-    int source;     /* the index of the prefix, or INHERITED; the highest takes precedence */
-    bool has_colon; /* in the path */
+    char *text;  /* NAME=VALUE; empty if the key gives no valid name */
+    char *error; /* why the key is unusable; NULL if it is usable */
+    char *key;   /* encoded; NULL if inherited */
+    int source;  /* the index of the prefix, or INHERITED; the highest takes precedence */
 };
 
 struct variables {
@@ -102,12 +101,24 @@ static void append_name(struct bytes *out, struct view path, const char *standar
     }
 }
 
+/* -force skips a key with a colon, as in 0.7.0, so that programs keep their environment. */
+static const char *name_error_of(struct view path, const struct arguments *args)
+{
+    const char *error = variable_name_error(path, args->separator);
+
+    if (error != NULL)
+        return error;
+    if (args->force && memchr(path.data, ':', path.size) != NULL)
+        return "a colon is accepted only without -force; a slash gives the same name";
+    return NULL;
+}
+
 static void set_from_key(struct variable *v, const struct record *r, size_t prefix_size, const struct arguments *args)
 {
     struct bytes text = {.limit = BYTES_NO_LIMIT};
     const struct view path = view_of(r->key.data + prefix_size, r->key.size - prefix_size);
     const struct view value = without_newline(r->value);
-    const char *name_error = variable_name_error(path, args->separator);
+    const char *name_error = name_error_of(path, args);
 
     key_encode(&text, r->key);
     v->key = take_text(&text);
@@ -116,7 +127,6 @@ static void set_from_key(struct variable *v, const struct record *r, size_t pref
         v->text = xstrdup("");
         return;
     }
-    v->has_colon = memchr(path.data, ':', path.size) != NULL;
     char *name = variable_name_new(path);
     append_name(&text, path, name, args);
     if (!is_permitted(name, args)) /* http_proxy is as dangerous as HTTP_PROXY */
@@ -205,11 +215,7 @@ static int compare_variables(const void *first, const void *second)
     const struct variable *a = first, *b = second;
     const int order = view_compare(name_of(a), name_of(b));
 
-    if (order != 0)
-        return order;
-    if (a->source != b->source)
-        return a->source - b->source;
-    return a->has_colon - b->has_colon;
+    return order != 0 ? order : a->source - b->source;
 }
 
 /* This function and the next two need the variables in the order of compare_variables. */
@@ -218,13 +224,9 @@ static void reject_duplicates(struct variables *all)
     for (size_t i = 1; i < all->count; i++) {
         struct variable *pair = &all->items[i - 1];
 
-        if (pair[0].source == INHERITED || pair[0].source != pair[1].source)
+        if (pair[0].source == INHERITED || compare_variables(&pair[0], &pair[1]) != 0)
             continue;
-        if (!view_equal(name_of(&pair[0]), name_of(&pair[1])))
-            continue;
-        /* Of a/b and a:b, -force uses the first, as in the releases that skipped every colon. */
-        const int first_rejected = pair[0].has_colon == pair[1].has_colon ? 0 : 1;
-        for (int own = first_rejected; own < 2; own++)
+        for (int own = 0; own < 2; own++)
             reject(&pair[own], "%s and %s would both set %.*s: rename one of the keys", pair[own].key,
                    pair[1 - own].key, (int)name_of(pair).size, pair->text);
     }

@@ -61,6 +61,7 @@ gives 64 'characters' run -prefix case/ -separator = -- true
 ctl put net/Jwt:Key colon
 gives 0 '^colon$' run -prefix net/ -separator __ -keep-case -- printenv Jwt__Key
 gives 2 'colon requires.*-separator __' run -prefix net/ -- true
+JWT__KEY=inherited gives 0 $'only without -force.*\ninherited$' run -prefix net/ -separator __ -force -- printenv JWT__KEY
 ctl put net/Jwt/Key slash
 ctl put net/LD:PRELOAD value
 gives 2 'both set JWT_KEY.*-allow LD_PRELOAD' run -prefix net/ -separator _ -- true
