@@ -43,10 +43,11 @@ static void respond_with_status(struct rpc *r)
 
     service_status(r->api->node, &s);
     (void)service_allows(r->api->node, USE_READYZ, &not_ready);
-    /* The sum includes changes that are not in the file yet. */
-    const uint64_t in_use = MIN(s.store_used + s.history_bytes + s.store_queued, s.store_file);
+    const uint64_t in_use = s.store_used + s.history_bytes + s.store_queued;
+    /* The file lacks the uncommitted changes, and its file system may compress it. */
+    const uint64_t size = MAX(s.store_file, in_use);
     rpc_respond(r, &(struct etcd_status_response){.version = view_of_text(ETCD_VERSION),
-                                                  .dbSize = (int64_t)s.store_file,
+                                                  .dbSize = (int64_t)size,
                                                   .leader = (int64_t)s.leader,
                                                   .raftIndex = (int64_t)s.commit,
                                                   .raftTerm = (int64_t)s.term,
