@@ -42,8 +42,6 @@ void export_pairs_init(struct export_pairs *p, const char *scratch, struct dump_
                                .sorted_key.limit = BYTES_NO_LIMIT,
                                .read.limit = BYTES_NO_LIMIT,
                                .encoded.limit = BYTES_NO_LIMIT};
-    if (dump != NULL)
-        mapped_file_open(&p->mapped_dump, dump_file_descriptor(dump));
     if (succeeds(p, dump_file_create_nameless(p->values)))
         (void)succeeds(p, sorter_new(scratch, SORTER_MEMORY_BYTES, &p->sorter));
 }
@@ -125,6 +123,10 @@ void export_pairs_rewind(struct export_pairs *p)
         return;
     bytes_clear(&p->unwritten);
     (void)succeeds(p, sorter_rewind(p->sorter));
+    /* The dump has been read once by now, so it is in the page cache if it fits there. */
+    mapped_file_close(&p->mapped_dump);
+    if (p->dump != NULL)
+        mapped_file_open(&p->mapped_dump, dump_file_descriptor(p->dump));
 }
 
 static struct bucket_key_value key_value_at(const struct location *location, struct view key, struct view value)

@@ -57,6 +57,15 @@ START_TEST(a_limited_address_space_is_not_used)
 }
 END_TEST
 
+START_TEST(a_file_with_uncached_pages_is_not_mapped)
+{
+    ck_assert_int_eq(ftruncate(fd, 1 << 30), 0); /* a hole has no pages until it is read */
+    mapped_file_open(&file, fd);
+    ck_assert_ptr_null(file.base);
+    expect_content(100, 10);
+}
+END_TEST
+
 static void setup(void)
 {
     guard_install();
@@ -79,6 +88,7 @@ static void add(TCase *tc)
     tcase_add_test(tc, reads_of_any_size_end_at_the_end_of_the_file);
     tcase_add_test(tc, a_lost_page_gives_an_error_each_time);
     tcase_add_test(tc, a_limited_address_space_is_not_used);
+    tcase_add_test(tc, a_file_with_uncached_pages_is_not_mapped);
 }
 
 int main(void)

@@ -46,5 +46,7 @@ _Static_assert(BALLAST_STEP_MIN <= BALLAST_STEP_MAX, "the ballast can grow");
 /* Maximum size of a read that mapped_file.c copies from its mapping. For a larger read, the system
  * call costs little, and fetches all uncached pages with one disk request. */
 #define MAPPED_READ_MAX_BYTES 2048u
+/* Pages of a mapping that one system call looks up in the page cache. */
+#define MAPPED_PAGES_CHECKED 4096u
 
 #endif

@@ -6,8 +6,10 @@
 #include <stdbool.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "store/disk/file.h"
 #include "store/disk/limits.h"
@@ -22,6 +24,23 @@ static bool address_space_is_limited(void)
     return getrlimit(RLIMIT_AS, &limit) != 0 || limit.rlim_cur != RLIM_INFINITY;
 }
 
+static bool is_in_page_cache(uint8_t *base, size_t size)
+{
+    const size_t page_size = (size_t)sysconf(_SC_PAGESIZE);
+    unsigned char is_resident[MAPPED_PAGES_CHECKED];
+
+    for (size_t at = 0; at < size; at += sizeof is_resident * page_size) {
+        const size_t pages = MIN(howmany(size - at, page_size), sizeof is_resident);
+
+        if (mincore(base + at, pages * page_size, is_resident) != 0)
+            return false;
+        for (size_t i = 0; i < pages; i++)
+            if ((is_resident[i] & 1) == 0)
+                return false;
+    }
+    return true;
+}
+
 void mapped_file_open(struct mapped_file *f, int fd)
 {
     struct stat status;
@@ -31,12 +50,17 @@ void mapped_file_open(struct mapped_file *f, int fd)
         return;
     if (fstat(fd, &status) != 0)
         return;
-    void *base = mmap(NULL, (size_t)status.st_size, PROT_READ, MAP_SHARED, fd, 0);
+    const size_t size = (size_t)status.st_size;
+    void *base = mmap(NULL, size, PROT_READ, MAP_SHARED, fd, 0);
     if (base == MAP_FAILED)
         return;
+    if (!is_in_page_cache(base, size)) { /* only reads get a readahead that adapts to their order */
+        (void)munmap(base, size);
+        return;
+    }
     f->base = base;
-    f->size = (size_t)status.st_size;
-    /* By default, each fault on an uncached page would read the pages around it too. */
+    f->size = size;
+    /* By default, each fault on an evicted page would read the pages around it too. */
     (void)madvise(f->base, f->size, MADV_RANDOM);
 }
 

@@ -14,8 +14,8 @@ struct mapped_file {
     size_t size;   /* of the mapping */
 };
 
-/* Maps the file if that is possible. The caller keeps `fd` open until mapped_file_close. The
- * process must have called guard_install (lmdb/guard.h). */
+/* Maps the file if all of it is in the page cache. The caller keeps `fd` open until
+ * mapped_file_close. The process must have called guard_install (lmdb/guard.h). */
 void mapped_file_open(struct mapped_file *f, int fd);
 void mapped_file_close(struct mapped_file *f); /* *f may be all zero */
 /* Reads all `size` bytes, or returns ERR_CORRUPT or ERR_IO. */
