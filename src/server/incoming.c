@@ -2,6 +2,7 @@
 
 #include "base/err.h"
 #include "base/failpoint.h"
+#include "server/limits.h"
 #include "server/state/shared.h"
 #include "store/disk/dump_file.h"
 
@@ -22,7 +23,11 @@ void incoming_recover(struct shared *s, const char *path)
 /* A new member has no log that needs the disk. For the others, the leader makes the pauses. */
 enum dump_file_pace incoming_pace(const struct shared *s)
 {
-    return raft_last_index(s->raft) == 0 ? DUMP_FILE_DEFERS : DUMP_FILE_OVERLAPS;
+    if (raft_last_index(s->raft) != 0)
+        return DUMP_FILE_OVERLAPS;
+    if (s->snapshot.incoming.id.size > INCOMING_DEFERRED_MAX_BYTES)
+        return DUMP_FILE_OVERLAPS;
+    return DUMP_FILE_DEFERS;
 }
 
 int incoming_write(const char *path, const struct chunk *c, enum dump_file_pace pace)

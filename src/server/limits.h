@@ -92,6 +92,13 @@ _Static_assert(SERVICE_RENEWAL_FREE_BYTES < KV_RESERVE_MIN, "the store's reserve
 _Static_assert(BATCH_WINDOW_MAX_US / 1000 < SERVICE_DEADLINE_MS, "a write outlasts the longest batch window");
 _Static_assert(RETENTION_FREEING_MS < SERVICE_DEADLINE_MS, "a write can wait for the space of the history");
 
+/* ---- received snapshots ---- */
+
+/* Maximum size of a snapshot that a new member leaves in the page cache, which shortens its join by
+ * a tenth. The kernel writes a larger file anyway, and in bursts: with 4 GB, the longest flushes of
+ * another member on the same disk took twice as long. */
+#define INCOMING_DEFERRED_MAX_BYTES (UINT64_C(1536) << 20)
+
 /* ---- log lines ---- */
 
 /* Maximum size of a member list in a log line, in bytes. A longer list is truncated. */

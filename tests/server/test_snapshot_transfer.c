@@ -6,6 +6,7 @@
 #include "../store/store_test.h"
 #include "../suite.h"
 #include "server/incoming.h"
+#include "server/limits.h"
 #include "server_test.h"
 #include "tail_bytes.h"
 #include "wire/dump.h"
@@ -414,6 +415,8 @@ START_TEST(only_a_member_without_a_log_leaves_chunks_in_the_page_cache)
 {
     member_open(&m, 1, 0, CLOSED_PORT);
     ck_assert_int_eq(incoming_pace(&m.s), DUMP_FILE_DEFERS);
+    m.s.snapshot.incoming.id.size = INCOMING_DEFERRED_MAX_BYTES + 1;
+    ck_assert_int_eq(incoming_pace(&m.s), DUMP_FILE_OVERLAPS);
     member_destroy(&m);
 
     member_open(&m, 1, 3, CLOSED_PORT);
