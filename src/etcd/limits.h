@@ -128,7 +128,8 @@ _Static_assert(PIPELINE_STREAM_MAX_BYTES < PIPELINE_MEMBER_MAX_BYTES, "one strea
  * default timeout, and is shorter than etcdctl's usual timeout of 5 s. */
 #define SNAPSHOT_QUORUM_MS 3000
 /* Maximum bytes of the backup in one response of the Snapshot call. */
-#define BACKUP_BLOB_BYTES (256u << 10)
+#define BACKUP_BLOB_BYTES (224u << 10)
+_Static_assert(BACKUP_BLOB_BYTES < BYTES_DISCARDED_MIN, "the response's buffer keeps its pages for the next blob");
 
 /* ---- thread pools (offload.c) ---- */
 
