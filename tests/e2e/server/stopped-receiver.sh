@@ -37,14 +37,15 @@ eventually "it receives a snapshot" 30 has_received 500000
 kill -STOP "${pids[3]}"
 term=$(number_of 1 term)
 
-# A read transaction that stayed open would keep every page that these overwrites free: some 30 MB.
+# A read transaction that stayed open would keep every page that these overwrites free: over 80 MB.
+# Without one, the file levels off at up to 29 MB, depending on the size of the store's commits.
 before=$(store_size_of 1)
-for round in 1 2 3 4 5; do
+for round in $(seq 20); do
     equals "overwrites of round $round succeed" 4000 "$(put_many 1 missed 1 4000 "$dir/value")"
 done
 after=$(store_size_of 1)
-echo "# the store's file at the sender: $before KiB, after 20000 overwrites $after KiB"
-check "the sender reuses its pages" [ "$after" -lt $((before * 2 + 8192)) ]
+echo "# the store's file at the sender: $before KiB, after 80000 overwrites $after KiB"
+check "the sender reuses its pages" [ "$after" -lt $((before + 32768)) ]
 equals "nor was there an election" "$term" "$(number_of 1 term)"
 has_committed() {
     [ "$(number_of 2 commit)" -ge "$1" ] 2>/dev/null
