@@ -116,6 +116,7 @@ static int run(struct options *o, struct as_etcd *etcd)
     static struct start_survey own;
     struct start_survey *survey = etcd != NULL ? &etcd->survey : &own;
     struct why why = {""};
+    int err = 0;
 
     if (start_check_outside_datadir(o, etcd != NULL ? etcd->etcd_dir : o->datadir, &why) != 0)
         return end_with(SUBCOMMAND_USAGE, why.text);
@@ -126,13 +127,19 @@ static int run(struct options *o, struct as_etcd *etcd)
     if (!o->check && logger_start() != 0)
         return end_with(EXIT_FAILURE, "no thread can be started: see ulimit -u");
     announce(o);
-    if (etcd == NULL && o->check) /* a start reads the identity under the lock */
+    if (etcd != NULL)
+        err = as_etcd_prepare(etcd, o, &why);
+    else if (o->check) /* a start reads the identity under the lock */
         start_survey_read(survey, o);
-    const int err = etcd != NULL ? as_etcd_prepare(etcd, o, &why) : 0;
+    if (o->check && err != 0)
+        return end_with(EXIT_FAILURE, why.text);
     if (o->check)
-        return err == 0 ? start_check(survey, o) : end_with(EXIT_FAILURE, why.text);
+        return start_check(survey, o);
     start_check_backups(o);
-    const bool succeeded = err == 0 ? run_server(survey, o, &why) : err == ERR_STOPPED;
+    bool succeeded = err == ERR_STOPPED; /* a signal has ended the wait for a takeover */
+
+    if (err == 0)
+        succeeded = run_server(survey, o, &why);
     if (!succeeded && why.text[0] != '\0' && o->log_outputs != NULL)
         log_error("stopped: error=\"%s\"", why.text);
     logger_stop();

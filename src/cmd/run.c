@@ -97,25 +97,29 @@ static void log_ignored_options(const struct options *o, const struct identity *
                  o->cluster != NULL ? "cluster" : "join", i->cluster, i->id);
 }
 
+static enum join_mode join_mode_for(enum start_action action, const struct options *o)
+{
+    if (action == START_CLAIM || action == START_JOIN_TAKEOVER)
+        return JOIN_CLAIM;
+    if (o->etcd_dir != NULL && !o->rejoin)
+        return JOIN_CLAIM_OR_ADD;
+    return JOIN_ADD;
+}
+
 /* Begins step 3 of the plan: refuses, or erases what the action replaces. */
 static int begin_action(struct run *r, enum start_action *action, struct why *why)
 {
     const struct options *o = r->options;
     const struct identity *i = datadir_identity(r->datadir);
+    const struct start_plan plan = start_survey_replan(r->survey, r->datadir, o);
     struct why text;
 
-    start_survey_update(r->survey, r->datadir);
-    if (start_survey_explain(r->survey, o, &text) != 0)
+    if (start_survey_explain(r->survey, o, plan, &text) != 0)
         return why_set(why, ERR_INVALID, "%s", text.text);
-    const struct start_plan plan = start_survey_plan(r->survey, o);
-
     *action = plan.action;
     r->join.targets = o->join;
-    if (plan.action == START_CLAIM || plan.action == START_JOIN_TAKEOVER)
-        r->join.mode = JOIN_CLAIM;
-    else
-        r->join.mode = o->etcd_dir != NULL && !o->rejoin ? JOIN_CLAIM_OR_ADD : JOIN_ADD;
-    if (!plan.erases) {
+    r->join.mode = join_mode_for(plan.action, o);
+    if (!start_erases(plan.action)) {
         log_ignored_options(o, i);
         return 0;
     }
@@ -127,7 +131,9 @@ static int begin_action(struct run *r, enum start_action *action, struct why *wh
     if (i->is_old_copy)
         return replace_old_copy(r, why);
     /* A join that was interrupted goes on with the id that the cluster may know already. */
-    return initialise_member(r, is_blank(r) && plan.action != START_BOOTSTRAP ? i->id : 0, why);
+    if (is_blank(r) && plan.action != START_BOOTSTRAP)
+        return initialise_member(r, i->id, why);
+    return initialise_member(r, 0, why);
 }
 
 /* The members that are restarted after a takeover learn its result from this vote. */
@@ -205,27 +211,43 @@ static int open_datadir(struct run *r, struct why *why)
     return err;
 }
 
-static int open_member(struct run *r, enum start_action action, struct why *why)
+enum opening {
+    OPEN_BLANK,       /* a server that belongs to no cluster yet */
+    OPEN_NEW_CLUSTER, /* it bootstraps a cluster first */
+    OPEN_MEMBER       /* a member that has a log */
+};
+
+static enum opening opening_for(enum start_action action)
+{
+    if (action == START_RESUME)
+        return OPEN_MEMBER;
+    if (action == START_BOOTSTRAP)
+        return OPEN_NEW_CLUSTER;
+    return OPEN_BLANK;
+}
+
+static int open_member(struct run *r, enum opening opening, struct why *why)
 {
     const struct options *o = r->options;
     struct node_setup setup = {
         .secret = r->files.secret, .is_imported = r->survey->is_imported, .founders = r->poll.present};
     struct service_status status;
+    int err = 0;
 
     memcpy(setup.users_hash, r->files.users_hash, sizeof setup.users_hash);
     r->join.id = datadir_identity(r->datadir)->id;
     r->join.name = datadir_identity(r->datadir)->name;
     logger_configure(o->log_level, o->log_format, r->join.name);
-    log_info("%s: %s", action == START_RESUME ? "Recovered from log" : "Initializing Raft Server", o->datadir);
+    log_info("%s: %s", opening == OPEN_MEMBER ? "Recovered from log" : "Initializing Raft Server", o->datadir);
     mallopt(M_MMAP_THRESHOLD, MMAP_THRESHOLD_BYTES); /* the member may have been open before */
-    int err = action == START_BOOTSTRAP ? bootstrap(r, why) : 0;
-
+    if (opening == OPEN_NEW_CLUSTER)
+        err = bootstrap(r, why);
     if (err == 0)
         err = node_open(o, r->datadir, &setup, &r->node, why);
     if (err != 0)
         return err;
     r->join.node = r->node;
-    if (action == START_RESUME && o->profile == PROFILE_RAFTEXAMPLE) { /* its lines for a log */
+    if (opening == OPEN_MEMBER && o->profile == PROFILE_RAFTEXAMPLE) { /* its lines for a log */
         service_status(r->node, &status);
         log_info("replaying WAL of member %" PRIu64, o->id);
         log_info("loading WAL at term %" PRIu64 " and index %" PRIu64, status.term, status.log_last);
@@ -318,7 +340,7 @@ static int join_cluster(struct run *r, struct why *why)
         if (err == 0)
             err = open_datadir(r, why);
         if (err == 0)
-            err = open_member(r, START_RESUME, why);
+            err = open_member(r, OPEN_MEMBER, why);
     } else {
         err = node_joined(r->node, joined.cluster, joined.joined, why);
     }
@@ -348,42 +370,80 @@ static int await_founders(struct run *r, struct why *why)
     return 0;
 }
 
-/* Waits for the other members of -cluster, and leaves the member open. If none of them has a
- * cluster, the first of the list bootstraps it. Servers wait with open ports, so that /livez is
- * answered, except for the first of raftexample's; its others simply try to join. */
-static int form_cluster(struct run *r, struct why *why)
+/* The wait may have been long enough for an operator to mount or restore the directory. */
+static int bootstrap_after_wait(struct run *r, struct why *why)
 {
-    const bool is_raftexample = r->options->profile == PROFILE_RAFTEXAMPLE;
     enum start_action action = START_BOOTSTRAP;
 
-    if (is_raftexample && r->options->id != 1)
-        return open_member(r, START_FORM, why);
-    int err = is_raftexample ? 0 : open_member(r, START_FORM, why);
+    close_member(r, clock_now_ms() + STOP_DRAIN_MS);
+    int err = open_datadir(r, why);
+
+    if (err != 0)
+        return err;
+    if (is_blank(r))
+        err = initialise_member(r, 0, why);
+    else
+        err = begin_action(r, &action, why);
+    if (err != 0)
+        return err;
+    return open_member(r, opening_for(action), why);
+}
+
+/* The first server of raftexample's list waits with closed ports. The others simply try to join. */
+static int form_raftexample_cluster(struct run *r, struct why *why)
+{
+    if (r->options->id != 1)
+        return open_member(r, OPEN_BLANK, why);
+    const int err = await_founders(r, why);
+
+    if (err != 0)
+        return err;
+    if (r->poll.is_taken)
+        return open_member(r, OPEN_BLANK, why);
+    return bootstrap_after_wait(r, why);
+}
+
+/* Waits for the other members of -cluster, and leaves the member open. If none of them has a
+ * cluster, the first of the list bootstraps it. Servers wait with open ports, so that /livez is
+ * answered. */
+static int form_cluster(struct run *r, struct why *why)
+{
+    if (r->options->profile == PROFILE_RAFTEXAMPLE)
+        return form_raftexample_cluster(r, why);
+    int err = open_member(r, OPEN_BLANK, why);
 
     if (err == 0)
         err = await_founders(r, why);
     if (err != 0)
         return err;
     if (r->poll.is_taken)
-        return is_raftexample ? open_member(r, START_FORM, why) : 0;
-    /* The wait may have been long enough for an operator to mount or restore the directory. */
-    close_member(r, clock_now_ms() + STOP_DRAIN_MS);
-    err = open_datadir(r, why);
-    if (err == 0)
-        err = is_blank(r) ? initialise_member(r, 0, why) : begin_action(r, &action, why);
-    return err == 0 ? open_member(r, action, why) : err;
+        return 0;
+    return bootstrap_after_wait(r, why);
+}
+
+/* Carries out step 3 of the plan, up to an open member. An invited server has no plan. */
+static int start_member(struct run *r, struct why *why)
+{
+    enum start_action action = START_RESUME;
+
+    if (r->join.mode == JOIN_INVITED && is_blank(r))
+        return open_member(r, OPEN_BLANK, why);
+    const int err = begin_action(r, &action, why);
+
+    if (err != 0)
+        return err;
+    if (action == START_FORM)
+        return form_cluster(r, why);
+    return open_member(r, opening_for(action), why);
 }
 
 /* Starts the member, and returns why it has to stop. NODE_NOTHING: a signal asks for that. */
 static enum node_news serve(struct run *r, struct why *why)
 {
-    enum start_action action = START_JOIN;
     int err = open_datadir(r, why);
 
-    if (err == 0 && (r->join.mode != JOIN_INVITED || !is_blank(r)))
-        err = begin_action(r, &action, why);
     if (err == 0)
-        err = action == START_FORM ? form_cluster(r, why) : open_member(r, action, why);
+        err = start_member(r, why);
     if (err == 0 && is_blank(r))
         err = join_cluster(r, why);
     if (err == ERR_STOPPED)
@@ -489,7 +549,7 @@ int run_unjoined(const struct options *given, const char *datadir, run_work *wor
     if (err == 0)
         err = initialise_member(&r, 0, why);
     if (err == 0)
-        err = open_member(&r, START_TAKE_OVER, why);
+        err = open_member(&r, OPEN_BLANK, why);
     if (err == 0)
         err = work(context, r.node, why);
     close_member(&r, clock_now_ms());

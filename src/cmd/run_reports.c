@@ -117,8 +117,7 @@ static void report_etcd_files(struct run *r)
     const char *message =
         "member/snap/db is not updated after the import, so a job that copies it or member backs up no "
         "current data; change such jobs, and archive etcd's files; see raftd-migration(7), After the takeover";
-    const bool remain =
-        r->survey->dir.disk.etcd == ETCD_DATABASE && dir_contains(r->options->etcd_dir, "/member/snap/db");
+    const bool remain = r->survey->dir.facts.has_etcd_database && dir_contains(r->options->etcd_dir, "/member/snap/db");
 
     warn_once(r, CONDITION_ETCD_FILES_REMAIN, remain && r->has_reported_ready ? message : "");
 }

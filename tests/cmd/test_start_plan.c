@@ -1,4 +1,5 @@
-/* Every input of a plan, compared with the table in raftd(8), STARTING. */
+/* The plan of a start: literal cases for step 1, and every input of the other steps. Those
+ * are compared with the table in raftd(8), STARTING. etcd/member-dir.sh covers the survey. */
 #include "cmd/start/plan.h"
 
 #include <stdio.h>
@@ -7,7 +8,99 @@
 
 #include "../suite.h"
 
-static struct start_disk d;
+/* ---- step 1 ---- */
+
+enum { OWN = 11, OTHER };
+
+#define DATA          .files = FILES_DATA, .data_id = OWN
+#define MEMBER_OF(id) .has_member = true, .has_guard = true, .marker_id = (id)
+#define ETCD_FILES    .has_member = true, .has_etcd_database = true
+#define IN_PLACE      .marker_is_in_place = true
+#define UNMOVED       .place = PLACE_UNMOVED
+#define LONE_IMPORT   .place = PLACE_OF_LONE_IMPORT
+
+static const struct {
+    const char *action; /* of the operator */
+    struct start_directory directory;
+    const char *result;
+} choices[] = {
+    {"nothing yet", {.files = FILES_NO_DIRECTORY}, "bootstraps"},
+    {"ran etcd", {ETCD_FILES}, "imports"},
+    {"kept both", {DATA, MEMBER_OF(OWN), IN_PLACE}, "resumes"},
+    {"copied both", {DATA, MEMBER_OF(OWN)}, "resumes"},
+    {"kept both after an import", {DATA, MEMBER_OF(OWN), .has_etcd_database = true}, "resumes"},
+
+    {"deleted member", {DATA, UNMOVED}, "sets aside, bootstraps"},
+    {"copied raftd-data alone", {DATA, .place = PLACE_MOVED}, "resumes"},
+    {"copied a removed member's data", {DATA, .place = PLACE_MOVED, .is_removed = true}, "sets aside, bootstraps"},
+    {"deleted member of a lone import", {DATA, LONE_IMPORT}, "resumes"},
+    {"the same after others joined", {DATA, LONE_IMPORT, .has_other_members = true}, "sets aside, bootstraps"},
+    {"the same after a removal", {DATA, LONE_IMPORT, .is_removed = true}, "sets aside, bootstraps"},
+    {"deleted member of data without an ID", {.files = FILES_DATA}, "resumes"},
+
+    {"emptied member", {DATA, UNMOVED, .has_member = true}, "refuses the empty member"},
+    {"emptied member of a copy", {DATA, .place = PLACE_MOVED, .has_member = true}, "resumes"},
+    {"made an empty member", {.has_member = true}, "refuses the empty member"},
+    {"deleted the marker of a copy", {DATA, .place = PLACE_MOVED, MEMBER_OF(0)}, "sets aside, bootstraps"},
+    {"restored member with etcdutl", {DATA, ETCD_FILES}, "sets aside, imports"},
+    {"put in another member", {DATA, MEMBER_OF(OTHER)}, "refuses the marker"},
+
+    {"put back member", {DATA, MEMBER_OF(OTHER), .marker_has_old_data = true}, "sets aside, brings back, resumes"},
+    {"the same without current data",
+     {MEMBER_OF(OTHER), IN_PLACE, .marker_has_old_data = true},
+     "brings back, resumes"},
+    {"the same after an interrupted start",
+     {.files = FILES_ONLY_IDENTITY, MEMBER_OF(OTHER), .marker_has_old_data = true},
+     "brings back, resumes"},
+    {"put back both", {DATA, MEMBER_OF(OWN), .marker_has_old_data = true}, "resumes"},
+    {"put back member after an interrupted reset",
+     {DATA, MEMBER_OF(OWN), .marker_has_old_data = true, .is_partly_set_aside = true},
+     "sets aside, brings back, resumes"},
+
+    {"deleted raftd-data", {MEMBER_OF(OWN), IN_PLACE}, "misses data, bootstraps"},
+    {"deleted raftd-data of a lone import",
+     {MEMBER_OF(OWN), IN_PLACE, .has_etcd_database = true},
+     "misses data, imports"},
+    {"deleted raftd-data of another import", {MEMBER_OF(OWN), .has_etcd_database = true}, "refuses without data"},
+    {"copied member alone", {MEMBER_OF(OWN)}, "refuses without data"},
+    {"emptied raftd-data", {.files = FILES_EMPTY_DIRECTORY, MEMBER_OF(OWN), IN_PLACE}, "refuses without data"},
+};
+
+static const char *name_of(enum start_action action)
+{
+    static const char *const names[START_BOOTSTRAP + 1] = {
+        [START_REFUSE_MISSING_DATA] = "refuses without data",
+        [START_REFUSE_FOREIGN_MARKER] = "refuses the marker",
+        [START_REFUSE_EMPTY_MEMBER] = "refuses the empty member",
+        [START_RESUME] = "resumes",
+        [START_TAKE_OVER] = "imports",
+        [START_BOOTSTRAP] = "bootstraps",
+    };
+
+    return names[action] != NULL ? names[action] : "another action";
+}
+
+START_TEST(each_action_of_an_operator_has_its_result)
+{
+    for (size_t i = 0; i < sizeof choices / sizeof choices[0]; i++) {
+        const bool has_data = start_choose_data(&choices[i].directory).source != SOURCE_NONE;
+        const struct start_member member = {.has_identity = has_data,
+                                            .standing = has_data ? STANDING_MEMBER : STANDING_BLANK};
+        const struct start_plan p =
+            start_plan_for(&choices[i].directory, &member, (struct start_request){.is_etcd = true});
+        char result[100];
+
+        snprintf(result, sizeof result, "%s%s%s%s", p.sets_aside ? "sets aside, " : "",
+                 p.brings_back ? "brings back, " : "", p.misses_data ? "misses data, " : "", name_of(p.action));
+        ck_assert_msg(strcmp(result, choices[i].result) == 0, "%s: %s", choices[i].action, result);
+    }
+}
+END_TEST
+
+/* ---- steps 2 and 3 ---- */
+
+static struct start_directory d;
+static struct start_member m;
 static struct start_request r;
 
 static unsigned take_digit(unsigned *number, unsigned base)
@@ -18,33 +111,37 @@ static unsigned take_digit(unsigned *number, unsigned base)
     return digit;
 }
 
-/* Sets the next input that a survey can produce. Returns false after the last. */
+/* Sets the next input that a survey can produce, unless step 1 refuses it. Returns false after the
+ * last. */
 static bool next_input(unsigned *counter)
 {
-    bool *flags[] = {&d.has_identity,  &d.was_forced, &d.is_restored_alone, &d.lacks_auth,
-                     &d.has_no_writes, &r.is_etcd,    &r.has_rejoin,        &r.has_force_flag};
+    bool *flags[] = {&m.has_identity,  &m.was_forced, &m.is_restored_alone, &m.lacks_auth,
+                     &m.has_no_writes, &r.is_etcd,    &r.has_rejoin,        &r.has_force_flag};
 
     for (;;) {
         unsigned n = (*counter)++;
+        const unsigned choice = take_digit(&n, sizeof choices / sizeof choices[0]);
 
-        d.data = take_digit(&n, DATA_STALE + 1);
-        d.marker = take_digit(&n, MARKER_OF_DATA_SET_ASIDE + 1);
-        d.etcd = take_digit(&n, ETCD_DATABASE + 1);
-        d.standing = take_digit(&n, STANDING_OLD_COPY + 1);
+        d = choices[choice].directory;
+        m.standing = take_digit(&n, STANDING_OLD_COPY + 1);
         r.peers = take_digit(&n, PEERS_JOIN + 1);
         for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++)
             *flags[i] = take_digit(&n, 2);
         if (n > 0)
             return false;
-        const bool needs_etcd =
-            d.data == DATA_STALE || d.marker != MARKER_NONE || d.etcd != ETCD_MISSING || r.has_force_flag;
-
-        if ((r.is_etcd || !needs_etcd) && (d.has_identity ? start_has_data(&d) : d.standing == STANDING_BLANK))
-            return true;
+        if (strstr(choices[choice].result, "refuses") != NULL)
+            continue;
+        if (!r.is_etcd && (choice != 0 || r.has_force_flag))
+            continue;
+        if (!m.has_identity && m.standing != STANDING_BLANK)
+            continue;
+        if (r.is_etcd && m.has_identity && start_choose_data(&d).source == SOURCE_NONE)
+            continue;
+        return true;
     }
 }
 
-#define ROWS 14
+#define ROWS 12
 struct row {
     const char *line;
     bool matches;
@@ -53,28 +150,24 @@ struct row {
 
 static bool is_forced(void)
 {
-    return r.has_force_flag && d.standing != STANDING_BLANK && !d.was_forced && !d.is_restored_alone &&
-           !start_brings_back(&d);
+    return r.has_force_flag && m.standing != STANDING_BLANK && !m.was_forced && !m.is_restored_alone &&
+           start_choose_data(&d).source != SOURCE_SET_ASIDE;
 }
 
 static struct row row_at(unsigned i)
 {
-    const enum identity_standing s = is_forced() ? STANDING_MEMBER : d.standing;
-    const bool is_member = s == STANDING_FORMING || s == STANDING_MEMBER || (s == STANDING_FENCED && !d.has_no_writes);
-    const bool has_db = d.etcd == ETCD_DATABASE, joins = r.peers == PEERS_JOIN;
+    const enum identity_standing s = is_forced() ? STANDING_MEMBER : m.standing;
+    const bool is_member = s == STANDING_FORMING || s == STANDING_MEMBER || (s == STANDING_FENCED && !m.has_no_writes);
+    const bool has_db = d.has_etcd_database, joins = r.peers == PEERS_JOIN;
     const struct row rows[ROWS] = {
-        {"marker without its data Ta any Ta refuses", !start_has_data(&d) && d.marker == MARKER_PRESENT,
-         d.data == DATA_STALE ? START_REFUSE_FOREIGN_MARKER : START_REFUSE_MISSING_DATA},
-        {"only an empty member/ Ta any Ta refuses",
-         !start_has_data(&d) && d.marker == MARKER_NONE && d.etcd == ETCD_EMPTY, START_REFUSE_EMPTY_MEMBER},
         {"older copy Ta no Fl rejoin Ta refuses", s == STANDING_OLD_COPY && (!r.has_rejoin || r.peers == PEERS_NONE),
          START_REFUSE_OLD_COPY},
         {"removed member Ta only Fl join Ta joins as a new member",
          s == STANDING_REMOVED && joins && !r.has_rejoin && !r.is_etcd, START_JOIN},
         {"removed member Ta any Ta refuses", s == STANDING_REMOVED, START_REFUSE_REMOVED},
-        {"restored member Ta weaker authentication Ta refuses", is_member && d.lacks_auth, START_REFUSE_NO_AUTH},
+        {"restored member Ta weaker authentication Ta refuses", is_member && m.lacks_auth, START_REFUSE_NO_AUTH},
         {"member Ta any Ta resumes", is_member, START_RESUME},
-        {"only etcd's data Ta any Ta takes over", has_db && !d.has_identity, START_TAKE_OVER},
+        {"only etcd's data Ta any Ta takes over", has_db && !m.has_identity, START_TAKE_OVER},
         {"unfinished takeover Ta no Fl rejoin Ta joins etcd's members", has_db && !r.has_rejoin, START_JOIN_TAKEOVER},
         {"other Ta Fl cluster Ta forms or joins it", r.peers == PEERS_LIST, START_FORM},
         {"other Ta Fl join rejoin Ta replaces its namesake", joins && r.has_rejoin, START_REJOIN},
@@ -91,12 +184,14 @@ START_TEST(the_first_matching_row_is_the_plan)
     unsigned used = 0;
 
     for (unsigned n = 0; next_input(&n);) {
-        const struct start_plan p = start_plan_for(&d, r);
+        const struct start_plan p = start_plan_for(&d, &m, r);
         unsigned i = 0;
 
         while (!row_at(i).matches)
             i++;
         used |= 1u << i;
+        if (!p.forces)
+            ck_assert_int_eq(start_action_for(&d, &m, r), p.action);
         ck_assert_msg(p.action == row_at(i).action && p.forces == is_forced(), "input %u: %s", n - 1, row_at(i).line);
     }
     ck_assert_uint_eq(used, (1u << ROWS) - 1);
@@ -113,7 +208,7 @@ START_TEST(the_manual_has_these_rows)
     ck_assert_ptr_nonnull(file);
     ck_assert_uint_gt(fread(manual, 1, sizeof manual - 1, file), 0);
     fclose(file);
-    snprintf(expected, sizeof expected, "Em The start\n");
+    expected[0] = '\0';
     for (unsigned i = 0; i < ROWS; i++)
         snprintf(expected + strlen(expected), 100, ".It %s\n%s", row_at(i).line, i == ROWS - 1 ? ".El" : "");
     ck_assert_msg(strstr(manual, expected) != NULL, "raftd(8) lacks:\n%s", expected);
@@ -124,17 +219,15 @@ END_TEST
 START_TEST(no_plan_loses_data)
 {
     for (unsigned n = 0; next_input(&n);) {
-        const struct start_plan p = start_plan_for(&d, r);
-        const bool is_expelled = d.standing == STANDING_REMOVED || d.standing == STANDING_OLD_COPY;
+        const struct start_plan p = start_plan_for(&d, &m, r);
+        const bool is_expelled = m.standing == STANDING_REMOVED || m.standing == STANDING_OLD_COPY;
 
-        if (p.erases && d.standing != STANDING_BLANK && !(d.standing == STANDING_FENCED && d.has_no_writes))
+        if (start_erases(p.action) && m.standing != STANDING_BLANK &&
+            !(m.standing == STANDING_FENCED && m.has_no_writes))
             ck_assert(is_expelled && !p.forces && r.peers != PEERS_NONE && p.action != START_BOOTSTRAP);
-        if (start_lacks_data(p.action))
-            ck_assert(!p.sets_aside && !p.brings_back && !p.forces && !p.erases);
-        else
-            ck_assert(p.sets_aside == (d.data == DATA_STALE) && !(p.brings_back && d.data == DATA_CURRENT));
     }
 }
 END_TEST
 
-TEST_MAIN("start plan", the_first_matching_row_is_the_plan, the_manual_has_these_rows, no_plan_loses_data)
+TEST_MAIN("start plan", each_action_of_an_operator_has_its_result, the_first_matching_row_is_the_plan,
+          the_manual_has_these_rows, no_plan_loses_data)

@@ -194,10 +194,8 @@ static int prepare_directory(struct as_etcd *e, struct options *o, struct why *w
     const struct start_plan plan = start_survey_plan(&e->survey, o);
     const char *wal_dir = flags_get(&e->flags, "wal-dir");
 
-    if (o->check) /* start_check reports all other errors */
-        return dir->err == 0 && dir->disk.has_identity ? etcd_takeover(&e->survey, o, wal_dir, why) : 0;
     if (dir->err != 0 || start_lacks_data(plan.action))
-        return start_survey_explain(&e->survey, o, why);
+        return start_survey_explain(&e->survey, o, plan, why);
     int err = member_dir_arrange(dir, plan, why);
 
     if (err == 0)
@@ -208,7 +206,19 @@ static int prepare_directory(struct as_etcd *e, struct options *o, struct why *w
         err = member_dir_mark(dir, why);
     if (err == 0 && plan.forces)
         err = recover_force_new_cluster(o->datadir, why);
-    return err != 0 ? err : record_force_flag(o, why);
+    if (err == 0)
+        err = record_force_flag(o, why);
+    return err;
+}
+
+/* start_check reports all other errors. */
+static int check_etcd_files(struct as_etcd *e, struct options *o, struct why *why)
+{
+    if (e->survey.dir.err != 0)
+        return 0;
+    if (!e->survey.member.has_identity)
+        return 0;
+    return etcd_takeover(&e->survey, o, flags_get(&e->flags, "wal-dir"), why);
 }
 
 int as_etcd_prepare(struct as_etcd *e, struct options *o, struct why *why)
@@ -217,6 +227,8 @@ int as_etcd_prepare(struct as_etcd *e, struct options *o, struct why *why)
     log_names("etcd flags without effect", &e->ignored);
     log_names("unknown etcd settings ignored", &e->flags.unknown);
     report_warnings(e, o);
+    if (o->check)
+        return check_etcd_files(e, o, why);
     return prepare_directory(e, o, why);
 }
 

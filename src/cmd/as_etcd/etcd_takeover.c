@@ -35,7 +35,9 @@ static int make_draft(struct options *o, const struct etcd_dir *etcd, struct why
     if (etcd->members.is_in_doubt)
         return why_set(why, ERR_REFUSED, "the members of etcd's cluster cannot be determined from %.200s; " REDO_REMEDY,
                        etcd->member_path.text);
-    return is_only_member(etcd) ? takeover_draft_import(o, etcd, why) : takeover_election_run(o, etcd, why);
+    if (is_only_member(etcd))
+        return takeover_draft_import(o, etcd, why);
+    return takeover_election_run(o, etcd, why);
 }
 
 static int create_datadir(struct options *o, struct etcd_dir *etcd, struct why *why)
@@ -53,11 +55,27 @@ static int create_datadir(struct options *o, struct etcd_dir *etcd, struct why *
 
 /* ---- later starts ---- */
 
+#define TO_CHOOSE_DATA "to keep raftd's data, move %s away; to import etcd's data without raftd's writes, "
+
 static bool has_same_data(const struct takeover_checksum *a, const struct takeover_checksum *b)
 {
     const size_t line = TAKEOVER_CHECKSUM_LINE;
+    const bool has_same_files = memcmp(a->text, b->text, line) == 0;
+    const bool has_same_content = memcmp(a->text + line, b->text + line, line) == 0;
 
-    return memcmp(a->text, b->text, line) == 0 || memcmp(a->text + line, b->text + line, line) == 0;
+    return has_same_files || has_same_content;
+}
+
+static int refuse_both(const struct options *o, const char *datadir, const struct etcd_dir *etcd, const char *cause,
+                       struct why *why)
+{
+    const struct path marker = path_add(o->etcd_dir, MEMBER_DIR_MARKER);
+    const bool has_marker = dir_contains(datadir, "/" DATADIR_MARKER_ID);
+
+    if (has_marker)
+        return why_set(why, ERR_EXISTS, "%s; " TO_CHOOSE_DATA "delete %s (raftd then sets its data aside)", cause,
+                       etcd->db_path.text, marker.text);
+    return why_set(why, ERR_EXISTS, "%s; " TO_CHOOSE_DATA "move %s away", cause, etcd->db_path.text, datadir);
 }
 
 /* Updates the checksums if only one of them matches. */
@@ -75,30 +93,36 @@ static int check_unchanged(const struct options *o, const char *datadir, const s
             (void)file_replace(path.text, found.text, strlen(found.text)); /* optional */
         return 0;
     }
-    if (size >= 0 && etcd->segment_count == 0)
+    if (size < 0)
+        return refuse_both(o, datadir, etcd, "both etcd and raftd have data here", why);
+    if (etcd->segment_count == 0)
         return why_set(why, ERR_NOT_FOUND,
                        "etcd's WAL is missing from %.150s: set --wal-dir as at the import, or move %.150s away",
                        etcd->wal_path.text, etcd->db_path.text);
-    const struct path marker = path_add(o->etcd_dir, MEMBER_DIR_MARKER);
-    const bool has_marker = dir_contains(datadir, "/" DATADIR_MARKER_ID);
-    return why_set(why, ERR_EXISTS,
-                   "%s; to keep raftd's data, move %s away; to import etcd's data without raftd's writes, %s %s %s",
-                   size < 0 ? "both etcd and raftd have data here"
-                            : "etcd's files have changed since raftd imported them",
-                   etcd->db_path.text, has_marker ? "delete" : "move", has_marker ? marker.text : datadir,
-                   has_marker ? "(raftd then sets its data aside)" : "away");
+    return refuse_both(o, datadir, etcd, "etcd's files have changed since raftd imported them", why);
+}
+
+/* A directory that cannot be opened is reported when the server starts. */
+static bool has_yet_to_join(struct start_survey *s, const struct options *o)
+{
+    struct datadir *d = NULL;
+
+    if (datadir_open_read_only(o->datadir, &d, NULL) != 0)
+        return false;
+    const struct start_plan plan = start_survey_replan(s, d, o);
+
+    datadir_close(d);
+    return plan.action == START_JOIN_TAKEOVER;
 }
 
 static int resume(struct start_survey *s, struct options *o, struct etcd_dir *etcd, struct why *why)
 {
     int err = check_unchanged(o, o->datadir, etcd, why);
-    struct datadir *d = NULL;
 
-    if (datadir_open_read_only(o->datadir, &d, NULL) == 0)
-        start_survey_update(s, d);
-    datadir_close(d);
-    if (err != 0 || start_survey_plan(s, o).action != START_JOIN_TAKEOVER)
+    if (err != 0)
         return err;
+    if (!has_yet_to_join(s, o))
+        return 0;
     err = etcd_dir_read(etcd, why);
     if (err == 0)
         takeover_election_set_join(o, etcd, "");
@@ -109,7 +133,7 @@ static int resume(struct start_survey *s, struct options *o, struct etcd_dir *et
 static int take_over(struct start_survey *s, struct options *o, struct etcd_dir *etcd, struct why *why)
 {
     const bool has_own_data = access(path_add(o->datadir, "/raftd").text, F_OK) == 0;
-    const bool has_db = etcd->db_fd >= 0 && s->dir.disk.etcd == ETCD_DATABASE;
+    const bool has_db = etcd->db_fd >= 0 && s->dir.facts.has_etcd_database;
     int err = 0;
 
     if (o->check)
@@ -118,9 +142,14 @@ static int take_over(struct start_survey *s, struct options *o, struct etcd_dir 
         return why_set(why, ERR_PERMISSION,
                        "cannot read %.200s: %s; if another user created it, change its owner with chown -R", o->datadir,
                        strerror(errno));
-    if (!has_db && (has_own_data || etcd->segment_count == 0))
+    if (has_own_data && !has_db)
         return 0;
-    err = has_own_data ? resume(s, o, etcd, why) : create_datadir(o, etcd, why);
+    if (!has_db && etcd->segment_count == 0) /* a WAL alone makes the import fail */
+        return 0;
+    if (has_own_data)
+        err = resume(s, o, etcd, why);
+    else
+        err = create_datadir(o, etcd, why);
     if (err == 0)
         err = takeover_fence_mark_used(o->etcd_dir, etcd, why);
     if (err != 0)

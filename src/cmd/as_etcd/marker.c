@@ -39,9 +39,9 @@ int marker_load(const char *path, struct marker *out, struct why *why)
     if (strspn(text, "0123456789abcdef") != ID_DIGITS)
         return why_set(why, ERR_CORRUPT, "%.200s is corrupt: it must begin with the marker's ID; " MARKER_MANUAL, path);
     *out = (struct marker){.id = strtoull(text, NULL, 16),
-                           .data_site = number_after(text, "\ndata="),
-                           .member_site = number_after(text, "\nmember="),
-                           .lacks_sites = strstr(text, "\ndata=") == NULL};
+                           .data_fingerprint = number_after(text, "\ndata="),
+                           .member_fingerprint = number_after(text, "\nmember="),
+                           .lacks_fingerprints = strstr(text, "\ndata=") == NULL};
     return 0;
 }
 
@@ -49,7 +49,7 @@ int marker_save(const char *path, struct marker marker, struct why *why)
 {
     char text[TEXT_SIZE], saved[TEXT_SIZE] = "";
 
-    snprintf(text, sizeof text, FORMAT, marker.id, marker.data_site, marker.member_site);
+    snprintf(text, sizeof text, FORMAT, marker.id, marker.data_fingerprint, marker.member_fingerprint);
     if (file_load(path, saved, sizeof saved - 1) > 0 && strcmp(saved, text) == 0)
         return 0;
     return file_explain(why, file_replace(path, text, strlen(text)), "write", path);
@@ -74,21 +74,27 @@ static bool add_inode(const char *path, uint64_t *sum)
     return true;
 }
 
-uint64_t marker_site(const char *top, const char *directory)
+uint64_t marker_fingerprint(const char *top, const char *directory)
 {
     uint64_t sum = 0;
 
-    return add_inode(top, &sum) && add_inode(directory, &sum) ? sum : 0;
+    if (!add_inode(top, &sum))
+        return 0;
+    if (!add_inode(directory, &sum))
+        return 0;
+    return sum;
 }
 
-bool marker_is_at(uint64_t site, const char *top, const char *directory)
+bool marker_is_at(uint64_t fingerprint, const char *top, const char *directory)
 {
-    return site != 0 && site == marker_site(top, directory);
+    return fingerprint != 0 && fingerprint == marker_fingerprint(top, directory);
 }
 
 static bool is_before(struct statx_timestamp a, struct statx_timestamp b)
 {
-    return a.tv_sec != b.tv_sec ? a.tv_sec < b.tv_sec : a.tv_nsec < b.tv_nsec;
+    if (a.tv_sec != b.tv_sec)
+        return a.tv_sec < b.tv_sec;
+    return a.tv_nsec < b.tv_nsec;
 }
 
 bool marker_seems_unmoved(const char *top, const char *path)
@@ -99,6 +105,9 @@ bool marker_seems_unmoved(const char *top, const char *path)
         return false;
     if (statx(AT_FDCWD, path, 0, STATX_MTIME | STATX_CTIME | STATX_BTIME, &inner) != 0)
         return false;
-    const bool is_copy = (inner.stx_mask & STATX_BTIME) != 0 && is_before(inner.stx_mtime, inner.stx_btime);
-    return !is_copy && is_before(inner.stx_ctime, outer.stx_mtime);
+    const bool has_birth_time = (inner.stx_mask & STATX_BTIME) != 0;
+
+    if (has_birth_time && is_before(inner.stx_mtime, inner.stx_btime))
+        return false; /* a copy that has kept the time of its original */
+    return is_before(inner.stx_ctime, outer.stx_mtime);
 }

@@ -51,9 +51,14 @@ static bool is_in_top(const struct member_dir *m)
  * If both have one, the operator has put a copy of the data back. */
 static bool is_partly_moved(const struct member_dir *m)
 {
-    if (!is_in_top(m) || !has_old(m, m->data.id))
+    if (!is_in_top(m))
         return false;
-    return !dir_contains(m->top.text, "/raftd") || !dir_contains(old_path(m, m->data.id).text, "/raftd");
+    if (!has_old(m, m->data.id))
+        return false;
+    const bool top_has_identity = dir_contains(m->top.text, "/raftd");
+    const bool old_has_identity = dir_contains(old_path(m, m->data.id).text, "/raftd");
+
+    return !top_has_identity || !old_has_identity;
 }
 
 /* ---- inspecting ---- */
@@ -64,75 +69,90 @@ static bool has_files(const char *directory)
     return dir_contains(directory, "/raftd") || dir_contains(directory, "/kv") || dir_contains(directory, ID_FILE);
 }
 
-static bool is_unmoved(const struct member_dir *m)
-{
-    if (m->data.lacks_sites)
-        return marker_seems_unmoved(m->top.text, path_add(m->current.text, is_in_top(m) ? ID_FILE : "").text);
-    return marker_is_at(m->data.data_site, m->top.text, m->current.text);
-}
-
-/* Since the sites were recorded, the member may have been removed, or others may have joined it. */
-static bool others_have_data(const struct member_dir *m)
-{
-    const bool was_single = m->data.lacks_sites ? is_unmoved(m) : m->data.data_site == 0 && m->data.member_site != 0;
-    struct datadir *d = NULL;
-
-    if (datadir_open_read_only(m->current.text, &d, NULL) != 0)
-        return false;
-    const bool found = datadir_identity(d)->removed || (was_single && recover_count_members(d).current > 1);
-    datadir_close(d);
-    return found;
-}
-
-/* Whether the operator has deleted or replaced the marker of this data. If `member` has nothing
- * left, the data may instead have been copied without it. */
-static bool was_reset(const struct member_dir *m)
-{
-    if (m->data.id == m->marker.id)
-        return false;
-    if (m->marker.id != 0 || m->disk.etcd == ETCD_DATABASE || dir_contains(m->top.text, MEMBER_DIR_GUARD))
-        return true;
-    if (m->data.lacks_sites && dir_contains(m->current.text, ETCD_TAKEOVER_FILE))
-        return others_have_data(m); /* see describe_sites */
-    return is_unmoved(m) || others_have_data(m);
-}
-
-static enum start_data classify_data(const struct member_dir *m)
+static enum start_files find_files(const struct member_dir *m)
 {
     const char *current = m->current.text;
 
-    if (m->data.id != 0)
-        return was_reset(m) || is_partly_moved(m) ? DATA_STALE : DATA_CURRENT;
+    if (!dir_contains(current, ""))
+        return FILES_NO_DIRECTORY;
     if (!has_files(current))
-        return DATA_NONE;
-    /* A start after a reset may have been interrupted before it created the new marker. */
-    return is_in_top(m) || dir_contains(current, "/kv") || dir_contains(current, "/log") ? DATA_CURRENT : DATA_BEGUN;
-}
-
-/* An empty raftd-data or a dangling link may be a volume that is not mounted. */
-static enum start_marker classify_marker(const struct member_dir *m)
-{
-    const char *top = m->top.text;
-
-    if (m->marker.id == 0)
-        return MARKER_NONE;
-    if (has_old(m, m->marker.id))
-        return MARKER_OF_DATA_SET_ASIDE;
-    if (dir_contains(m->current.text, ""))
-        return MARKER_PRESENT;
-    return marker_is_at(m->marker.member_site, top, path_add(top, SNAP).text) ? MARKER_LEFT_BEHIND : MARKER_PRESENT;
+        return FILES_EMPTY_DIRECTORY;
+    if (m->data.id != 0 || is_in_top(m))
+        return FILES_DATA;
+    if (dir_contains(current, "/kv") || dir_contains(current, "/log"))
+        return FILES_DATA;
+    return FILES_ONLY_IDENTITY;
 }
 
 /* etcdutl defrag creates an empty database in a directory that only raftd has used. */
-static enum start_etcd classify_etcd(const struct member_dir *m)
+static bool has_etcd_database(const struct member_dir *m)
+{
+    const struct path db = path_add(m->top.text, SNAP "/db");
+    const bool was_used_by_raftd = m->marker.id != 0 || has_files(m->current.text);
+
+    if (access(db.text, F_OK) != 0)
+        return false;
+    return !was_used_by_raftd || !etcd_dir_is_empty_db(db.text);
+}
+
+/* Release 0.6.0 recorded no fingerprints, so any import of it may be a lone one. */
+static enum start_place guess_place(const struct member_dir *m)
+{
+    const struct path data = path_add(m->current.text, is_in_top(m) ? ID_FILE : "");
+
+    if (!marker_seems_unmoved(m->top.text, data.text))
+        return PLACE_MOVED;
+    if (dir_contains(m->current.text, ETCD_TAKEOVER_FILE))
+        return PLACE_OF_LONE_IMPORT;
+    return PLACE_UNMOVED;
+}
+
+/* The inverse of take_fingerprints. */
+static enum start_place find_place(const struct member_dir *m)
+{
+    if (m->data.lacks_fingerprints)
+        return guess_place(m);
+    if (m->data.data_fingerprint == 0 && m->data.member_fingerprint != 0)
+        return PLACE_OF_LONE_IMPORT;
+    if (marker_is_at(m->data.data_fingerprint, m->top.text, m->current.text))
+        return PLACE_UNMOVED;
+    return PLACE_MOVED;
+}
+
+/* Since its last start, the member may have been removed, or others may have joined it. */
+static void read_membership(const struct member_dir *m, struct start_directory *facts)
+{
+    struct datadir *d = NULL;
+
+    if (datadir_open_read_only(m->current.text, &d, NULL) != 0)
+        return;
+    facts->is_removed = datadir_identity(d)->removed;
+    if (facts->place == PLACE_OF_LONE_IMPORT && !facts->is_removed)
+        facts->has_other_members = recover_count_members(d).current > 1;
+    datadir_close(d);
+}
+
+static struct start_directory gather_facts(const struct member_dir *m)
 {
     const char *top = m->top.text;
-    const struct path db = path_add(top, SNAP "/db");
-    const bool is_raftds = m->marker.id != 0 || has_files(m->current.text);
+    struct start_directory facts = {
+        .has_member = dir_contains(top, "/member"),
+        .has_guard = dir_contains(top, MEMBER_DIR_GUARD),
+        .has_etcd_database = has_etcd_database(m),
+        .marker_id = m->marker.id,
+        .marker_has_old_data = has_old(m, m->marker.id),
+        .marker_is_in_place = marker_is_at(m->marker.member_fingerprint, top, path_add(top, SNAP).text),
+        .files = find_files(m),
+        .data_id = m->data.id,
+        .is_partly_set_aside = is_partly_moved(m),
+        .has_unreadable_id = m->err != 0,
+    };
 
-    if (access(db.text, F_OK) == 0 && !(is_raftds && etcd_dir_is_empty_db(db.text)))
-        return ETCD_DATABASE;
-    return dir_contains(top, "/member") && !dir_contains(top, MEMBER_DIR_GUARD) ? ETCD_EMPTY : ETCD_MISSING;
+    if (!facts.has_unreadable_id && start_member_is_gone(&facts)) {
+        facts.place = find_place(m);
+        read_membership(m, &facts);
+    }
+    return facts;
 }
 
 /* Returns `err`. */
@@ -147,8 +167,8 @@ static int explain_lost_marker(const struct member_dir *m, int err, const char *
 int member_dir_refuse(const struct member_dir *m, enum start_action refusal, struct why *why)
 {
     const char *top = m->top.text;
-    const char *to_reset = m->disk.etcd == ETCD_DATABASE ? MEMBER_DIR_MARKER " to import etcd's files"
-                                                         : "/member to start with an empty store";
+    const char *to_reset = m->facts.has_etcd_database ? MEMBER_DIR_MARKER " to import etcd's files"
+                                                      : "/member to start with an empty store";
     struct why cause = {""};
 
     if (refusal == START_REFUSE_MISSING_DATA)
@@ -163,7 +183,7 @@ int member_dir_refuse(const struct member_dir *m, enum start_action refusal, str
                 "%.80s/member exists, but contains no etcd database or marker: mount or restore it, or remove it to "
                 "start with an empty store",
                 top);
-    if (m->disk.data == DATA_STALE)
+    if (m->choice.is_stale)
         return explain_lost_marker(m, ERR_NOT_FOUND, cause.text, why);
     return why_set(why, ERR_NOT_FOUND, "%s", cause.text);
 }
@@ -176,22 +196,29 @@ static int check_access(const char *path, struct why *why)
 void member_dir_inspect(struct member_dir *m, const char *top)
 {
     const struct path inner = path_add(top, MEMBER_DIR_DATA);
-    struct start_disk *disk = &m->disk;
+    const bool has_files_in_top = has_files(top) && !dir_contains(inner.text, "/raftd");
 
     memset(m, 0, sizeof *m);
     m->top = path_add(top, "");
-    m->current = has_files(top) && !dir_contains(inner.text, "/raftd") ? m->top : inner;
+    m->current = has_files_in_top ? m->top : inner;
     m->err = marker_load(path_add(m->current.text, ID_FILE).text, &m->data, &m->why);
     if (m->err == 0)
         m->err = marker_load(path_add(top, MEMBER_DIR_MARKER).text, &m->marker, &m->why);
-    disk->etcd = classify_etcd(m);
-    disk->data = m->err == 0 ? classify_data(m) : DATA_CURRENT;
-    disk->marker = classify_marker(m);
-    if (!start_has_data(disk) && dir_contains(top, "/member"))
-        m->err = check_access(path_add(top, SNAP "/db").text, &m->why);
-    m->datadir = disk->data == DATA_CURRENT ? m->current : inner;
-    if (start_has_data(disk))
-        m->source = start_brings_back(disk) ? old_path(m, m->marker.id) : m->current;
+    m->facts = gather_facts(m);
+    m->choice = start_choose_data(&m->facts);
+    m->datadir = m->choice.is_stale ? inner : m->current;
+    switch (m->choice.source) {
+    case SOURCE_NONE:
+        if (m->facts.has_member) /* an unreadable database must not count as missing */
+            m->err = check_access(path_add(top, SNAP "/db").text, &m->why);
+        break;
+    case SOURCE_CURRENT:
+        m->source = m->current;
+        break;
+    case SOURCE_SET_ASIDE:
+        m->source = old_path(m, m->marker.id);
+        break;
+    }
 }
 
 static bool is_data_of(const char *path, const char *top)
@@ -219,10 +246,12 @@ struct path member_dir_find_data(const char *path, struct why *warning)
 
     member_dir_inspect(&m, top_of(path).text);
     const bool is_top = strcmp(m.top.text, path) == 0;
-    const struct path *found = is_top && start_brings_back(&m.disk) ? &m.source : &m.current;
+    const bool finds_old_data = is_top && m.choice.source == SOURCE_SET_ASIDE;
+    const struct path *found = finds_old_data ? &m.source : &m.current;
+
     if (!dir_contains(found->text, "/raftd"))
         return path_add(path, "");
-    if (m.disk.data == DATA_STALE && found == &m.current)
+    if (m.choice.is_stale && !finds_old_data)
         explain_lost_marker(&m, 0, "the directory member was deleted or replaced, so a start does not serve this data",
                             warning);
     return path_add(is_top ? found->text : path, "");
@@ -341,9 +370,15 @@ static int bring_back(const struct member_dir *m, struct why *why)
 
 int member_dir_arrange(const struct member_dir *m, struct start_plan plan, struct why *why)
 {
-    const int err = plan.sets_aside ? set_aside_unless_running(m, why) : 0;
+    int err = 0;
 
-    return err == 0 && plan.brings_back ? bring_back(m, why) : err;
+    if (plan.sets_aside)
+        err = set_aside_unless_running(m, why);
+    if (err == 0 && plan.misses_data)
+        log_warn("raftd-data was moved away, so this member is reset: path=\"%s\"", m->top.text);
+    if (err == 0 && plan.brings_back)
+        err = bring_back(m, why);
+    return err;
 }
 
 /* ---- marking ---- */
@@ -372,29 +407,46 @@ bool member_dir_predates_marker(const struct member_dir *m, const struct datadir
     return m->marker.id == 0 && m->data.id == 0 && !is_unused(d);
 }
 
-/* Release 0.5.0 took over only single members, and its procedure ended with deleting `member`.
- * After the takeover of a larger cluster, one member must not import etcd's files again. */
-static struct marker describe_sites(const struct member_dir *m, struct datadir *d)
+static bool is_lone_import(const struct member_dir *m, struct datadir *d)
+{
+    if (!m->facts.has_etcd_database)
+        return false;
+    if (!datadir_identity(d)->is_restored)
+        return false;
+    return recover_count_members(d).current <= 1;
+}
+
+/* A directory gets no fingerprint if the loss of the other one must not be a reset. These are the
+ * cases B and D of plan.h. In D, one member of a larger cluster would import etcd's files again. */
+static struct marker take_fingerprints(const struct member_dir *m, struct datadir *d)
 {
     const char *top = m->top.text;
-    const bool has_db = m->disk.etcd == ETCD_DATABASE;
-    const bool is_single = has_db && datadir_identity(d)->is_restored && recover_count_members(d).current <= 1;
+    struct marker marker = {.data_fingerprint = marker_fingerprint(top, m->datadir.text),
+                            .member_fingerprint = marker_fingerprint(top, path_add(top, SNAP).text)};
 
-    return (struct marker){.data_site = is_single ? 0 : marker_site(top, m->datadir.text),
-                           .member_site = has_db && !is_single ? 0 : marker_site(top, path_add(top, SNAP).text)};
+    if (is_lone_import(m, d))
+        marker.data_fingerprint = 0;
+    else if (m->facts.has_etcd_database)
+        marker.member_fingerprint = 0;
+    return marker;
 }
 
 static int write_markers(const struct member_dir *m, struct datadir *d, uint64_t id, struct why *why)
 {
     int err = dir_make_with_parents(path_add(m->top.text, SNAP).text, why);
-    struct marker marker = describe_sites(m, d);
-    /* A single etcd's directory stays as the import has left it. */
-    const bool keeps_marker = marker.data_site == 0 && m->marker.id == id;
+
+    if (err != 0)
+        return err;
+    struct marker marker = take_fingerprints(m, d);
+    /* The `member` of a lone import stays as the import has left it. */
+    const bool keeps_marker = marker.data_fingerprint == 0 && m->marker.id == id;
 
     marker.id = id;
-    if (err == 0 && !keeps_marker)
+    if (!keeps_marker)
         err = marker_save(path_add(m->top.text, MEMBER_DIR_MARKER).text, marker, why);
-    return err != 0 ? err : marker_save(path_add(m->datadir.text, ID_FILE).text, marker, why);
+    if (err != 0)
+        return err;
+    return marker_save(path_add(m->datadir.text, ID_FILE).text, marker, why);
 }
 
 /* For data that has an ID. The member can serve without this, and reports a locked directory. */
@@ -418,9 +470,8 @@ static int tie_to_marker(const struct member_dir *m, struct why *why)
 {
     struct datadir *d = NULL;
     struct why cause = {""};
-    int err = 0;
+    int err = datadir_open(m->datadir.text, "raftd etcd", &d, why);
 
-    err = datadir_open(m->datadir.text, "raftd etcd", &d, why);
     if (err != 0)
         return err;
     const bool is_new = is_unused(d);
@@ -451,15 +502,17 @@ int member_dir_mark(const struct member_dir *m, struct why *why)
     struct why cause = {""};
     int err = 0;
 
-    if (m->disk.marker == MARKER_LEFT_BEHIND)
-        log_warn("raftd-data was moved away, so this member is reset: path=\"%s\"", m->top.text);
     if (dir_contains(m->datadir.text, ID_FILE))
         update_markers(m);
     else
         err = tie_to_marker(m, why);
-    if (err == 0 && dir_contains(m->top.text, MEMBER_DIR_MARKER) && member_dir_guard(m->top.text, &cause) != 0)
+    if (err != 0)
+        return err;
+    if (!dir_contains(m->top.text, MEMBER_DIR_MARKER))
+        return 0;
+    if (member_dir_guard(m->top.text, &cause) != 0)
         log_warn("etcd is not kept from starting on this directory: error=\"%s\"", cause.text);
-    return err;
+    return 0;
 }
 
 struct path member_dir_required_marker(const char *top, const char *datadir)
@@ -467,7 +520,9 @@ struct path member_dir_required_marker(const char *top, const char *datadir)
     struct marker data = {.id = 0};
 
     (void)marker_load(path_add(datadir, ID_FILE).text, &data, NULL);
-    return marker_is_at(data.data_site, top, datadir) ? path_add(top, MEMBER_DIR_MARKER) : path_add("", "");
+    if (!marker_is_at(data.data_fingerprint, top, datadir))
+        return path_add("", "");
+    return path_add(top, MEMBER_DIR_MARKER);
 }
 
 /* ---- reporting ---- */

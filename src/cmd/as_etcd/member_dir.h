@@ -38,8 +38,10 @@ struct member_dir {
     /* The directory that holds the data to be served, before the start moves anything. It is "" if
      * there is no such data. */
     struct path source;
-    struct marker marker, data; /* the copies in `member` and with the data */
-    struct start_disk disk;
+    struct marker marker; /* the copy in `member` */
+    struct marker data;   /* the copy with the data */
+    struct start_directory facts;
+    struct start_choice choice;
     int err; /* 0, or the error from reading an ID, which `why` explains */
     struct why why;
 };

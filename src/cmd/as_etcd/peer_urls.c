@@ -206,11 +206,16 @@ static void list_seeds(struct as_etcd *e, struct options *o)
     for (unsigned i = 0; i < all.count; i++)
         if (!view_equal(all.names[i], view_of_text(o->full_name)) && !urls_are_same(&all.peers[i], &e->peer))
             add_member(e, &all.peers[i]);
-    o->join = (is_restored || start_survey_plan(&e->survey, o).forces || o->rejoin) && e->members[0] != '\0'
-                  ? e->members
-                  : NULL;
-    o->rejoin = o->rejoin && o->join != NULL;
-    o->learner = o->learner && o->join != NULL;
+    const bool is_forced = start_survey_plan(&e->survey, o).forces;
+    const bool needs_seeds = is_restored || is_forced || o->rejoin;
+
+    if (needs_seeds && e->members[0] != '\0') {
+        o->join = e->members;
+        return;
+    }
+    o->join = NULL;
+    o->rejoin = false;
+    o->learner = false;
 }
 
 /* ---- the addresses that others use ---- */
@@ -239,8 +244,11 @@ static void follow_member_update(struct as_etcd *e, struct options *o)
 
     o->flag_peer = address_format(&e->peer, e->flag_peer, sizeof e->flag_peer);
     o->is_flag_peer_new = e->survey.expects_data;
-    if (!e->survey.expects_data || !peer_file_load(e->survey.dir.source.text, &file) ||
-        address_parse(file.recorded, &recorded) != 0)
+    if (!e->survey.expects_data)
+        return;
+    if (!peer_file_load(e->survey.dir.source.text, &file))
+        return;
+    if (address_parse(file.recorded, &recorded) != 0)
         return;
     if (has_dropped_flag(e, o, &file))
         memcpy(e->flag_peer, file.recorded, sizeof e->flag_peer);

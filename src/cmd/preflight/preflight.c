@@ -118,17 +118,17 @@ static struct why check_files(struct preflight *p, struct verify *refusals)
 static void check_directory(struct preflight *p)
 {
     const struct as_etcd *e = p->etcd;
+    const struct start_plan plan = start_survey_plan(&e->survey, &p->options);
     struct stat status;
     struct why action;
 
-    if (start_survey_explain(&e->survey, &p->options, &action) != 0)
+    if (start_survey_explain(&e->survey, &p->options, plan, &action) != 0)
         report_refusal(p, action.text);
-    else if (e->survey.dir.disk.has_identity)
+    else if (e->survey.member.has_identity)
         preflight_report(p, FINDING_REFUSED, "raftd already has data in %s, so a start would not import etcd's",
                          e->survey.dir.source.text);
     else
-        preflight_report(p, FINDING_NOTE, "a start %s%s",
-                         start_survey_plan(&e->survey, &p->options).sets_aside ? "sets raftd's data aside, and " : "",
+        preflight_report(p, FINDING_NOTE, "a start %s%s", plan.sets_aside ? "sets raftd's data aside, and " : "",
                          action.text);
     if (stat(e->etcd_dir, &status) != 0)
         return; /* preflight_check_members reports it */

@@ -325,14 +325,17 @@ static void check_port(const char *bind, uint64_t port, struct verify *v)
 static int check_datadir(const struct member_dir *m, struct start_plan plan, struct verify *v)
 {
     const char *path = m->source.text[0] != '\0' ? m->source.text : m->datadir.text;
-    const int error = plan.sets_aside ? try_directory(m->top.text) : 0;
     struct datadir *d = NULL;
     struct why why = {""};
 
-    if (error != 0)
-        verify_error(v, "cannot write to %s: %s", m->top.text, strerror(error));
-    if (plan.sets_aside && !plan.brings_back)
-        return 0;
+    if (plan.sets_aside) {
+        const int error = try_directory(m->top.text);
+
+        if (error != 0)
+            verify_error(v, "cannot write to %s: %s", m->top.text, strerror(error));
+        if (!plan.brings_back)
+            return 0;
+    }
     const int err = datadir_open_read_only(path, &d, &why);
 
     if (err == 0)
@@ -341,7 +344,7 @@ static int check_datadir(const struct member_dir *m, struct start_plan plan, str
         check_new(path, v);
     else
         verify_error(v, "%s", why.text);
-    if (err == 0 && !plan.erases)
+    if (err == 0 && !start_erases(plan.action))
         check_log(d, v);
     datadir_close(d);
     return err;
@@ -366,7 +369,7 @@ int start_check(const struct start_survey *s, const struct options *o)
     const struct start_plan plan = start_survey_plan(s, o);
     struct verify v = {.on_error = print_error};
     struct why action;
-    int err = start_survey_explain(s, o, &action);
+    int err = start_survey_explain(s, o, plan, &action);
 
     start_check_files(o, &v);
     if (err != 0)

@@ -1,50 +1,171 @@
 #include "cmd/start/plan.h"
 
-bool start_brings_back(const struct start_disk *d)
+#include "base/check.h"
+
+/* ---- step 1 ---- */
+
+static bool member_has_nothing(const struct start_directory *d)
 {
-    return d->marker == MARKER_OF_DATA_SET_ASIDE && d->data != DATA_CURRENT;
+    return d->marker_id == 0 && !d->has_guard && !d->has_etcd_database;
 }
 
-bool start_has_data(const struct start_disk *d)
+bool start_member_is_gone(const struct start_directory *d)
 {
-    return d->data == DATA_BEGUN || d->data == DATA_CURRENT || start_brings_back(d);
+    return d->data_id != 0 && member_has_nothing(d);
 }
 
-static enum start_action action_for_blank(const struct start_disk *d, struct start_request r)
+/* Returns whether the operator has deleted `member`, rather than copied the data without it. */
+static bool member_was_deleted(const struct start_directory *d)
 {
-    if (d->etcd == ETCD_DATABASE && !d->has_identity)
+    if (d->is_removed)
+        return true; /* its cluster has the keys */
+    switch (d->place) {
+    case PLACE_MOVED:
+        return false;
+    case PLACE_UNMOVED:
+        return true;
+    case PLACE_OF_LONE_IMPORT:
+        break;
+    }
+    /* Release 0.5.0 took over only single members, and its procedure ended with that deletion. */
+    return d->has_other_members;
+}
+
+static bool is_stale(const struct start_directory *d)
+{
+    if (d->data_id == 0)
+        return false;
+    if (d->is_partly_set_aside)
+        return true;
+    if (start_member_is_gone(d))
+        return member_was_deleted(d);
+    return d->marker_id != d->data_id;
+}
+
+struct start_choice start_choose_data(const struct start_directory *d)
+{
+    if (d->has_unreadable_id)
+        return (struct start_choice){.source = SOURCE_CURRENT};
+    struct start_choice choice = {.source = SOURCE_NONE, .is_stale = is_stale(d)};
+
+    CHECK(d->data_id == 0 || d->files == FILES_DATA);
+    if (d->files == FILES_DATA && !choice.is_stale)
+        choice.source = SOURCE_CURRENT;
+    else if (d->marker_has_old_data)
+        choice.source = SOURCE_SET_ASIDE;
+    else if (d->files == FILES_ONLY_IDENTITY)
+        choice.source = SOURCE_CURRENT;
+    return choice;
+}
+
+/* Returns whether raftd-data was taken away from a marker that has stayed where it was. */
+static bool marker_is_left_behind(const struct start_directory *d)
+{
+    return d->marker_id != 0 && d->marker_is_in_place && d->files == FILES_NO_DIRECTORY;
+}
+
+/* A copy of `member` alone must not turn into an empty cluster without authentication. */
+static bool marker_needs_data(const struct start_directory *d)
+{
+    return d->marker_id != 0 && !marker_is_left_behind(d);
+}
+
+static bool member_is_empty(const struct start_directory *d)
+{
+    return d->has_member && member_has_nothing(d);
+}
+
+/* ---- step 2 ---- */
+
+static bool obeys_force_flag(const struct start_member *m, struct start_choice choice)
+{
+    if (m->standing == STANDING_BLANK)
+        return false;
+    if (m->was_forced)
+        return false;
+    if (choice.source == SOURCE_SET_ASIDE)
+        return false;
+    /* Forcing a restored member that is alone would only remove its split-brain protection. */
+    return !m->is_restored_alone;
+}
+
+/* ---- step 3 ---- */
+
+static enum start_action action_for_blank(const struct start_directory *d, const struct start_member *m,
+                                          struct start_request r)
+{
+    if (d->has_etcd_database && !m->has_identity)
         return START_TAKE_OVER;
-    if (d->etcd == ETCD_DATABASE && !r.has_rejoin)
+    if (d->has_etcd_database && !r.has_rejoin)
         return START_JOIN_TAKEOVER;
-    if (r.peers != PEERS_JOIN)
-        return r.peers == PEERS_LIST ? START_FORM : START_BOOTSTRAP;
+    if (r.peers == PEERS_NONE)
+        return START_BOOTSTRAP;
+    if (r.peers == PEERS_LIST)
+        return START_FORM;
     if (r.has_rejoin)
         return START_REJOIN;
     /* Otherwise a removed member would return when its supervisor restarts it without data. */
-    return r.is_etcd ? START_CLAIM : START_JOIN;
+    if (r.is_etcd)
+        return START_CLAIM;
+    return START_JOIN;
 }
 
-static enum start_action action_for(enum identity_standing standing, const struct start_disk *d, struct start_request r)
+static enum start_action action_for_member(const struct start_member *m)
 {
-    switch (standing) {
+    return m->lacks_auth ? START_REFUSE_NO_AUTH : START_RESUME;
+}
+
+enum start_action start_action_for(const struct start_directory *d, const struct start_member *m,
+                                   struct start_request r)
+{
+    const enum start_action if_blank = action_for_blank(d, m, r);
+    const bool can_rejoin = r.has_rejoin && r.peers != PEERS_NONE;
+
+    switch (m->standing) {
     case STANDING_BLANK:
-        return action_for_blank(d, r);
+        return if_blank;
     case STANDING_OLD_COPY:
-        return r.has_rejoin && r.peers != PEERS_NONE ? action_for_blank(d, r) : START_REFUSE_OLD_COPY;
+        return can_rejoin ? if_blank : START_REFUSE_OLD_COPY;
     case STANDING_REMOVED:
-        return action_for_blank(d, r) == START_JOIN ? START_JOIN : START_REFUSE_REMOVED;
+        return if_blank == START_JOIN ? START_JOIN : START_REFUSE_REMOVED;
     case STANDING_FENCED:
-        if (d->has_no_writes)
-            return action_for_blank(d, r);
-        break;
+        return m->has_no_writes ? if_blank : action_for_member(m);
     case STANDING_FORMING:
     case STANDING_MEMBER:
         break;
     }
-    return d->lacks_auth ? START_REFUSE_NO_AUTH : START_RESUME;
+    return action_for_member(m);
 }
 
-static bool erases(enum start_action action)
+/* ---- the plan ---- */
+
+struct start_plan start_plan_for(const struct start_directory *d, const struct start_member *m, struct start_request r)
+{
+    const struct start_choice choice = start_choose_data(d);
+    const bool has_no_data = choice.source == SOURCE_NONE;
+
+    if (has_no_data && marker_needs_data(d))
+        return (struct start_plan){.action = choice.is_stale ? START_REFUSE_FOREIGN_MARKER : START_REFUSE_MISSING_DATA};
+    if (has_no_data && member_is_empty(d))
+        return (struct start_plan){.action = START_REFUSE_EMPTY_MEMBER};
+    struct start_plan plan = {
+        .sets_aside = choice.is_stale,
+        .brings_back = choice.source == SOURCE_SET_ASIDE,
+        .misses_data = has_no_data && marker_is_left_behind(d),
+        .forces = r.has_force_flag && obeys_force_flag(m, choice),
+    };
+
+    plan.action = plan.forces ? action_for_member(m) : start_action_for(d, m, r);
+    return plan;
+}
+
+bool start_lacks_data(enum start_action action)
+{
+    return action == START_REFUSE_MISSING_DATA || action == START_REFUSE_FOREIGN_MARKER ||
+           action == START_REFUSE_EMPTY_MEMBER;
+}
+
+bool start_erases(enum start_action action)
 {
     switch (action) {
     case START_REFUSE_MISSING_DATA:
@@ -65,27 +186,4 @@ static bool erases(enum start_action action)
         return true;
     }
     return false;
-}
-
-bool start_lacks_data(enum start_action action)
-{
-    return action == START_REFUSE_MISSING_DATA || action == START_REFUSE_FOREIGN_MARKER ||
-           action == START_REFUSE_EMPTY_MEMBER;
-}
-
-struct start_plan start_plan_for(const struct start_disk *d, struct start_request r)
-{
-    struct start_plan p = {.sets_aside = d->data == DATA_STALE, .brings_back = start_brings_back(d)};
-    /* Forcing a restored member that is alone would only remove its split-brain protection. */
-    const bool ignores_force = d->standing == STANDING_BLANK || d->was_forced || p.brings_back || d->is_restored_alone;
-
-    /* A copy of `member` alone must not turn into an empty cluster without authentication. */
-    if (!start_has_data(d) && d->marker == MARKER_PRESENT)
-        return (struct start_plan){.action = p.sets_aside ? START_REFUSE_FOREIGN_MARKER : START_REFUSE_MISSING_DATA};
-    if (!start_has_data(d) && d->marker == MARKER_NONE && d->etcd == ETCD_EMPTY)
-        return (struct start_plan){.action = START_REFUSE_EMPTY_MEMBER};
-    p.forces = r.has_force_flag && !ignores_force;
-    p.action = action_for(p.forces ? STANDING_MEMBER : d->standing, d, r);
-    p.erases = erases(p.action);
-    return p;
 }

@@ -1,43 +1,99 @@
-/* plan.h -- decides what a start does, from the data directory and the options alone.
+/* plan.h -- decides what a start does, from facts about the data directory and from the options.
+ * This module does no I/O; survey.h gathers the facts.
  *
- * Steps 1 and 2 apply only to a start as etcd. In step 3, the first matching action applies.
+ * Invalid options refuse a start before it has a plan. Only a start as etcd has steps 1 and 2, and
+ * only such a start takes over etcd's files. Under its own name, raftd ignores markers: it serves
+ * the directory that it is given, and refuses one that has files but no identity file.
  *
- *  1. Choose the data by the marker, a file with an ID in etcd's directory `member`
- *     (cmd/as_etcd/member_dir.h). Data is stale, and is set aside, if its marker was deleted or
- *     replaced. A missing `member` does not count as that if the data was copied or moved since its
- *     last start and was not removed, or if `member` had etcd's database and the member is alone.
- *     Data without an ID, as from release 0.5.0 or raftd restore, is never stale. Unless there is
- *     current data, data that was set aside is brought back when its marker is back. If that leaves
- *     no data, a marker or an empty `member` refuses the start before anything is moved, except
- *     for a marker that was left behind: it has stayed in place while raftd-data was moved away.
- *  2. --force-new-cluster makes the chosen data the only member of a new cluster, even if it is
- *     fenced, removed or an old copy. The flag is ignored if the data is blank, was last started
- *     with the flag, has been set aside since its last start, or is restored and still alone.
- *  3. Act on the state of that data (enum identity_standing). No data counts as blank.
+ * STEP 1 chooses the data. etcd's --data-dir has two directories that belong together: `member`,
+ * with the marker, and raftd-data, with a copy of the marker's ID (cmd/as_etcd/member_dir.h).
  *
- * Only step 3 erases anything: a blank directory, a fenced member without writes, a removed member
- * with -join, and an old copy with -rejoin if another member responds (otherwise the start fails).
- * These continue as blank.
+ *     Since the last start, the operator has        Result
+ *     -------------------------------------------   ----------------------------------------------
+ *     kept the marker and raftd-data, in any place  the data is served
+ *     deleted or moved away `member`                the data is set aside; but see A and B
+ *     emptied `member`, including the guard         the start is refused; but see A and B
+ *     deleted the marker, and left the guard or     the data is set aside
+ *       etcd's database
+ *     replaced `member` by a restored one of etcd   the data is set aside
+ *     replaced either by that of another member     the start is refused
+ *     put back an earlier `member` whose data was   the data is set aside, if there is any, and
+ *       set aside                                   the earlier data is served
+ *     deleted or moved away raftd-data              there is no data; but see C and D
+ *     emptied raftd-data                            the start is refused
+ *     deleted both raftd-data and the marker        there is no data
  *
- * Carrying out a plan can still fail, for example on a lock, a corrupt file, or an etcd database
- * beside raftd's data that is not the imported one. raftd(8), STARTING, has these rules too. */
+ *  A  The data is served if it has moved since the last start, unless its member was removed. A
+ *     directory has moved if it is a copy, is on another file system, or is in another --data-dir.
+ *     Renaming --data-dir itself moves nothing.
+ *  B  The data is served if it is a lone import, and its member is still alone and not removed. A
+ *     lone import was its cluster's only member at the last start, and still had etcd's database.
+ *  C  The start is refused if `member` has moved, or if release 0.6.0 wrote its marker.
+ *  D  The start is refused if `member` had etcd's database, unless the data was a lone import.
+ *
+ * Data without an ID, as from release 0.5.0 or raftd restore, is served whatever `member` has. A
+ * refused start moves nothing. If the data is set aside or there is none, the member is reset: it
+ * continues as blank, without its keys and users. It therefore imports etcd's database if `member`
+ * has one, however old that is.
+ *
+ * STEP 2: --force-new-cluster makes the chosen data the only member of a new cluster, even if it is
+ * fenced, removed or an old copy. The flag is ignored if the data is blank, was last started with
+ * the flag, has been set aside since its last start, or is restored and still alone.
+ *
+ * STEP 3 takes the first action of enum start_action that matches the state of the chosen data.
+ * Only this step erases anything: a blank directory, a fenced member without writes, a removed
+ * member with -join, and an old copy with -rejoin if another member responds (otherwise the start
+ * fails). These continue as blank.
+ *
+ * Carrying out a plan can still fail: on a lock, on a corrupt file or marker, or on an etcd
+ * database beside the served data that is not the imported one. raftd(8), STARTING, has these
+ * rules too. */
 #ifndef CMD_START_PLAN_H
 #define CMD_START_PLAN_H
 
 #include "store/datadir.h"
 
-struct start_disk {
-    /* raftd's files in --data-dir. DATA_BEGUN has an identity file, but no ID, log or store. */
-    enum start_data { DATA_NONE, DATA_BEGUN, DATA_CURRENT, DATA_STALE } data;
-    enum start_marker { MARKER_NONE, MARKER_PRESENT, MARKER_LEFT_BEHIND, MARKER_OF_DATA_SET_ASIDE } marker;
-    /* The directory `member`. It counts as missing if it has raftd's guard but no database. */
-    enum start_etcd { ETCD_MISSING, ETCD_EMPTY, ETCD_DATABASE } etcd;
-    /* The remaining fields describe the data that step 1 chooses. */
+/* The facts for step 1. They are all zero unless the server is started as etcd. */
+struct start_directory {
+    /* The directory `member`. */
+    bool has_member;
+    bool has_guard;
+    bool has_etcd_database;
+    uint64_t marker_id;       /* 0 if there is no marker */
+    bool marker_has_old_data; /* true if data with that ID was set aside */
+    bool marker_is_in_place;  /* false in the cases C and D */
+
+    /* raftd's files, in raftd-data or in --data-dir itself. */
+    enum start_files {
+        FILES_NO_DIRECTORY,
+        FILES_EMPTY_DIRECTORY, /* also a dangling link; it may be a volume that is not mounted */
+        FILES_ONLY_IDENTITY,   /* an interrupted first start has left no ID, log or store */
+        FILES_DATA
+    } files;
+    uint64_t data_id;         /* 0 if the data has no ID */
+    bool is_partly_set_aside; /* true if a crash has interrupted that */
+    bool has_unreadable_id;   /* true if the marker or its copy cannot be read */
+
+    /* The remaining facts are needed only if start_member_is_gone. */
+    enum start_place { PLACE_MOVED, PLACE_UNMOVED, PLACE_OF_LONE_IMPORT } place;
+    bool is_removed;
+    bool has_other_members; /* needed only for a lone import */
+};
+
+/* The result of step 1. */
+struct start_choice {
+    enum start_source { SOURCE_NONE, SOURCE_CURRENT, SOURCE_SET_ASIDE } source;
+    bool is_stale; /* true if there is data that no longer belongs to `member` */
+};
+
+/* The facts for steps 2 and 3, about the data that step 1 has chosen. */
+struct start_member {
     bool has_identity;
     enum identity_standing standing;
-    bool was_forced, is_restored_alone;
-    bool has_no_writes; /* it is fenced, and its log shows that no client has written */
-    bool lacks_auth;    /* its backup needs credentials, and the options need fewer */
+    bool was_forced; /* true if it was last started with the flag, or has been set aside since */
+    bool is_restored_alone;
+    bool has_no_writes; /* true if it is fenced, and its log shows that no client has written */
+    bool lacks_auth;    /* true if its backup needs credentials, and the options need fewer */
 };
 
 struct start_request {
@@ -46,20 +102,22 @@ struct start_request {
         PEERS_LIST, /* -cluster, or --initial-cluster */
         PEERS_JOIN  /* -join, or --initial-cluster-state=existing */
     } peers;
-    bool is_etcd, has_rejoin, has_force_flag;
+    bool is_etcd;
+    bool has_rejoin;
+    bool has_force_flag;
 };
 
 enum start_action {
-    /* Step 1 has found no data. */
-    START_REFUSE_MISSING_DATA,   /* MARKER_PRESENT alone, even beside etcd's database */
-    START_REFUSE_FOREIGN_MARKER, /* a marker beside stale data */
-    START_REFUSE_EMPTY_MEMBER,   /* ETCD_EMPTY, which may be a volume that is not mounted */
+    /* Step 1 refuses. */
+    START_REFUSE_MISSING_DATA,   /* an emptied raftd-data, and the cases C and D */
+    START_REFUSE_FOREIGN_MARKER, /* `member` belongs to other data */
+    START_REFUSE_EMPTY_MEMBER,   /* it may be a volume that is not mounted */
     /* The data is not blank. */
     START_REFUSE_OLD_COPY, /* unless it has -rejoin and peers */
-    START_REFUSE_REMOVED,  /* unless a blank directory would give START_JOIN */
+    START_REFUSE_REMOVED,  /* unless a blank directory would give START_JOIN; so always as etcd */
     START_REFUSE_NO_AUTH,  /* a member with `lacks_auth` */
     START_RESUME,          /* any other member, whatever its options; fenced, if it has writes */
-    /* The data is blank. */
+    /* The data is blank, or there is none. */
     START_TAKE_OVER,     /* etcd's database and no identity file; alone with --force-new-cluster */
     START_JOIN_TAKEOVER, /* etcd's database, without -rejoin: join through etcd's members */
     START_FORM,          /* PEERS_LIST: join their cluster, or the first by address bootstraps it */
@@ -70,13 +128,24 @@ enum start_action {
 };
 
 struct start_plan {
-    bool sets_aside, brings_back, forces, erases;
+    bool sets_aside;
+    bool brings_back;
+    bool misses_data; /* true if the member is reset because raftd-data is gone */
+    bool forces;
     enum start_action action;
 };
 
-bool start_brings_back(const struct start_disk *d);
-bool start_has_data(const struct start_disk *d); /* after step 1 */
+/* Returns whether the data has an ID, and `member` has no marker, guard or database. */
+bool start_member_is_gone(const struct start_directory *d);
+/* Step 1 alone. */
+struct start_choice start_choose_data(const struct start_directory *d);
+/* Step 3 alone, for a directory on which the other steps have been carried out. */
+enum start_action start_action_for(const struct start_directory *d, const struct start_member *m,
+                                   struct start_request r);
+/* All three steps. */
+struct start_plan start_plan_for(const struct start_directory *d, const struct start_member *m, struct start_request r);
+
 bool start_lacks_data(enum start_action action); /* true for the refusals of step 1 */
-struct start_plan start_plan_for(const struct start_disk *d, struct start_request r);
+bool start_erases(enum start_action action);
 
 #endif

@@ -20,84 +20,138 @@ static bool is_noop(struct log_store *log, raft_index index)
     return found;
 }
 
-/* True if only elections have followed the bootstrap. Any error counts as a write. */
+/* Returns whether only elections have followed the bootstrap. Any error counts as a write. */
+static bool has_no_writes(struct log_store *log)
+{
+    struct log_state state = {.last = 0};
+
+    if (log_store_state(log, &state) != 0)
+        return false;
+    if (state.base.index != 0)
+        return false;
+    if (state.last < BOOTSTRAP_ENTRIES)
+        return false;
+    for (raft_index i = BOOTSTRAP_ENTRIES + 1; i <= state.last; i++)
+        if (!is_noop(log, i))
+            return false;
+    return true;
+}
+
 static bool is_fenced_without_writes(const struct datadir *d)
 {
     struct log_store *log = NULL;
-    struct log_state state = {.last = 0};
+    struct why ignored = {""};
 
     if (identity_standing(datadir_identity(d)) != STANDING_FENCED)
         return false;
-    if (log_store_open_read_only(datadir_path(d, DATADIR_LOG), LOG_MAX_SIZE, &log, &(struct why){""}) != 0)
+    if (log_store_open_read_only(datadir_path(d, DATADIR_LOG), LOG_MAX_SIZE, &log, &ignored) != 0)
         return false;
-    bool is_unused = log_store_state(log, &state) == 0 && state.base.index == 0 && state.last >= BOOTSTRAP_ENTRIES;
-    for (raft_index i = BOOTSTRAP_ENTRIES + 1; is_unused && i <= state.last; i++)
-        is_unused = is_noop(log, i);
+    const bool is_unused = has_no_writes(log);
+
     log_store_close(log);
     return is_unused;
+}
+
+static void read_member(struct start_survey *s, const struct datadir *d)
+{
+    s->identity = *datadir_identity(d);
+    s->member.has_identity = true;
+    s->member.standing = identity_standing(&s->identity);
+    s->member.has_no_writes = is_fenced_without_writes(d);
 }
 
 static void read_source(struct start_survey *s, const struct options *o)
 {
     const char *source = s->dir.source.text;
-    struct start_disk *disk = &s->dir.disk;
     struct datadir *d = NULL;
     const int err = datadir_open_read_only(source, &d, NULL);
 
-    disk->has_identity = err != ERR_NOT_FOUND;
-    disk->standing = disk->has_identity ? STANDING_MEMBER : STANDING_BLANK;
-    disk->was_forced = dir_contains(source, MEMBER_DIR_FORCED);
-    s->is_imported = o->etcd_dir != NULL && dir_contains(source, ETCD_TAKEOVER_FILE);
-    if (err != 0)
+    s->member.was_forced = dir_contains(source, MEMBER_DIR_FORCED);
+    if (o->etcd_dir != NULL)
+        s->is_imported = dir_contains(source, ETCD_TAKEOVER_FILE);
+    if (err == ERR_NOT_FOUND)
         return;
-    s->identity = *datadir_identity(d);
-    disk->standing = identity_standing(&s->identity);
-    disk->has_no_writes = is_fenced_without_writes(d);
+    if (err != 0) {
+        s->member.has_identity = true;
+        s->member.standing = STANDING_MEMBER;
+        return;
+    }
+    read_member(s, d);
     if (o->has_force_flag && s->identity.is_restored) {
         const struct member_counts members = recover_count_members(d);
 
-        disk->is_restored_alone = members.current == 1 && members.removed == 0;
+        s->member.is_restored_alone = members.current == 1 && members.removed == 0;
     }
-    s->predates_marker = o->etcd_dir != NULL && member_dir_predates_marker(&s->dir, d);
+    if (o->etcd_dir != NULL)
+        s->predates_marker = member_dir_predates_marker(&s->dir, d);
     datadir_close(d);
+}
+
+/* Returns whether a start without peers would do anything but bootstrap a new cluster. */
+static bool expects_data(const struct start_survey *s, const struct options *o)
+{
+    const struct start_request alone = {.peers = PEERS_NONE, .is_etcd = true, .has_force_flag = o->has_force_flag};
+
+    if (s->dir.err != 0)
+        return true;
+    return start_plan_for(&s->dir.facts, &s->member, alone).action != START_BOOTSTRAP;
 }
 
 void start_survey_read(struct start_survey *s, const struct options *o)
 {
-    struct start_disk *disk = &s->dir.disk;
-    const struct start_request alone = {.has_force_flag = o->has_force_flag};
-
     memset(s, 0, sizeof *s);
-    if (o->etcd_dir != NULL)
-        member_dir_inspect(&s->dir, o->etcd_dir);
-    else
+    s->member.standing = STANDING_BLANK;
+    if (o->etcd_dir == NULL) {
         s->dir.source = path_add(o->datadir, "");
-    if (s->dir.source.text[0] != '\0')
         read_source(s, o);
-    s->is_imported = s->is_imported || disk->etcd == ETCD_DATABASE;
-    if (o->etcd_dir != NULL)
-        s->expects_data = s->dir.err != 0 || start_plan_for(disk, alone).action != START_BOOTSTRAP;
+        return;
+    }
+    member_dir_inspect(&s->dir, o->etcd_dir);
+    if (s->dir.choice.source != SOURCE_NONE)
+        read_source(s, o);
+    if (s->dir.facts.has_etcd_database)
+        s->is_imported = true;
+    s->expects_data = expects_data(s, o);
 }
 
-void start_survey_update(struct start_survey *s, const struct datadir *d)
+static enum start_peers peers_of(const struct options *o)
 {
-    s->identity = *datadir_identity(d);
-    s->dir.disk.data = DATA_CURRENT;
-    s->dir.disk.has_identity = true;
-    s->dir.disk.standing = identity_standing(&s->identity);
-    s->dir.disk.has_no_writes = is_fenced_without_writes(d);
-    s->dir.disk.was_forced = true;
+    if (o->join == NULL)
+        return PEERS_NONE;
+    if (o->cluster != NULL && !o->joins)
+        return PEERS_LIST;
+    return PEERS_JOIN;
+}
+
+static struct start_request request_of(const struct options *o)
+{
+    return (struct start_request){.peers = peers_of(o),
+                                  .is_etcd = o->etcd_dir != NULL,
+                                  .has_rejoin = o->rejoin,
+                                  .has_force_flag = o->has_force_flag};
+}
+
+static struct start_member member_of(const struct start_survey *s, const struct options *o)
+{
+    struct start_member member = s->member;
+
+    member.lacks_auth = auth_mode_check(s->identity.backup_auth, o, NULL) != 0;
+    return member;
 }
 
 struct start_plan start_survey_plan(const struct start_survey *s, const struct options *o)
 {
-    struct start_request r = {PEERS_NONE, o->etcd_dir != NULL, o->rejoin, o->has_force_flag};
-    struct start_disk disk = s->dir.disk;
+    const struct start_member member = member_of(s, o);
 
-    if (o->join != NULL)
-        r.peers = o->cluster != NULL && !o->joins ? PEERS_LIST : PEERS_JOIN;
-    disk.lacks_auth = auth_mode_check(s->identity.backup_auth, o, NULL) != 0;
-    return start_plan_for(&disk, r);
+    return start_plan_for(&s->dir.facts, &member, request_of(o));
+}
+
+struct start_plan start_survey_replan(struct start_survey *s, const struct datadir *d, const struct options *o)
+{
+    read_member(s, d);
+    const struct start_member member = member_of(s, o);
+
+    return (struct start_plan){.action = start_action_for(&s->dir.facts, &member, request_of(o))};
 }
 
 static int refuse_removed(const struct options *o, const struct identity *i, struct why *why)
@@ -118,9 +172,8 @@ static int refuse_removed(const struct options *o, const struct identity *i, str
                    o->datadir, i->name);
 }
 
-int start_survey_explain(const struct start_survey *s, const struct options *o, struct why *text)
+int start_survey_explain(const struct start_survey *s, const struct options *o, struct start_plan p, struct why *text)
 {
-    const struct start_plan p = start_survey_plan(s, o);
     const struct identity *i = &s->identity;
 
     if (s->dir.err != 0)

@@ -6,8 +6,9 @@
 #include "cmd/as_etcd/member_dir.h"
 
 struct start_survey {
-    struct member_dir dir;    /* it includes the struct start_disk */
-    struct identity identity; /* of dir.source, or zeroed */
+    struct member_dir dir;      /* it includes the facts for step 1 */
+    struct start_member member; /* of dir.source; `lacks_auth` is not set, as it depends on options */
+    struct identity identity;   /* of dir.source, or zeroed */
     /* These are false unless the server is started as etcd. */
     bool expects_data; /* --initial-cluster is ignored, so the start must never bootstrap */
     bool is_imported;  /* the data comes from etcd's own directory */
@@ -19,10 +20,11 @@ struct start_survey {
 /* Fills *s, and changes no file. Of *o, it needs only the directory and `has_force_flag`. A
  * directory that cannot be opened counts as a member's, and the start reports the error. */
 void start_survey_read(struct start_survey *s, const struct options *o);
-/* Updates *s once the directory is prepared and locked, so that only step 3 remains. */
-void start_survey_update(struct start_survey *s, const struct datadir *d);
 struct start_plan start_survey_plan(const struct start_survey *s, const struct options *o);
-/* Describes the action in *text. Returns an error if it is a refusal. */
-int start_survey_explain(const struct start_survey *s, const struct options *o, struct why *text);
+/* Reads the member again, from a directory on which steps 1 and 2 have been carried out, and
+ * returns the rest of the plan. */
+struct start_plan start_survey_replan(struct start_survey *s, const struct datadir *d, const struct options *o);
+/* Describes the plan's action in *text. Returns an error if it is a refusal. */
+int start_survey_explain(const struct start_survey *s, const struct options *o, struct start_plan p, struct why *text);
 
 #endif

@@ -128,7 +128,7 @@ rm m1/member/snap/*
 check "deleting the visible files is a reset too" prepare 1
 check "which keeps the data" has_one_key m1/raftd-data.old-*
 
-# Release 0.6.0 recorded no sites.
+# Release 0.6.0 recorded no fingerprints.
 resets_old_marker() { # COMMAND: prints the number of resets that it causes
     rm -rf m1 old && cp -a cold old && sed -i '/=/d' old/$marker old/raftd-data/scratch.etcd-marker &&
         pause 0.02 && sh -c "$1" && prepare 1 && old_count # the pause exceeds a timestamp's resolution
