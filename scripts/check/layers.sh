@@ -192,6 +192,13 @@ check_gate() {
     [ "$(wc -l <<<"$calls")" = 1 ] || refuse "only service_open_store may open the store:"$'\n'"$calls"
 }
 
+# raftd preflight uses the code of a start as etcd. What both need belongs in cmd/rehearsal.
+check_preflight() {
+    local includes
+    includes=$(grep -rn '#include "cmd/preflight/' src --exclude-dir=preflight) || return 0
+    refuse "only cmd/preflight may include its header:"$'\n'"$includes"
+}
+
 seen=0
 for file in src/*.[ch] src/*/*.[ch] src/*/*/*.[ch] src/*/*/*/*.[ch]; do
     [ -e "$file" ] || continue
@@ -217,6 +224,7 @@ for file in src/*.[ch] src/*/*.[ch] src/*/*/*.[ch] src/*/*/*/*.[ch]; do
 done
 
 check_gate
+check_preflight
 [ -z "${top_builddir:-}" ] || check_symbols
 [ -z "${top_builddir:-}" ] || check_circles
 [ "$seen" -gt 0 ] || refuse "no source files under $(pwd)/src"

@@ -66,11 +66,13 @@ raftd_SOURCES = \
 	src/cmd/options/options_help.c \
 	src/cmd/options/options_table.c \
 	src/cmd/options/options_table.h \
-	src/cmd/preflight/data.c \
 	src/cmd/preflight/members.c \
 	src/cmd/preflight/preflight.c \
 	src/cmd/preflight/preflight.h \
-	src/cmd/preflight/space.c \
+	src/cmd/rehearsal/data.c \
+	src/cmd/rehearsal/rehearsal.c \
+	src/cmd/rehearsal/rehearsal.h \
+	src/cmd/rehearsal/space.c \
 	src/cmd/run.c \
 	src/cmd/run.h \
 	src/cmd/run_private.h \

@@ -198,22 +198,22 @@ _Static_assert(OPTIONS_VALUE_SIZE_DEFAULT < MMAP_OPEN_BYTES, "usual values come 
 /* Disk space that a waiting member releases before it receives the data: mainly its ballast. */
 #define TAKEOVER_WAITING_MIB 24u
 
-/* ---- raftd preflight: estimates of disk space, which err on the high side ---- */
+/* ---- the rehearsal of an import: estimates of disk space, which err on the high side ---- */
 
 /* Bytes that a dump needs for a record, in addition to its key and value. */
-#define PREFLIGHT_DUMP_RECORD_BYTES 72u
+#define REHEARSAL_DUMP_RECORD_BYTES 72u
 /* Bytes that the history needs for a change, in addition to its key and the previous value. */
-#define PREFLIGHT_HISTORY_ROW_BYTES 128u
+#define REHEARSAL_HISTORY_ROW_BYTES 128u
 /* Bytes that the import's temporary files need for a change or a lease, in addition to its key: a
  * row of the redo table, and an item in each of two sorters, which a large sort writes twice. */
-#define PREFLIGHT_TEMPORARY_ROW_BYTES 416u
+#define REHEARSAL_TEMPORARY_ROW_BYTES 416u
 /* Bytes that a member needs beside its store in order to accept writes: the ballast, the reserve,
  * and a short log. */
-#define PREFLIGHT_WORKING_BYTES (32u << 20)
+#define REHEARSAL_WORKING_BYTES (32u << 20)
 /* The pause of a takeover is estimated as a fixed time, and a second for each so many bytes of
  * etcd's database. raftd-migration(7) has the measurements. */
-#define PREFLIGHT_PAUSE_BASE_S    2u
-#define PREFLIGHT_PAUSE_BYTES_A_S (32u << 20)
+#define REHEARSAL_PAUSE_BASE_S    2u
+#define REHEARSAL_PAUSE_BYTES_A_S (32u << 20)
 
 /* ---- the audit log ---- */
 

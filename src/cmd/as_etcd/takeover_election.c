@@ -20,7 +20,7 @@
 #include "cmd/as_etcd/takeover_fence.h"
 #include "cmd/as_etcd/takeover_rules.h"
 #include "cmd/limits.h"
-#include "cmd/preflight/preflight.h"
+#include "cmd/rehearsal/rehearsal.h"
 #include "cmd/run.h"
 #include "server/node.h"
 
@@ -55,7 +55,7 @@ struct election {
     enum takeover_action action; /* the latest decision */
     raft_time patient_until;
     struct why status; /* the message that was logged last */
-    struct preflight_refusals rehearsal;
+    struct rehearsal_refusals rehearsal;
     struct why shortage; /* the lack of disk space at the latest poll, or "" */
     struct why own_link; /* a remark for the status, or "" */
     struct takeover_fence fence;
@@ -570,7 +570,7 @@ int takeover_election_run(struct options *o, const struct etcd_dir *etcd, struct
     }
     if (err == 0 && e->view.self.vote.member == 0) {
         takeover_draft_remove(o); /* its space counts as free */
-        e->rehearsal = preflight_rehearse(o, etcd, &e->view.self.needed_mib);
+        e->rehearsal = rehearsal_run_on_directory(o, etcd, &e->view.self.needed_mib);
         e->view.cannot_import = e->rehearsal.certain.text[0] != '\0';
     }
     if (err == 0)

@@ -3,7 +3,7 @@
  *
  * Each member polls the others for their reports (server/join/takeover_report.h), and then acts:
  *  1. It waits, and changes none of etcd's files, until a majority of etcd's voters run raftd. A
- *     member counts only if it has passed preflight's checks, and peer links work both ways.
+ *     member counts only if it has passed its rehearsal, and peer links work both ways.
  *  2. If its log is the most up to date among them [paper 5.4.1], it imports the log into a draft.
  *     It then votes for itself, which makes it a candidate. The other members vote for it.
  *  3. With the votes of a majority, the candidate founds a raftd cluster from its draft. All other

@@ -26,24 +26,24 @@ static void check_member(struct preflight *p, const struct etcd_dir *d, const st
 {
     const struct address *own = &p->etcd->peer;
 
-    if (!has_member(&p->snapshot, m->id)) {
-        preflight_report(p, FINDING_REFUSED,
+    if (!has_member(&p->rehearsal.snapshot, m->id)) {
+        rehearsal_report(&p->rehearsal, FINDING_REFUSED,
                          "the snapshot lacks member %" PRIx64 ", so it is outdated or from another cluster; save a "
                          "new snapshot",
                          m->id);
         return;
     }
     if (m->id == d->wal.member && m->name[0] != '\0' && strcmp(m->name, p->options.name) != 0)
-        preflight_report(p, FINDING_REFUSED,
+        rehearsal_report(&p->rehearsal, FINDING_REFUSED,
                          "--data-dir belongs to member \"%s\", but --name is \"%s\"; use that member's flags", m->name,
                          p->options.name);
-    if (p->members == 1)
+    if (p->rehearsal.members == 1)
         return;
     if (m->name[0] == '\0')
-        preflight_report(p, FINDING_NOTE, "member %" PRIx64 " was added, but has never started; start or remove it",
-                         m->id);
+        rehearsal_report(&p->rehearsal, FINDING_NOTE,
+                         "member %" PRIx64 " was added, but has never started; start or remove it", m->id);
     if (own->port != 0 && m->peer[0] != '\0' && m->uses_tls != own->tls)
-        preflight_report(p, FINDING_REFUSED,
+        rehearsal_report(&p->rehearsal, FINDING_REFUSED,
                          "member %" PRIx64
                          " has the peer URL %s://%s, but all members must use this member's scheme, %s",
                          m->id, m->uses_tls ? "https" : "http", m->peer, own->tls ? "https" : "http");
@@ -53,23 +53,26 @@ static void check_cluster(struct preflight *p, const struct etcd_dir *d)
 {
     struct why why = {""};
 
-    p->members = d->members.count;
+    p->rehearsal.members = d->members.count;
     if (etcd_membership_find(&d->members, d->wal.member) == NULL)
-        preflight_report(p, FINDING_REFUSED, "this member was removed, or has not finished joining its cluster");
+        rehearsal_report(&p->rehearsal, FINDING_REFUSED,
+                         "this member was removed, or has not finished joining its cluster");
     if (d->members.is_in_doubt)
-        preflight_report(p, FINDING_REFUSED, "etcd's WAL does not determine the members; repeat this check later");
+        rehearsal_report(&p->rehearsal, FINDING_REFUSED,
+                         "etcd's WAL does not determine the members; repeat this check later");
     for (size_t i = 0; i < d->members.count; i++)
         check_member(p, d, &d->members.list[i]);
-    if (p->members == 1)
+    if (p->rehearsal.members == 1)
         return;
     if (p->options.has_unused_peer_urls)
-        preflight_report(p, FINDING_DIFFERENT,
+        rehearsal_report(&p->rehearsal, FINDING_DIFFERENT,
                          "of this member's peer URLs, only %s is used; all other members must be able to reach it",
                          p->etcd->peer_url);
     if (takeover_election_check(&p->options, d, &why) != 0)
-        preflight_report(p, FINDING_REFUSED, "%s", why.text);
-    preflight_report(p, FINDING_NOTE, "the cluster has %zu members; run this check on each of them", p->members);
-    preflight_report(p, FINDING_DIFFERENT,
+        rehearsal_report(&p->rehearsal, FINDING_REFUSED, "%s", why.text);
+    rehearsal_report(&p->rehearsal, FINDING_NOTE, "the cluster has %zu members; run this check on each of them",
+                     p->rehearsal.members);
+    rehearsal_report(&p->rehearsal, FINDING_DIFFERENT,
                      "a proxy between the peers must pass TCP, not HTTP; members test that before they fence etcd");
 }
 
@@ -78,10 +81,11 @@ void preflight_check_members(struct preflight *p)
     struct etcd_dir *d = xmalloc(sizeof *d);
     struct why why = {""};
 
-    if (etcd_dir_read_running(d, p->etcd->etcd_dir, flags_get(&p->etcd->flags, "wal-dir"), &p->snapshot, &why) != 0)
-        preflight_report(p, FINDING_REFUSED, "%s", why.text);
+    if (etcd_dir_read_running(d, p->etcd->etcd_dir, flags_get(&p->etcd->flags, "wal-dir"), &p->rehearsal.snapshot,
+                              &why) != 0)
+        rehearsal_report(&p->rehearsal, FINDING_REFUSED, "%s", why.text);
     if (p->options.has_force_flag)
-        p->members = 1;
+        p->rehearsal.members = 1;
     else if (d->members.count > 0)
         check_cluster(p, d);
     etcd_dir_close(d);

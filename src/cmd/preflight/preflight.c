@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,44 +14,11 @@
 #include "cmd/run.h"
 #include "cmd/subcommand.h"
 
-/* Returns NULL if such a finding is not a refusal. */
-static struct why *first_refusal_of(struct preflight *p, enum finding kind)
-{
-    if (kind == FINDING_REFUSED)
-        return &p->first_refusals.certain;
-    if (kind == FINDING_TOO_LARGE)
-        return &p->first_refusals.estimated;
-    return NULL;
-}
-
-void preflight_report(struct preflight *p, enum finding kind, const char *format, ...)
-{
-    static const char *const labels[] = {
-        [FINDING_REFUSED] = "refused", [FINDING_TOO_LARGE] = "refused",   [FINDING_SKIPPED] = "skipped",
-        [FINDING_IGNORED] = "ignored", [FINDING_DIFFERENT] = "different", [FINDING_NOTE] = "note"};
-    struct why *first = first_refusal_of(p, kind);
-    va_list args;
-
-    if (first != NULL)
-        p->refusals++;
-    if (first != NULL && first->text[0] == '\0') {
-        va_start(args, format);
-        vsnprintf(first->text, sizeof first->text, format, args);
-        va_end(args);
-    }
-    if (p->etcd == NULL)
-        return;
-    printf("%s: ", labels[kind]);
-    va_start(args, format);
-    vprintf(format, args);
-    va_end(args);
-    putchar('\n');
-    fflush(stdout);
-}
-
 static void report_refusal(void *context, const char *text)
 {
-    preflight_report(context, FINDING_REFUSED, "%s", text);
+    struct preflight *p = context;
+
+    rehearsal_report(&p->rehearsal, FINDING_REFUSED, "%s", text);
 }
 
 /* ---- flags ---- */
@@ -67,7 +33,7 @@ static const char *flag_value(const struct preflight *p, const char *name)
 static void report_ignored(struct preflight *p, const char *what, const struct bytes *names)
 {
     if (names->size > 0)
-        preflight_report(p, FINDING_IGNORED, "%s:%.*s", what, (int)names->size, (const char *)names->data);
+        rehearsal_report(&p->rehearsal, FINDING_IGNORED, "%s:%.*s", what, (int)names->size, (const char *)names->data);
 }
 
 static void report_differences(struct preflight *p)
@@ -77,24 +43,24 @@ static void report_differences(struct preflight *p)
         flag_value(p, "auto-compaction-retention")[0] != '\0' && flag_value(p, "auto-compaction-mode")[0] == '\0';
 
     if (strchr(flag_value(p, "advertise-client-urls"), ',') != NULL)
-        preflight_report(p, FINDING_DIFFERENT, "only one client URL is advertised: %s", o->client);
+        rehearsal_report(&p->rehearsal, FINDING_DIFFERENT, "only one client URL is advertised: %s", o->client);
     for (struct view rest = bytes_view(&p->etcd->flags.warnings); rest.size > 0;) {
         const struct view line = text_cut(&rest, '\n');
 
-        preflight_report(p, FINDING_DIFFERENT, "members report ineffective_protection: %.*s", (int)line.size,
-                         (const char *)line.data);
+        rehearsal_report(&p->rehearsal, FINDING_DIFFERENT, "members report ineffective_protection: %.*s",
+                         (int)line.size, (const char *)line.data);
     }
     if (strncmp(flag_value(p, "auth-token"), "jwt", strlen("jwt")) == 0)
-        preflight_report(p, FINDING_DIFFERENT, "login tokens are not JWTs");
+        rehearsal_report(&p->rehearsal, FINDING_DIFFERENT, "login tokens are not JWTs");
     if (strcmp(flag_value(p, "enable-v2"), "true") == 0)
-        preflight_report(p, FINDING_DIFFERENT, "the v2 API is not served");
+        rehearsal_report(&p->rehearsal, FINDING_DIFFERENT, "the v2 API is not served");
     if (o->has_force_flag)
-        preflight_report(p, FINDING_DIFFERENT, "--force-new-cluster makes this server the only member");
-    preflight_report(p, FINDING_DIFFERENT,
+        rehearsal_report(&p->rehearsal, FINDING_DIFFERENT, "--force-new-cluster makes this server the only member");
+    rehearsal_report(&p->rehearsal, FINDING_DIFFERENT,
                      "member/snap/db is no longer updated, and a copy of member is no backup; change jobs that copy "
                      "them to etcdctl snapshot save");
     if (!has_retention)
-        preflight_report(p, FINDING_DIFFERENT,
+        rehearsal_report(&p->rehearsal, FINDING_DIFFERENT,
                          "revisions are compacted automatically after %.4g hours; RAFTD_HISTORY_TIME changes that",
                          (double)o->history_ms / 3600000);
 }
@@ -109,7 +75,8 @@ static struct why check_files(struct preflight *p, struct verify *refusals)
     if (start_check_outside_datadir(o, p->etcd->etcd_dir, &why) != 0)
         report_refusal(p, why.text);
     if (o->peer_tls.cert != NULL && (o->peer_tls.ca == NULL || address_parse(o->peer, &peer) != 0)) {
-        preflight_report(p, FINDING_NOTE, "the peer certificate cannot be checked until the flags are corrected");
+        rehearsal_report(&p->rehearsal, FINDING_NOTE,
+                         "the peer certificate cannot be checked until the flags are corrected");
         o->peer_tls.cert = NULL;
     }
     return start_check_files(o, refusals);
@@ -125,18 +92,18 @@ static void check_directory(struct preflight *p)
     if (start_survey_explain(&e->survey, &p->options, plan, &action) != 0)
         report_refusal(p, action.text);
     else if (e->survey.member.has_identity)
-        preflight_report(p, FINDING_REFUSED, "raftd already has data in %s, so a start would not import etcd's",
-                         e->survey.dir.source.text);
+        rehearsal_report(&p->rehearsal, FINDING_REFUSED,
+                         "raftd already has data in %s, so a start would not import etcd's", e->survey.dir.source.text);
     else
-        preflight_report(p, FINDING_NOTE, "a start %s%s", plan.sets_aside ? "sets raftd's data aside, and " : "",
-                         action.text);
+        rehearsal_report(&p->rehearsal, FINDING_NOTE, "a start %s%s",
+                         plan.sets_aside ? "sets raftd's data aside, and " : "", action.text);
     if (stat(e->etcd_dir, &status) != 0)
         return; /* preflight_check_members reports it */
     if (faccessat(AT_FDCWD, e->etcd_dir, W_OK | X_OK, AT_EACCESS) != 0)
-        preflight_report(p, FINDING_REFUSED, "cannot write to %s: %s", e->etcd_dir, strerror(errno));
+        rehearsal_report(&p->rehearsal, FINDING_REFUSED, "cannot write to %s: %s", e->etcd_dir, strerror(errno));
     if (status.st_uid != geteuid())
-        preflight_report(p, FINDING_NOTE, "%s belongs to another user; to check file permissions, run as that user",
-                         e->etcd_dir);
+        rehearsal_report(&p->rehearsal, FINDING_NOTE,
+                         "%s belongs to another user; to check file permissions, run as that user", e->etcd_dir);
 }
 
 /* ---- the snapshot ---- */
@@ -159,45 +126,23 @@ static int open_snapshot(struct preflight *p, int fd, struct why *why)
         return why_set(why, ERR_IO, "%s", strerror(errno));
     if (!S_ISREG(status.st_mode) || is_live_database(p, &status))
         return why_set(why, ERR_INVALID, "it must be a file from etcdctl snapshot save");
-    p->snapshot_size = (uint64_t)status.st_size;
-    if (!bbolt_init(&p->snapshot, fd, p->snapshot_size))
-        return why_set(why, p->snapshot.err, "%s", p->snapshot.why.text);
+    p->rehearsal.snapshot_size = (uint64_t)status.st_size;
+    if (!bbolt_init(&p->rehearsal.snapshot, fd, p->rehearsal.snapshot_size))
+        return why_set(why, p->rehearsal.snapshot.err, "%s", p->rehearsal.snapshot.why.text);
     return 0;
-}
-
-static void check_machine(struct preflight *p)
-{
-    if (preflight_check_data(p))
-        preflight_check_space(p);
-}
-
-struct preflight_refusals preflight_rehearse(const struct options *o, const struct etcd_dir *etcd, uint64_t *needed_mib)
-{
-    struct preflight *p = xcalloc(1, sizeof *p);
-
-    p->options = *o;
-    p->snapshot_path = etcd->db_path.text;
-    p->snapshot_size = etcd->db.size;
-    p->scratch = path_add(o->datadir, ".check");
-    p->members = etcd->members.count;
-    (void)bbolt_init(&p->snapshot, etcd->db_fd, etcd->db.size); /* its errors are sticky */
-    check_machine(p);
-    *needed_mib = p->needed_mib;
-    const struct preflight_refusals refusals = p->first_refusals;
-    free(p);
-    return refusals;
 }
 
 static void check_snapshot(struct preflight *p)
 {
-    const int fd = open(p->snapshot_path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    const int fd = open(p->rehearsal.snapshot_path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     struct why why = {""};
 
     if (open_snapshot(p, fd, &why) != 0) {
-        preflight_report(p, FINDING_REFUSED, "cannot read the snapshot %s: %s", p->snapshot_path, why.text);
+        rehearsal_report(&p->rehearsal, FINDING_REFUSED, "cannot read the snapshot %s: %s", p->rehearsal.snapshot_path,
+                         why.text);
     } else {
         preflight_check_members(p);
-        check_machine(p);
+        rehearsal_run(&p->rehearsal);
     }
     if (fd >= 0)
         close(fd);
@@ -217,7 +162,7 @@ static void check_all(struct preflight *p, char *const *words)
         why_set(&why, 0, "--help and --version do not start a member");
     if (err != 0 || p->options.help || p->options.version) {
         report_refusal(p, why.text);
-        preflight_report(p, FINDING_NOTE, "nothing else can be checked until this is corrected");
+        rehearsal_report(&p->rehearsal, FINDING_NOTE, "nothing else can be checked until this is corrected");
         return;
     }
     const struct why unsuitable = check_files(p, &refusals);
@@ -226,12 +171,13 @@ static void check_all(struct preflight *p, char *const *words)
     report_ignored(p, "flags without effect", &p->etcd->ignored);
     report_ignored(p, "unknown settings", &p->etcd->flags.unknown);
     if (p->options.unknown_variables[0] != '\0')
-        preflight_report(p, FINDING_IGNORED, "variables that are no options of raftd: %s",
+        rehearsal_report(&p->rehearsal, FINDING_IGNORED, "variables that are no options of raftd: %s",
                          p->options.unknown_variables);
     report_differences(p);
     check_snapshot(p);
     if (unsuitable.text[0] != '\0') /* a member without peers only reports it */
-        preflight_report(p, p->members == 1 ? FINDING_DIFFERENT : FINDING_REFUSED, "%s", unsuitable.text);
+        rehearsal_report(&p->rehearsal, p->rehearsal.members == 1 ? FINDING_DIFFERENT : FINDING_REFUSED, "%s",
+                         unsuitable.text);
 }
 
 int preflight_main(int argc, char **argv)
@@ -253,10 +199,12 @@ int preflight_main(int argc, char **argv)
     struct preflight *p = xcalloc(1, sizeof *p);
 
     p->etcd = as_etcd_new();
-    p->snapshot_path = path;
-    p->scratch = path_add(dir_temporary(), "/raftd-preflight");
+    p->rehearsal.options = &p->options;
+    p->rehearsal.output = stdout;
+    p->rehearsal.snapshot_path = path;
+    p->rehearsal.scratch = path_add(dir_temporary(), "/raftd-preflight");
     check_all(p, argv + 2);
-    const unsigned refusals = p->refusals;
+    const unsigned refusals = p->rehearsal.refusals;
     as_etcd_free(p->etcd);
     free(p);
     if (refusals == 0)

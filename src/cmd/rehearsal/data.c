@@ -5,7 +5,7 @@
 
 #include "base/text.h"
 #include "cmd/limits.h"
-#include "cmd/preflight/preflight.h"
+#include "cmd/rehearsal/rehearsal.h"
 #include "etcd_files/buckets.h"
 #include "etcd_files/fields.h"
 #include "etcd_files/import.h"
@@ -21,14 +21,14 @@ struct totals {
     size_t largest_value;
 };
 
-static void add_record(struct totals *t, const struct record *r)
+static void add_record(struct totals *t, const struct record *record)
 {
     t->count++;
-    t->key_bytes += r->key.size;
-    t->value_bytes += r->value.size;
-    t->store_bytes += cost_when_loaded(r, (uint64_t)sysconf(_SC_PAGESIZE));
-    if (r->value.size <= OPTIONS_VALUE_SIZE_MAX)
-        t->largest_value = MAX(t->largest_value, r->value.size);
+    t->key_bytes += record->key.size;
+    t->value_bytes += record->value.size;
+    t->store_bytes += cost_when_loaded(record, (uint64_t)sysconf(_SC_PAGESIZE));
+    if (record->value.size <= OPTIONS_VALUE_SIZE_MAX)
+        t->largest_value = MAX(t->largest_value, record->value.size);
 }
 
 /* The import reports a change that cannot be decoded. */
@@ -43,16 +43,16 @@ static bool add_change(void *context, const struct bbolt_pair *pair)
 
 /* The history has a row for each change, and the value of each change that is not current. Those
  * values are counted twice, because they can leave half of their pages empty. */
-static struct preflight_sizes estimate(const struct totals *current, const struct totals *changes)
+static struct rehearsal_sizes estimate(const struct totals *current, const struct totals *changes)
 {
     const uint64_t old_values = changes->value_bytes - MIN(current->value_bytes, changes->value_bytes);
     const uint64_t rows = MAX(changes->count, current->count);
 
-    return (struct preflight_sizes){
+    return (struct rehearsal_sizes){
         .store = current->store_bytes,
-        .dump = current->key_bytes + current->value_bytes + current->count * PREFLIGHT_DUMP_RECORD_BYTES,
-        .history = 2 * (changes->key_bytes + old_values) + changes->count * PREFLIGHT_HISTORY_ROW_BYTES,
-        .temporary = 2 * changes->key_bytes + rows * PREFLIGHT_TEMPORARY_ROW_BYTES,
+        .dump = current->key_bytes + current->value_bytes + current->count * REHEARSAL_DUMP_RECORD_BYTES,
+        .history = 2 * (changes->key_bytes + old_values) + changes->count * REHEARSAL_HISTORY_ROW_BYTES,
+        .temporary = 2 * changes->key_bytes + rows * REHEARSAL_TEMPORARY_ROW_BYTES,
     };
 }
 
@@ -63,66 +63,66 @@ static bool report_alarm(void *context, const struct bbolt_pair *pair)
     const uint64_t member = field_number(pair->key, ALARM_MEMBER), type = field_number(pair->key, ALARM_TYPE);
 
     if (type == TYPE_CORRUPT)
-        preflight_report(context, FINDING_REFUSED,
+        rehearsal_report(context, FINDING_REFUSED,
                          "member %" PRIx64 " has a CORRUPT alarm; if the data is intact, run etcdctl alarm disarm",
                          member);
     if (type == TYPE_NOSPACE)
-        preflight_report(context, FINDING_SKIPPED, "the NOSPACE alarm of member %" PRIx64, member);
+        rehearsal_report(context, FINDING_SKIPPED, "the NOSPACE alarm of member %" PRIx64, member);
     return true;
 }
 
-static void report_over_limit(void *context, const struct record *r)
+static void report_over_limit(void *context, const struct record *record)
 {
     struct bytes key = {.limit = BYTES_NO_LIMIT};
 
-    text_percent_encode(&key, view_of(r->key.data, MIN(r->key.size, ETCD_FILE_KEY_QUOTED_BYTES)));
-    preflight_report(context, FINDING_REFUSED,
+    text_percent_encode(&key, view_of(record->key.data, MIN(record->key.size, ETCD_FILE_KEY_QUOTED_BYTES)));
+    rehearsal_report(context, FINDING_REFUSED,
                      "the key %.*s%s has %zu bytes and its value %zu, but the limits are %u and %u; delete it",
-                     (int)key.size, (const char *)key.data, r->key.size > ETCD_FILE_KEY_QUOTED_BYTES ? "..." : "",
-                     r->key.size, r->value.size, (unsigned)COMMAND_KEY_MAX, (unsigned)OPTIONS_VALUE_SIZE_MAX);
+                     (int)key.size, (const char *)key.data, record->key.size > ETCD_FILE_KEY_QUOTED_BYTES ? "..." : "",
+                     record->key.size, record->value.size, (unsigned)COMMAND_KEY_MAX, (unsigned)OPTIONS_VALUE_SIZE_MAX);
     bytes_clear(&key);
 }
 
-static void report_users(struct preflight *p, const struct import_auth_info *auth)
+static void report_users(struct rehearsal *r, const struct import_auth_info *auth)
 {
     const struct auth_census *lost = &auth->too_large;
 
     if (lost->users + lost->roles > 0)
-        preflight_report(p, FINDING_SKIPPED,
+        rehearsal_report(r, FINDING_SKIPPED,
                          "%" PRIu64 " user%s and %" PRIu64
                          " role%s with a name of more than %u bytes, or with thousands of permissions",
                          lost->users, text_plural(lost->users), lost->roles, text_plural(lost->roles), AUTH_NAME_MAX);
     if (auth->invalid_permissions > 0)
-        preflight_report(p, FINDING_SKIPPED,
+        rehearsal_report(r, FINDING_SKIPPED,
                          "%" PRIu64 " permission%s whose range is empty, or longer than the maximum key size",
                          auth->invalid_permissions, text_plural(auth->invalid_permissions));
     if (!auth->metadata.is_on)
         return;
-    preflight_report(
-        p, FINDING_DIFFERENT, "clients must log in again, with the same passwords%s",
-        p->options.etcd.token_ttl.ms == 0 ? "; their new tokens do not expire unless --auth-token-ttl is set" : "");
-    if (!options_authenticate_peers(&p->options))
-        preflight_report(p, FINDING_DIFFERENT,
+    rehearsal_report(
+        r, FINDING_DIFFERENT, "clients must log in again, with the same passwords%s",
+        r->options->etcd.token_ttl.ms == 0 ? "; their new tokens do not expire unless --auth-token-ttl is set" : "");
+    if (!options_authenticate_peers(r->options))
+        rehearsal_report(r, FINDING_DIFFERENT,
                          "authentication is enabled but peers are not authenticated, so members report open_peer_port; "
                          "set peer certificates or RAFTD_SECRET");
 }
 
-static void report_import(struct preflight *p, const struct import_info *info, const struct totals *changes)
+static void report_import(struct rehearsal *r, const struct import_info *info, const struct totals *changes)
 {
-    report_users(p, &info->auth);
+    report_users(r, &info->auth);
     if (info->extra == IMPORT_EXTRA_STALE)
-        preflight_report(p, FINDING_SKIPPED, "the tokens, rate limits and lease owners of an earlier export by raftd");
+        rehearsal_report(r, FINDING_SKIPPED, "the tokens, rate limits and lease owners of an earlier export by raftd");
     if (info->leases > 0)
-        preflight_report(p, FINDING_DIFFERENT, "the TTL of %" PRIu64 " lease%s restarts", info->leases,
+        rehearsal_report(r, FINDING_DIFFERENT, "the TTL of %" PRIu64 " lease%s restarts", info->leases,
                          text_plural(info->leases));
     if (info->lost_leases > 0)
-        preflight_report(p, FINDING_DIFFERENT, "keys whose lease etcd has lost get no lease: %" PRIu64,
+        rehearsal_report(r, FINDING_DIFFERENT, "keys whose lease etcd has lost get no lease: %" PRIu64,
                          info->lost_leases);
-    if (changes->largest_value > p->options.max_value_size)
-        preflight_report(p, FINDING_DIFFERENT,
+    if (changes->largest_value > r->options->max_value_size)
+        rehearsal_report(r, FINDING_DIFFERENT,
                          "a value has %zu bytes; to write more than %" PRIu64 " bytes, raise --max-request-bytes",
-                         changes->largest_value, p->options.max_value_size);
-    preflight_report(p, FINDING_DIFFERENT, "revisions continue far above etcd's %" PRIu64 ", and are not consecutive",
+                         changes->largest_value, r->options->max_value_size);
+    rehearsal_report(r, FINDING_DIFFERENT, "revisions continue far above etcd's %" PRIu64 ", and are not consecutive",
                      info->revision);
 }
 
@@ -139,29 +139,29 @@ static void read_dump(struct reader *dump, struct totals *current)
     }
 }
 
-bool preflight_check_data(struct preflight *p)
+bool rehearsal_check_data(struct rehearsal *r)
 {
-    struct import *import = import_new(&(struct import_options){.fd = p->snapshot.fd,
-                                                                .size = p->snapshot_size,
-                                                                .scratch = p->scratch.text,
+    struct import *import = import_new(&(struct import_options){.fd = r->snapshot.fd,
+                                                                .size = r->snapshot_size,
+                                                                .scratch = r->scratch.text,
                                                                 .on_over_limit = report_over_limit,
-                                                                .context = p});
+                                                                .context = r});
     struct reader *dump = import_reader(import);
     struct totals current = {0}, changes = {0};
 
-    bbolt_walk_named(&p->snapshot, "alarm", report_alarm, p);
-    bbolt_walk_named(&p->snapshot, "key", add_change, &changes);
+    bbolt_walk_named(&r->snapshot, "alarm", report_alarm, r);
+    bbolt_walk_named(&r->snapshot, "key", add_change, &changes);
     read_dump(dump, &current);
     const bool has_over_limit = dump->err == ERR_TOO_LONG;
-    const char *error = dump->err != 0 && !has_over_limit ? dump->why.text : p->snapshot.why.text;
+    const char *error = dump->err != 0 && !has_over_limit ? dump->why.text : r->snapshot.why.text;
     const bool is_read = error[0] == '\0';
 
     if (is_read) {
-        report_import(p, import_info(import), &changes);
+        report_import(r, import_info(import), &changes);
         /* The dump ends at the first key over the limit, so every change then counts as current. */
-        p->sizes = estimate(has_over_limit ? &changes : &current, &changes);
+        r->sizes = estimate(has_over_limit ? &changes : &current, &changes);
     } else {
-        preflight_report(p, FINDING_REFUSED, "cannot import the snapshot %s: %s", p->snapshot_path, error);
+        rehearsal_report(r, FINDING_REFUSED, "cannot import the snapshot %s: %s", r->snapshot_path, error);
     }
     reader_free(dump);
     import_free(import);
