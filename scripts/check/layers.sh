@@ -192,7 +192,7 @@ check_gate() {
     [ "$(wc -l <<<"$calls")" = 1 ] || refuse "only service_open_store may open the store:"$'\n'"$calls"
 }
 
-# raftd preflight uses the code of a start as etcd. What both need belongs in cmd/rehearsal.
+# raftd preflight uses the code of a start as etcd. Shared code belongs in cmd/rehearsal.
 check_preflight() {
     local includes
     includes=$(grep -rn '#include "cmd/preflight/' src --exclude-dir=preflight) || return 0

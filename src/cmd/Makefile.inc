@@ -25,13 +25,11 @@ raftd_SOURCES = \
 	src/cmd/as_etcd/takeover_draft.h \
 	src/cmd/as_etcd/takeover_election.c \
 	src/cmd/as_etcd/takeover_election.h \
-	src/cmd/as_etcd/takeover_fence.c \
-	src/cmd/as_etcd/takeover_fence.h \
 	src/cmd/as_etcd/takeover_rules.c \
 	src/cmd/as_etcd/takeover_rules.h \
+	src/cmd/as_etcd/takeover_vote.c \
+	src/cmd/as_etcd/takeover_vote.h \
 	src/cmd/as_etcd/tls.c \
-	src/cmd/as_etcd/token_ttl.c \
-	src/cmd/as_etcd/token_ttl.h \
 	src/cmd/as_etcd/translate.c \
 	src/cmd/as_etcd/urls.c \
 	src/cmd/as_etcd/urls.h \

@@ -19,7 +19,7 @@
 #include "base/logger.h"
 #include "base/sd_notify.h"
 #include "cmd/as_etcd/member_dir.h"
-#include "cmd/as_etcd/takeover_fence.h"
+#include "cmd/as_etcd/takeover_vote.h"
 #include "cmd/limits.h"
 #include "cmd/run_private.h"
 #include "cmd/stop_guard.h"
@@ -37,8 +37,9 @@
 static int initialise_member(struct run *r, raft_id id, struct why *why)
 {
     const struct identity *old = datadir_identity(r->datadir);
+    const bool was_in_cluster = old->is_fenced || old->removed;
     struct identity identity = {.id = id != 0 ? id : clock_random_id(),
-                                .has_seen_cluster = old->has_seen_cluster || old->is_fenced || old->removed};
+                                .has_seen_cluster = old->has_seen_cluster || was_in_cluster};
     const char *name = r->options->name != NULL ? r->options->name : old->name;
 
     snprintf(identity.name, sizeof identity.name, "%s", name);
@@ -139,13 +140,13 @@ static int begin_action(struct run *r, enum start_action *action, struct why *wh
 /* The members that are restarted after a takeover learn its result from this vote. */
 static void report_takeover(struct run *r)
 {
-    struct takeover_fence fence;
+    struct takeover_vote vote;
     struct why why = {""};
 
     if (r->options->etcd_dir == NULL)
         return;
-    if (takeover_fence_load(r->options->etcd_dir, &fence, &why) == 0)
-        takeover_report_publish(r->node, &(struct takeover_report){.vote = fence.vote});
+    if (takeover_vote_load(r->options->etcd_dir, &vote, &why) == 0)
+        takeover_report_publish(r->node, &(struct takeover_report){.vote = vote.log});
     else
         log_warn("etcd's remaining members cannot join through this member: error=\"%s\"", why.text);
 }
@@ -363,8 +364,13 @@ static int await_founders(struct run *r, struct why *why)
     const int err = join_poll_others(&r->join, needed, &r->poll, why);
     if (err != 0)
         return err;
-    if (r->poll.is_taken)
-        return r->options->id == 1 && needed < listed ? datadir_record_sighting(r->datadir, why) : 0;
+    if (r->poll.is_taken) {
+        const bool could_bootstrap_with_majority = r->options->id == 1 && needed < listed;
+
+        if (could_bootstrap_with_majority)
+            return datadir_record_sighting(r->datadir, why);
+        return 0;
+    }
     if (r->poll.present < listed)
         log_warn("a majority forms the cluster, and the others can join later: absent=%s", r->poll.absent);
     return 0;

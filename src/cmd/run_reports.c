@@ -103,10 +103,13 @@ static void follow_backup_auth(struct run *r)
     if (mode == AUTH_MODE_NONE)
         return;
     const bool is_dropped = r->options->ignore_backup_auth || service_auth_status(r->node).is_on;
-    if (is_dropped && node_set_backup_auth(r->node, AUTH_MODE_NONE, &why) != 0)
-        log_limited(LOG_LEVEL_WARN, "failed writes of the identity", "the identity cannot be saved: error=\"%s\"",
-                    why.text);
-    if (is_dropped || auth_mode_of_options(r->options) != AUTH_MODE_NONE)
+    if (is_dropped) {
+        message = "";
+        if (node_set_backup_auth(r->node, AUTH_MODE_NONE, &why) != 0)
+            log_limited(LOG_LEVEL_WARN, "failed writes of the identity", "the identity cannot be saved: error=\"%s\"",
+                        why.text);
+    }
+    if (auth_mode_of_options(r->options) != AUTH_MODE_NONE)
         message = "";
     warn_once(r, CONDITION_RESTORED_WITHOUT_AUTH, message);
 }
@@ -117,9 +120,14 @@ static void report_etcd_files(struct run *r)
     const char *message =
         "member/snap/db is not updated after the import, so a job that copies it or member backs up no "
         "current data; change such jobs, and archive etcd's files; see raftd-migration(7), After the takeover";
-    const bool remain = r->survey->dir.facts.has_etcd_database && dir_contains(r->options->etcd_dir, "/member/snap/db");
 
-    warn_once(r, CONDITION_ETCD_FILES_REMAIN, remain && r->has_reported_ready ? message : "");
+    if (!r->survey->dir.facts.has_etcd_database)
+        return;
+    if (!r->has_reported_ready)
+        return;
+    if (!dir_contains(r->options->etcd_dir, "/member/snap/db"))
+        message = "";
+    warn_once(r, CONDITION_ETCD_FILES_REMAIN, message);
 }
 
 static void report_old_data(struct run *r)
@@ -222,7 +230,9 @@ static void report_contact(struct run *r)
     if (!r->options->etcd.logs_for_scripts || r->has_reported_contact)
         return;
     service_status(r->node, &status);
-    if (status.counters.messages_received == 0 || (status.leader != 0 && !r->has_reported_ready))
+    if (status.counters.messages_received == 0)
+        return;
+    if (status.leader != 0 && !r->has_reported_ready)
         return;
     r->has_reported_contact = true;
     log_info("established TCP streaming connection with remote peer");
@@ -252,8 +262,8 @@ static void report_memory(struct run *r)
 
 static void report_audit_log(struct run *r)
 {
-    const char *remedy = "repair it before the queue in memory is full and lines are lost",
-               *path = r->options->audit_log;
+    const char *remedy = "repair it before the queue in memory is full and lines are lost";
+    const char *path = r->options->audit_log;
     struct why failure = {""}, gap = {""};
 
     if (!audit_log_is_enabled())
@@ -278,7 +288,9 @@ static void describe_dns_failure(const char *host, struct why *why)
 {
     const struct resolver_status status = resolver_status(host);
 
-    if (status.unresolved_ms < PEER_NAMES_OVERDUE_MS || (why->text[0] != '\0' && status.has_addresses))
+    if (status.unresolved_ms < PEER_NAMES_OVERDUE_MS)
+        return;
+    if (why->text[0] != '\0' && status.has_addresses)
         return;
     why_set(why, 0, "the host name %.200s cannot be resolved (%s), so this member %s; check DNS", host,
             status.error != NULL ? status.error : "no response yet",

@@ -156,7 +156,11 @@ static bool serves_keys(const struct as_etcd *e, const struct options *o, const 
 
     if (flags_is_false(&e->flags, "enable-grpc-gateway"))
         return false;
-    return !http_url->admits_plain || plain_needs_user || has_working_gateway(e, o);
+    if (!http_url->admits_plain)
+        return true;
+    if (plain_needs_user)
+        return true;
+    return has_working_gateway(e, o);
 }
 
 static const struct endpoint *find_remote_plain_url(const struct options *o)

@@ -264,8 +264,10 @@ static bool apply_min_version(struct config *c)
 {
     const char *max = flags_get(c->flags, "tls-max-version");
 
+    if (text_equals_in_any_case(scalar_of(c->min_version), "TLS1.2")) /* the default */
+        return true;
     if (!text_equals_in_any_case(scalar_of(c->min_version), "TLS1.3"))
-        return text_equals_in_any_case(scalar_of(c->min_version), "TLS1.2");
+        return false;
     if (max != NULL && !text_equals_in_any_case(view_of_text(max), "TLS1.3"))
         return false;
     return read_value(c, flags_find(view_of_text("tls-min-version")), c->min_version, NULL) == 0;
@@ -276,7 +278,9 @@ static bool apply_cipher_suites(struct config *c)
     const struct flag *flag = flags_find(view_of_text("cipher-suites"));
     struct tls_context *trial = NULL;
 
-    if (flags_get(c->flags, flag->name) != NULL || read_value(c, flag, c->cipher_suites, NULL) != 0)
+    if (flags_get(c->flags, flag->name) != NULL)
+        return false;
+    if (read_value(c, flag, c->cipher_suites, NULL) != 0)
         return false;
     const struct tls_files files = {.policy.cipher_suites = flags_get(c->flags, flag->name)};
     const bool is_usable = tls_context_new(&files, &trial, NULL) == 0;

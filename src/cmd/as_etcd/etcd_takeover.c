@@ -12,7 +12,7 @@
 #include "cmd/as_etcd/member_dir.h"
 #include "cmd/as_etcd/takeover_draft.h"
 #include "cmd/as_etcd/takeover_election.h"
-#include "cmd/as_etcd/takeover_fence.h"
+#include "cmd/as_etcd/takeover_vote.h"
 #include "etcd_files/etcd_dir.h"
 #include "etcd_files/redo.h"
 
@@ -151,7 +151,7 @@ static int take_over(struct start_survey *s, struct options *o, struct etcd_dir 
     else
         err = create_datadir(o, etcd, why);
     if (err == 0)
-        err = takeover_fence_mark_used(o->etcd_dir, etcd, why);
+        err = takeover_vote_mark_used(o->etcd_dir, etcd, why);
     if (err != 0)
         return err;
     log_warn("etcd's files are no longer updated: going back to etcd loses all writes since the import; when you no "

@@ -42,6 +42,9 @@ size_t flags_rename_option(const char *text, struct bytes *out)
             return 1 + name.size;
         }
     }
-    /* A single letter belongs to another program, as in "ulimit -v". */
-    return name.size > 1 && options_append_variable(name, out) ? 1 + name.size : 0;
+    if (name.size <= 1) /* a single letter belongs to another program, as in "ulimit -v" */
+        return 0;
+    if (!options_append_variable(name, out))
+        return 0;
+    return 1 + name.size;
 }

@@ -14,7 +14,9 @@ bool peer_file_load(const char *datadir, struct peer_file *out)
 {
     char text[PEER_FILE_SIZE] = "";
 
-    if (datadir[0] == '\0' || file_load(path_add(datadir, PEER_FILE).text, text, sizeof text - 1) < 0)
+    if (datadir[0] == '\0')
+        return false;
+    if (file_load(path_add(datadir, PEER_FILE).text, text, sizeof text - 1) < 0)
         return false;
     struct view rest = view_of_text(text);
     if (text_copy(out->flag, sizeof out->flag, text_cut(&rest, '\n')) != 0)

@@ -17,8 +17,8 @@
 #include "cmd/as_etcd/member_dir.h"
 #include "cmd/as_etcd/peer_file.h"
 #include "cmd/as_etcd/takeover_draft.h"
-#include "cmd/as_etcd/takeover_fence.h"
 #include "cmd/as_etcd/takeover_rules.h"
+#include "cmd/as_etcd/takeover_vote.h"
 #include "cmd/limits.h"
 #include "cmd/rehearsal/rehearsal.h"
 #include "cmd/run.h"
@@ -58,7 +58,7 @@ struct election {
     struct rehearsal_refusals rehearsal;
     struct why shortage; /* the lack of disk space at the latest poll, or "" */
     struct why own_link; /* a remark for the status, or "" */
-    struct takeover_fence fence;
+    struct takeover_vote saved_vote;
     bool is_done;
 };
 
@@ -206,13 +206,14 @@ static const char *describe_report(const struct election *e, const struct takeov
     return r->has_cluster ? "is in a raftd cluster" : "is waiting to join a raftd cluster";
 }
 
-/* A server that has left the election polls nobody. */
 static bool has_linked_back(const struct election *e, const struct takeover_report *r)
 {
     for (unsigned i = 0; i < r->linked_count; i++)
         if (r->linked[i] == e->view.self.log.member)
             return true;
-    return !r->reports_links || r->log.member == 0;
+    if (!r->reports_links) /* release 0.6.0 */
+        return true;
+    return r->log.member == 0; /* a server that has left the election polls nobody */
 }
 
 static void check_link(struct election *e, struct peer_state *state, struct address to, struct takeover_report *r)
@@ -220,12 +221,15 @@ static void check_link(struct election *e, struct peer_state *state, struct addr
     struct takeover_report *self = &e->view.self;
     struct why cause = {""};
 
-    state->is_linked = state->is_linked || takeover_report_try_link(e->node, to, &cause) == 0;
-    r->lacks_link = !state->is_linked || !has_linked_back(e, r);
+    if (!state->is_linked)
+        state->is_linked = takeover_report_try_link(e->node, to, &cause) == 0;
     if (!state->is_linked) {
+        r->lacks_link = true;
         why_set(&state->description, 0, "accepts no peer link (%s)", cause.text);
         return;
     }
+    r->lacks_link = !has_linked_back(e, r);
+    CHECK(self->linked_count < RAFT_MEMBERS_MAX);
     self->linked[self->linked_count++] = r->log.member;
     if (r->lacks_link && r->etcd_cluster == self->etcd_cluster)
         why_set(&state->description, 0, "has no peer link to this member at %s", e->o->peer);
@@ -257,7 +261,8 @@ static void poll_peer(struct election *e, unsigned i)
 
     if (err == 0)
         err = takeover_report_fetch(e->node, to, report, &cause);
-    state->is_linked = state->is_linked && err == 0;
+    if (err != 0)
+        state->is_linked = false;
     if (err == 0) {
         e->senders[e->view.report_count++] = i;
         state->has_reported = true;
@@ -266,8 +271,10 @@ static void poll_peer(struct election *e, unsigned i)
         why_set(&state->description, 0, "fails peer authentication (%s)", cause.text);
     } else if (err == ERR_UNREACHABLE || err == ERR_TIMEOUT) {
         why_set(&state->description, 0, "(%s) is down or unreachable", name_at(e, e->peers.addresses[i]));
+    } else if (err == ERR_NOT_FOUND) {
+        why_set(&state->description, 0, "runs etcd");
     } else {
-        why_set(&state->description, 0, err == ERR_NOT_FOUND ? "runs etcd" : "does not respond as raftd");
+        why_set(&state->description, 0, "does not respond as raftd");
     }
     state->rank = rank_of(e, err, report);
     if (!state->has_reported && clock_now_ms() - began > TAKEOVER_SLOW_MS)
@@ -303,7 +310,11 @@ static void check_space(struct election *e)
         if (e->reports[i].etcd_cluster == e->view.self.etcd_cluster)
             needed_mib = MAX(needed_mib, e->reports[i].needed_mib);
     e->shortage.text[0] = '\0';
-    if (free_mib < needed_mib && e->view.self.vote.member == 0 && !e->view.has_draft)
+    if (e->view.self.vote.member != 0) /* it is too late to abstain */
+        return;
+    if (e->view.has_draft) /* the data already takes its space */
+        return;
+    if (free_mib < needed_mib)
         why_set(&e->shortage, 0, "the data needs %" PRIu64 " MiB of free disk space", needed_mib);
 }
 
@@ -318,7 +329,7 @@ static const char *obstacle_of(const struct election *e)
 static void update_abstention(struct election *e)
 {
     e->view.self.has_failed_check = obstacle_of(e)[0] != '\0' || e->shortage.text[0] != '\0';
-    e->view.abstains = e->fence.is_used || takeover_rules_is_disqualified(&e->view);
+    e->view.abstains = e->saved_vote.is_used || takeover_rules_is_disqualified(&e->view);
 }
 
 /* Once a majority is present, a machine that is down must not delay every poll by a timeout. */
@@ -331,8 +342,8 @@ static void poll_peers(struct election *e)
             poll_peer(e, i);
     check_space(e);
     e->view.have_voters_responded = have_voters_responded(e);
-    if (e->fence.is_used && takeover_rules_may_begin_again(&e->view))
-        e->fence.is_used = false;
+    if (e->saved_vote.is_used && takeover_rules_may_begin_again(&e->view))
+        e->saved_vote.is_used = false;
     update_abstention(e);
     e->view.self.is_supported = takeover_rules_is_supported(&e->view);
     e->view.is_impatient = clock_now_ms() >= e->patient_until;
@@ -342,8 +353,8 @@ static void poll_peers(struct election *e)
 
 static struct why describe_wait(const struct election *e, struct takeover_decision d)
 {
-    const char *fence = e->view.self.vote.member == 0 ? "this member can still be changed back to etcd"
-                                                      : "etcd is fenced on this member";
+    const char *way_back = e->view.self.vote.member == 0 ? "this member can still be changed back to etcd"
+                                                         : "etcd is fenced on this member";
     const unsigned voters = e->view.voters.count;
     struct why wait = {""};
 
@@ -355,7 +366,7 @@ static struct why describe_wait(const struct election *e, struct takeover_decisi
             return wait;
         }
     }
-    if (e->fence.is_used)
+    if (e->saved_vote.is_used)
         why_set(&wait, 0,
                 "this member was reset after a takeover, so etcd's files are outdated; replace it in the raftd "
                 "cluster, or abandon the takeover on all members");
@@ -363,15 +374,15 @@ static struct why describe_wait(const struct election *e, struct takeover_decisi
         why_set(&wait, 0, "this member cannot take over: %.250s; change it back to etcd, and correct that",
                 obstacle_of(e));
     else if (d.action == TAKEOVER_ABSTAIN)
-        why_set(&wait, 0, "this member cannot take over: %s; %s", e->shortage.text, fence);
+        why_set(&wait, 0, "this member cannot take over: %s; %s", e->shortage.text, way_back);
     else if (d.action == TAKEOVER_AWAIT_MAJORITY)
         why_set(&wait, 0, "waiting until %u of etcd's %u voters are ready to take over; %s", voters / 2 + 1, voters,
-                fence);
+                way_back);
     else if (d.action == TAKEOVER_AWAIT_VOTES)
         why_set(&wait, 0, "waiting until %u of etcd's %u voters have agreed to this member's import; %s",
-                voters / 2 + 1, voters, fence);
+                voters / 2 + 1, voters, way_back);
     else
-        why_set(&wait, 0, "waiting for the import at %s; %s", name_of(e, d.other.member), fence);
+        why_set(&wait, 0, "waiting for the import at %s; %s", name_of(e, d.other.member), way_back);
     return wait;
 }
 
@@ -430,9 +441,9 @@ static int vote(struct election *e, struct takeover_log candidate, struct why *w
 {
     int err = etcd_dir_sync(e->etcd, why);
 
-    e->fence.vote = candidate;
+    e->saved_vote.log = candidate;
     if (err == 0)
-        err = takeover_fence_save(e->o->etcd_dir, &e->fence, why);
+        err = takeover_vote_save(e->o->etcd_dir, &e->saved_vote, why);
     if (err != 0)
         return err;
     if (candidate.member != e->view.self.vote.member)
@@ -449,7 +460,9 @@ static int join(struct election *e, struct takeover_decision d, struct why *why)
 
     takeover_election_set_join(e->o, e->etcd, e->peers.addresses[e->senders[d.report]]);
     e->is_done = true;
-    return err != 0 ? err : takeover_draft_empty(e->o, why);
+    if (err != 0)
+        return err;
+    return takeover_draft_empty(e->o, why);
 }
 
 static int act(struct election *e, struct takeover_decision d, struct why *why)
@@ -494,7 +507,9 @@ static void check_own_link(struct election *e)
     struct why cause = {""};
     struct address own;
 
-    if (address_parse(e->o->peer, &own) != 0 || takeover_report_fetch(e->node, own, &report, &cause) != 0)
+    if (address_parse(e->o->peer, &own) != 0)
+        return;
+    if (takeover_report_fetch(e->node, own, &report, &cause) != 0)
         return;
     if (takeover_report_try_link(e->node, own, &cause) != 0)
         why_set(&e->own_link, 0, "; its own address accepts no peer link (%s)", cause.text);
@@ -514,7 +529,9 @@ static int elect(void *election, struct node *node, struct why *why)
     publish(e);
     while (err == 0 && !e->is_done) {
         poll_peers(e);
-        err = thread_stop_is_requested() ? ERR_STOPPED : act(e, takeover_rules_decide(&e->view), why);
+        if (thread_stop_is_requested())
+            return ERR_STOPPED;
+        err = act(e, takeover_rules_decide(&e->view), why);
     }
     return err;
 }
@@ -522,19 +539,20 @@ static int elect(void *election, struct node *node, struct why *why)
 /* A killed process may have left its vote unsynced, so the vote is saved again. */
 static int recover_vote(struct election *e, struct why *why)
 {
-    struct takeover_fence fence;
-    const int err = takeover_fence_load(e->o->etcd_dir, &fence, why);
+    struct takeover_vote found;
+    const int err = takeover_vote_load(e->o->etcd_dir, &found, why);
 
-    e->fence = (struct takeover_fence){.checksum = e->etcd->checksum, .data_checksum = etcd_dir_data_checksum(e->etcd)};
-    if (err != 0 || fence.vote.member == 0)
+    e->saved_vote =
+        (struct takeover_vote){.checksum = e->etcd->checksum, .data_checksum = etcd_dir_data_checksum(e->etcd)};
+    if (err != 0 || found.log.member == 0)
         return err;
-    if (fence.data_checksum == e->fence.data_checksum)
-        e->fence.is_used = fence.is_used;
-    else if (fence.checksum == e->fence.checksum) /* release 0.6.0 does not record the use */
-        e->fence.is_used = member_dir_describe_old(e->o->etcd_dir).text[0] != '\0';
+    if (found.data_checksum == e->saved_vote.data_checksum)
+        e->saved_vote.is_used = found.is_used;
+    else if (found.checksum == e->saved_vote.checksum) /* release 0.6.0 does not record the use */
+        e->saved_vote.is_used = member_dir_describe_old(e->o->etcd_dir).text[0] != '\0';
     else
         return 0;
-    return vote(e, fence.vote, why);
+    return vote(e, found.log, why);
 }
 
 static int run_server_without_data(struct election *e, struct why *why)

@@ -15,7 +15,7 @@ int takeover_election_run(struct options *o, const struct etcd_dir *etcd, struct
  * `first` is the peer address to try first, and may be "". */
 void takeover_election_set_join(struct options *o, const struct etcd_dir *etcd, const char *first);
 /* Returns ERR_REFUSED if raftd cannot keep the members of etcd's cluster. Such a fault would
- * otherwise appear only after etcd has been fenced. takeover_election_run calls it first. */
+ * otherwise appear only after the guard has stopped etcd. takeover_election_run calls it first. */
 int takeover_election_check(const struct options *o, const struct etcd_dir *etcd, struct why *why);
 
 #endif

@@ -121,7 +121,7 @@ bool takeover_rules_is_disqualified(const struct takeover_view *v)
 {
     if (!v->self.has_failed_check)
         return false;
-    if (v->self.vote.member != 0) /* it is already fenced */
+    if (v->self.vote.member != 0) /* it already has the guard */
         return false;
     if (v->cannot_import)
         return true;
@@ -148,8 +148,8 @@ static struct takeover_decision decision(enum takeover_action action, struct tak
     return (struct takeover_decision){.action = action, .other = other};
 }
 
-/* A candidate without support may be left over from an abandoned attempt. A vote for it would fence
- * this member while etcd still has a quorum. */
+/* A candidate without support may be left over from an abandoned attempt. A vote for it would keep
+ * etcd off this member while etcd still has a quorum. */
 static bool deserves_first_vote(const struct takeover_view *v, const struct takeover_report *r)
 {
     return is_candidate(r) && r->is_supported && !r->lacks_link && !is_newer(v->self.log.last, r->log.last);

@@ -11,7 +11,7 @@
  *  4. Every other member joins that cluster, at once or when it is restarted, and receives the data
  *     as a Raft snapshot.
  *
- * Preflight's checks protect a working etcd, and their estimates err on the high side. After
+ * The rehearsal protects a working etcd, and its estimates err on the high side. After
  * "etcdutl snapshot restore", there is no such etcd. A member that fails only an estimate then
  * still counts, but leaves the import to one that has passed, if there is any.
  *
@@ -19,8 +19,8 @@
  * change in that log is not known to be committed, it must be a majority both before and after that
  * change. The protocol keeps these invariants:
  *
- * V1  A member is fenced before it votes or joins: etcd no longer starts on its directory
- *     (takeover_fence.h). Its etcd log is therefore final.
+ * V1  A member creates the guard before it votes or joins: etcd no longer starts on its directory
+ *     (takeover_vote.h). Its etcd log is therefore final.
  * V2  A vote counts only if the voter's log is no more up to date than the candidate's.
  * V3  A vote is durable. A candidate changes its vote only to a more up-to-date candidate, and
  *     never after it has founded a cluster. Any other member changes its vote only to follow its
@@ -28,7 +28,7 @@
  * V4  The new cluster accepts no write, renewal or linearizable read until a majority of etcd's
  *     voters have received the data (server/state/bootstrap.h).
  * V5  A member does not join if it knows of a committed entry that the founder's log lacks. That
- *     can happen only if an operator has removed the fences of some members, but not of all.
+ *     can happen only if an operator has removed the guards of some members, but not of all.
  * V6  A vote is marked as used before its member first serves in the raftd cluster. If the member
  *     then loses raftd's data, it abstains, unless it has seen that all of etcd's voters have lost
  *     theirs. An operator has then reset every member in order to import etcd's files again.
@@ -42,7 +42,7 @@
  * that the founder does not know. The founder may also import entries that etcd never committed.
  * Their clients got no response, and must expect either outcome.
  *
- * etcd never regains a quorum, because each of its majorities includes a fenced member (V1).
+ * etcd never regains a quorum, because each of its majorities includes a member with a guard (V1).
  *
  * No lease expires early. etcd's leader renews leases without a quorum until it steps down, which
  * takes at most two election timeouts. TTLs begin no sooner (server/state/countdowns.h, T9).

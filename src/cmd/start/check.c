@@ -364,6 +364,19 @@ struct why start_check_files(const struct options *o, struct verify *v)
     return unsuitable;
 }
 
+static void check_ports(const struct options *o, struct verify *v)
+{
+    for (unsigned i = 0; i < o->endpoint_count; i++)
+        check_port(o->endpoints[i].address.host, o->endpoints[i].address.port, v);
+    if (o->endpoint_count == 0)
+        check_port(options_client_bind(o), o->port, v);
+    check_port(o->listen, o->peer_port, v);
+    for (unsigned i = 0; i < o->peer_listener_count; i++)
+        check_port(o->peer_listeners[i].host, o->peer_listeners[i].port, v);
+    check_port(o->listen, o->admin_port, v);
+    check_port(o->metrics_address.host, o->metrics_address.port, v);
+}
+
 int start_check(const struct start_survey *s, const struct options *o)
 {
     const struct start_plan plan = start_survey_plan(s, o);
@@ -376,17 +389,8 @@ int start_check(const struct start_survey *s, const struct options *o)
         verify_error(&v, "%s", action.text);
     else
         err = check_datadir(&s->dir, plan, &v);
-    if (err != ERR_LOCKED) { /* else the running server uses the ports */
-        for (unsigned i = 0; i < o->endpoint_count; i++)
-            check_port(o->endpoints[i].address.host, o->endpoints[i].address.port, &v);
-        if (o->endpoint_count == 0)
-            check_port(options_client_bind(o), o->port, &v);
-        check_port(o->listen, o->peer_port, &v);
-        for (unsigned i = 0; i < o->peer_listener_count; i++)
-            check_port(o->peer_listeners[i].host, o->peer_listeners[i].port, &v);
-        check_port(o->listen, o->admin_port, &v);
-        check_port(o->metrics_address.host, o->metrics_address.port, &v);
-    }
+    if (err != ERR_LOCKED) /* else the running server uses the ports */
+        check_ports(o, &v);
     if (plan.sets_aside)
         printf("%s: a start sets this data aside, because %s/member was deleted or replaced\n", s->dir.current.text,
                o->etcd_dir);

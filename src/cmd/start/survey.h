@@ -7,7 +7,7 @@
 
 struct start_survey {
     struct member_dir dir;      /* it includes the facts for step 1 */
-    struct start_member member; /* of dir.source; `lacks_auth` is not set, as it depends on options */
+    struct start_member member; /* of dir.source; its `lacks_auth` is not set */
     struct identity identity;   /* of dir.source, or zeroed */
     /* These are false unless the server is started as etcd. */
     bool expects_data; /* --initial-cluster is ignored, so the start must never bootstrap */

@@ -1,17 +1,17 @@
-/* takeover_fence.h -- stores a member's vote in a takeover (takeover_rules.h), and thereby keeps
+/* takeover_vote.h -- stores a member's vote in a takeover (takeover_rules.h), and thereby keeps
  * etcd from starting on the member's directory.
  *
  * The vote is a file inside the guard directory (member_dir.h). A vote therefore cannot exist
  * without the guard, and an operator who removes the guard also withdraws the vote. `top` is etcd's
  * --data-dir. */
-#ifndef CMD_AS_ETCD_TAKEOVER_FENCE_H
-#define CMD_AS_ETCD_TAKEOVER_FENCE_H
+#ifndef CMD_AS_ETCD_TAKEOVER_VOTE_H
+#define CMD_AS_ETCD_TAKEOVER_VOTE_H
 
 #include "etcd_files/etcd_dir.h"
 #include "server/join/takeover_report.h"
 
-struct takeover_fence {
-    struct takeover_log vote;
+struct takeover_vote {
+    struct takeover_log log; /* the candidate's; its `member` is 0 if there is no vote */
     /* The checksum of etcd's files at the time of the vote. If an operator has replaced those
      * files, the vote belongs to an earlier takeover. */
     uint64_t checksum;
@@ -22,10 +22,10 @@ struct takeover_fence {
 };
 
 /* Reads the vote, or zeroes *out if there is none. */
-int takeover_fence_load(const char *top, struct takeover_fence *out, struct why *why);
+int takeover_vote_load(const char *top, struct takeover_vote *out, struct why *why);
 /* Creates the guard, and replaces the vote atomically and durably. */
-int takeover_fence_save(const char *top, const struct takeover_fence *fence, struct why *why);
+int takeover_vote_save(const char *top, const struct takeover_vote *vote, struct why *why);
 /* Marks the vote as used, if there is one. */
-int takeover_fence_mark_used(const char *top, const struct etcd_dir *etcd, struct why *why);
+int takeover_vote_mark_used(const char *top, const struct etcd_dir *etcd, struct why *why);
 
 #endif
