@@ -130,13 +130,27 @@ static void report_etcd_files(struct run *r)
     warn_once(r, CONDITION_ETCD_FILES_REMAIN, message);
 }
 
-static void report_old_data(struct run *r)
+static void report_missing_data(struct run *r)
 {
-    if (r->options->etcd_dir == NULL || clock_now_ms() < r->old_data_due_ms)
+    struct why message = {""};
+
+    if (dir_contains(r->options->datadir, MEMBER_DIR_RESET))
+        why_set(&message, 0,
+                "raftd-data was missing at a start, so this member was reset to %s; to undo that, stop it and put the "
+                "previous raftd-data back; to accept it, delete raftd-data" MEMBER_DIR_RESET " in --data-dir",
+                start_survey_describe_substitute(r->survey));
+    warn_once(r, CONDITION_DATA_WAS_MISSING, message.text);
+}
+
+static void report_resets(struct run *r)
+{
+    if (r->options->etcd_dir == NULL)
         return;
-    r->old_data_due_ms = clock_now_ms() + ETCD_OLD_DATA_POLL_MS;
-    const struct why message = member_dir_describe_old(r->options->etcd_dir);
-    warn_once(r, CONDITION_DATA_SET_ASIDE, message.text);
+    if (clock_now_ms() < r->resets_due_ms)
+        return;
+    r->resets_due_ms = clock_now_ms() + ETCD_OLD_DATA_POLL_MS;
+    warn_once(r, CONDITION_DATA_SET_ASIDE, member_dir_describe_old(r->options->etcd_dir).text);
+    report_missing_data(r);
 }
 
 static void report_force_flag(struct run *r)
@@ -325,8 +339,8 @@ void run_report_opening(struct run *r)
 {
     security_files_report(&r->files, r->node);
     follow_backup_auth(r);
-    r->old_data_due_ms = 0;
-    report_old_data(r);
+    r->resets_due_ms = 0;
+    report_resets(r);
     report_force_flag(r);
     follow_peer_url(r);
 }
@@ -343,7 +357,7 @@ void run_report_changes(struct run *r)
     report_memory(r);
     report_audit_log(r);
     report_log_file(r);
-    report_old_data(r);
+    report_resets(r);
     report_force_flag(r);
     follow_peer_url(r);
     follow_peer_names(r);

@@ -515,6 +515,19 @@ int member_dir_mark(const struct member_dir *m, struct why *why)
     return 0;
 }
 
+void member_dir_record_reset(const struct member_dir *m)
+{
+    const char *text = "raftd created this directory because the previous one was missing.\n"
+                       "Delete this file to end the condition data_was_missing;\n" MARKER_MANUAL ".\n";
+    const struct path path = path_add(m->datadir.text, MEMBER_DIR_RESET);
+    int err = file_save(path.text, text, strlen(text));
+
+    if (err == 0)
+        err = dir_sync(m->datadir.text);
+    if (err != 0)
+        log_warn("the status may not show this reset: path=\"%s\" error=\"%s\"", path.text, err_text(err));
+}
+
 struct path member_dir_required_marker(const char *top, const char *datadir)
 {
     struct marker data = {.id = 0};

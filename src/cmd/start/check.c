@@ -377,6 +377,21 @@ static void check_ports(const struct options *o, struct verify *v)
     check_port(o->metrics_address.host, o->metrics_address.port, v);
 }
 
+static void announce_reset(const struct start_survey *s, struct start_plan plan)
+{
+    const char *data = s->dir.current.text;
+
+    if (plan.sets_aside)
+        printf("%s: a start sets this data aside, because %s/member was deleted or replaced\n", data, s->dir.top.text);
+    if (!plan.misses_data)
+        return;
+    if (start_joins(plan.action))
+        printf("%s: this directory is missing, so a start resets the member\n", data);
+    else
+        printf("%s: this directory is missing, so a start resets the member to %s\n", data,
+               start_survey_describe_substitute(s));
+}
+
 int start_check(const struct start_survey *s, const struct options *o)
 {
     const struct start_plan plan = start_survey_plan(s, o);
@@ -391,9 +406,7 @@ int start_check(const struct start_survey *s, const struct options *o)
         err = check_datadir(&s->dir, plan, &v);
     if (err != ERR_LOCKED) /* else the running server uses the ports */
         check_ports(o, &v);
-    if (plan.sets_aside)
-        printf("%s: a start sets this data aside, because %s/member was deleted or replaced\n", s->dir.current.text,
-               o->etcd_dir);
+    announce_reset(s, plan);
     if (v.errors == 0)
         printf("%s: a start %s\n", o->datadir, action.text);
     return v.errors == 0 ? EXIT_SUCCESS : EXIT_FAILURE;

@@ -165,6 +165,11 @@ bool start_lacks_data(enum start_action action)
            action == START_REFUSE_EMPTY_MEMBER;
 }
 
+bool start_joins(enum start_action action)
+{
+    return action == START_JOIN_TAKEOVER || action == START_REJOIN || action == START_CLAIM || action == START_JOIN;
+}
+
 bool start_erases(enum start_action action)
 {
     switch (action) {

@@ -34,7 +34,8 @@
  * Data without an ID, as from release 0.5.0 or raftd restore, is served whatever `member` has. A
  * refused start moves nothing. If the data is set aside or there is none, the member is reset: it
  * continues as blank, without its keys and users. It therefore imports etcd's database if `member`
- * has one, however old that is.
+ * has one, however old that is. The conditions data_set_aside and data_was_missing report a reset.
+ * The second needs a marker, and does not apply to a member that joins a cluster.
  *
  * STEP 2: --force-new-cluster makes the chosen data the only member of a new cluster, even if it is
  * fenced, removed or an old copy. The flag is ignored if the data is blank, was last started with
@@ -146,6 +147,7 @@ enum start_action start_action_for(const struct start_directory *d, const struct
 struct start_plan start_plan_for(const struct start_directory *d, const struct start_member *m, struct start_request r);
 
 bool start_lacks_data(enum start_action action); /* true for the refusals of step 1 */
+bool start_joins(enum start_action action);      /* true if the keys must come from a cluster */
 bool start_erases(enum start_action action);
 
 #endif

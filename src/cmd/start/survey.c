@@ -154,6 +154,13 @@ struct start_plan start_survey_replan(struct start_survey *s, const struct datad
     return (struct start_plan){.action = start_action_for(&s->dir.facts, &member, request_of(o))};
 }
 
+const char *start_survey_describe_substitute(const struct start_survey *s)
+{
+    if (s->is_imported)
+        return "etcd's old files, which lack all writes since the first import";
+    return "an empty store, without users";
+}
+
 static int refuse_removed(const struct options *o, const struct identity *i, struct why *why)
 {
     if (o->etcd.names_etcd_flags)

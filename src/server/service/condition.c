@@ -41,6 +41,7 @@ const struct condition_kind condition_kinds[CONDITIONS] = {
 
     [CONDITION_STORE_NEARLY_FULL] = {.code = "store_nearly_full"},
     [CONDITION_DISK_NEARLY_FULL] = {.code = "disk_nearly_full"},
+    [CONDITION_DATA_WAS_MISSING] = {.code = "data_was_missing"},
     [CONDITION_DATA_SET_ASIDE] = {.code = "data_set_aside"},
     [CONDITION_ETCD_FILES_REMAIN] = {.code = "etcd_files_remain"},
     [CONDITION_FORCE_FLAG_IGNORED] = {.code = "force_new_cluster_ignored"},

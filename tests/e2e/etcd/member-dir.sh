@@ -71,8 +71,16 @@ etcd_refuses "that directory"
 mv m1/raftd-data away && mkdir m1/raftd-data
 refuses "an unmounted raftd-data" 'data in raftd-data is missing'
 rmdir m1/raftd-data
+matches "the check announces the reset of a member without raftd-data" \
+    'raftd-data: this directory is missing.*empty store, without users.*status 0' "$(dry_run)"
 serve
 equals "moving raftd-data away resets the member" "" "$(value_at 1 a)"
+matches "the status shows that raftd-data was missing" 'reset to an empty store.*data_was_missing' "$(ctl 1 status)"
+kill9 1
+serve
+check "the condition data_was_missing survives a restart" reports_condition 1 data_was_missing
+rm m1/raftd-data/etcd-reset
+eventually "the condition ends when etcd-reset is deleted" 20 lacks_condition 1 data_was_missing
 stop 1
 rm -r m1/raftd-data && mv away m1/raftd-data
 check "etcdctl defragments a directory without a database" etcdctl defrag --data-dir m1
@@ -168,7 +176,16 @@ equals "a copy without dot files keeps raftd's data" raftd "$(value_at 1 a)"
 stop 1
 etcd_refuses "a directory that raftd took over"
 cp -a m1 taken
+mv m1/raftd-data away
+matches "the check announces a second import" "missing.*resets the member to etcd's old files.*status 0" "$(dry_run)"
 serve
+equals "a single member without raftd-data imports etcd's files again" etcd "$(value_at 1 a)"
+matches "the status shows the second import" "reset to etcd's old files.*data_was_missing" "$(ctl 1 status)"
+stop 1
+rm -r m1/raftd-data && mv away m1/raftd-data
+serve
+equals "the previous raftd-data undoes the second import" raftd "$(value_at 1 a)"
+check "the previous raftd-data ends the condition" lacks_condition 1 data_was_missing
 rm -r m1/member
 pause 1.5 # a member that is reset stops in this time
 equals "a single member keeps running when etcd's directory is deleted" raftd "$(value_at 1 a)"
@@ -291,5 +308,12 @@ eventually "it is removed" 20 at 2 member remove "$(wait_for "$patience" write_u
 eventually "and added" 20 at 2 member add m1 --peer-urls "$(peer 1)"
 serve "$(listing_of 1 2 3)" --initial-cluster-state=existing
 equals "and then joins as a new member" cluster "$(value_at 1 a)"
+eventually "the third member is removed" 20 at 2 member remove "$(id_of 2 3)"
+eventually "the removed member stops" 20 ended 3
+rm -r m3/raftd-data
+eventually "the third member is added again" 20 at 2 member add m3 --peer-urls "$(peer 3)"
+as_etcd 3 "$(listing_of 1 2 3)" --initial-cluster-state=existing
+await 3
+check "a member that joins without its raftd-data has no condition" lacks_condition 3 data_was_missing
 wipe 1 2 3
 finish
