@@ -1,5 +1,5 @@
-/* The plan of a start: literal cases for step 1, and every input of the other steps. Those
- * are compared with the table in raftd(8), STARTING. etcd/member-dir.sh covers the survey. */
+/* The plan of a start: literal cases for step 1, and every input of the other steps. Both
+ * are compared with the tables in raftd(8), STARTING. etcd/member-dir.sh covers the survey. */
 #include "cmd/start/plan.h"
 
 #include <stdio.h>
@@ -23,47 +23,65 @@ static const struct {
     const char *action; /* of the operator */
     struct start_directory directory;
     const char *result;
+    const char *manual; /* the second column of its row in the manual, or NULL */
 } choices[] = {
-    {"nothing yet", {.files = FILES_NO_DIRECTORY}, "bootstraps"},
-    {"ran etcd", {ETCD_FILES}, "imports"},
-    {"kept both", {DATA, MEMBER_OF(OWN), IN_PLACE}, "resumes"},
-    {"copied both", {DATA, MEMBER_OF(OWN)}, "resumes"},
-    {"kept both after an import", {DATA, MEMBER_OF(OWN), .has_etcd_database = true}, "resumes"},
+    {"nothing yet", {.files = FILES_NO_DIRECTORY}, "bootstraps", NULL},
+    {"ran etcd", {ETCD_FILES}, "imports", NULL},
+    {"kept the marker and raftd-data", {DATA, MEMBER_OF(OWN), IN_PLACE}, "resumes", "serves the data"},
+    {"copied both", {DATA, MEMBER_OF(OWN)}, "resumes", NULL},
+    {"kept both after an import", {DATA, MEMBER_OF(OWN), .has_etcd_database = true}, "resumes", NULL},
 
-    {"deleted member", {DATA, UNMOVED}, "sets aside, bootstraps"},
-    {"copied raftd-data alone", {DATA, .place = PLACE_MOVED}, "resumes"},
-    {"copied a removed member's data", {DATA, .place = PLACE_MOVED, .is_removed = true}, "sets aside, bootstraps"},
-    {"deleted member of a lone import", {DATA, LONE_IMPORT}, "resumes"},
-    {"the same after others joined", {DATA, LONE_IMPORT, .has_other_members = true}, "sets aside, bootstraps"},
-    {"the same after a removal", {DATA, LONE_IMPORT, .is_removed = true}, "sets aside, bootstraps"},
-    {"deleted member of data without an ID", {.files = FILES_DATA}, "resumes"},
+    {"deleted or moved member/", {DATA, UNMOVED}, "sets aside, bootstraps", "sets the data aside (A, B)"},
+    {"copied raftd-data alone", {DATA, .place = PLACE_MOVED}, "resumes", NULL},
+    {"copied a removed member's data",
+     {DATA, .place = PLACE_MOVED, .is_removed = true},
+     "sets aside, bootstraps",
+     NULL},
+    {"deleted member of a lone import", {DATA, LONE_IMPORT}, "resumes", NULL},
+    {"the same after others joined", {DATA, LONE_IMPORT, .has_other_members = true}, "sets aside, bootstraps", NULL},
+    {"the same after a removal", {DATA, LONE_IMPORT, .is_removed = true}, "sets aside, bootstraps", NULL},
+    {"deleted member of data without an ID", {.files = FILES_DATA}, "resumes", NULL},
 
-    {"emptied member", {DATA, UNMOVED, .has_member = true}, "refuses the empty member"},
-    {"emptied member of a copy", {DATA, .place = PLACE_MOVED, .has_member = true}, "resumes"},
-    {"made an empty member", {.has_member = true}, "refuses the empty member"},
-    {"deleted the marker of a copy", {DATA, .place = PLACE_MOVED, MEMBER_OF(0)}, "sets aside, bootstraps"},
-    {"restored member with etcdutl", {DATA, ETCD_FILES}, "sets aside, imports"},
-    {"put in another member", {DATA, MEMBER_OF(OTHER)}, "refuses the marker"},
+    {"emptied member/", {DATA, UNMOVED, .has_member = true}, "refuses the empty member", "refuses (A, B)"},
+    {"emptied member of a copy", {DATA, .place = PLACE_MOVED, .has_member = true}, "resumes", NULL},
+    {"made an empty member", {.has_member = true}, "refuses the empty member", NULL},
+    {"deleted only the marker",
+     {DATA, .place = PLACE_MOVED, MEMBER_OF(0)},
+     "sets aside, bootstraps",
+     "sets the data aside"},
+    {"restored member/ with etcdutl", {DATA, ETCD_FILES}, "sets aside, imports", "sets the data aside"},
+    {"replaced either by another member's", {DATA, MEMBER_OF(OTHER)}, "refuses the marker", "refuses"},
 
-    {"put back member", {DATA, MEMBER_OF(OTHER), .marker_has_old_data = true}, "sets aside, brings back, resumes"},
+    {"put back an earlier member/",
+     {DATA, MEMBER_OF(OTHER), .marker_has_old_data = true},
+     "sets aside, brings back, resumes",
+     "serves its data again"},
     {"the same without current data",
      {MEMBER_OF(OTHER), IN_PLACE, .marker_has_old_data = true},
-     "brings back, resumes"},
+     "brings back, resumes",
+     NULL},
     {"the same after an interrupted start",
      {.files = FILES_ONLY_IDENTITY, MEMBER_OF(OTHER), .marker_has_old_data = true},
-     "brings back, resumes"},
-    {"put back both", {DATA, MEMBER_OF(OWN), .marker_has_old_data = true}, "resumes"},
+     "brings back, resumes",
+     NULL},
+    {"put back both", {DATA, MEMBER_OF(OWN), .marker_has_old_data = true}, "resumes", NULL},
     {"put back member after an interrupted reset",
      {DATA, MEMBER_OF(OWN), .marker_has_old_data = true, .is_partly_set_aside = true},
-     "sets aside, brings back, resumes"},
+     "sets aside, brings back, resumes",
+     NULL},
 
-    {"deleted raftd-data", {MEMBER_OF(OWN), IN_PLACE}, "misses data, bootstraps"},
+    {"deleted or moved raftd-data", {MEMBER_OF(OWN), IN_PLACE}, "misses data, bootstraps", "has no data (C, D)"},
     {"deleted raftd-data of a lone import",
      {MEMBER_OF(OWN), IN_PLACE, .has_etcd_database = true},
-     "misses data, imports"},
-    {"deleted raftd-data of another import", {MEMBER_OF(OWN), .has_etcd_database = true}, "refuses without data"},
-    {"copied member alone", {MEMBER_OF(OWN)}, "refuses without data"},
-    {"emptied raftd-data", {.files = FILES_EMPTY_DIRECTORY, MEMBER_OF(OWN), IN_PLACE}, "refuses without data"},
+     "misses data, imports",
+     NULL},
+    {"deleted raftd-data of another import", {MEMBER_OF(OWN), .has_etcd_database = true}, "refuses without data", NULL},
+    {"copied member alone", {MEMBER_OF(OWN)}, "refuses without data", NULL},
+    {"emptied raftd-data",
+     {.files = FILES_EMPTY_DIRECTORY, MEMBER_OF(OWN), IN_PLACE},
+     "refuses without data",
+     "refuses"},
+    {"deleted raftd-data and the marker", {MEMBER_OF(0)}, "bootstraps", "has no data"},
 };
 
 static const char *name_of(enum start_action action)
@@ -208,7 +226,13 @@ START_TEST(the_manual_has_these_rows)
     ck_assert_ptr_nonnull(file);
     ck_assert_uint_gt(fread(manual, 1, sizeof manual - 1, file), 0);
     fclose(file);
-    expected[0] = '\0';
+    snprintf(expected, sizeof expected, "Em The start\n");
+    for (size_t i = 0; i < sizeof choices / sizeof choices[0]; i++)
+        if (choices[i].manual != NULL)
+            snprintf(expected + strlen(expected), 100, ".It %s Ta %s\n", choices[i].action, choices[i].manual);
+    snprintf(expected + strlen(expected), 100, ".El");
+    ck_assert_msg(strstr(manual, expected) != NULL, "raftd(8) lacks:\n%s", expected);
+    snprintf(expected, sizeof expected, "Em The start\n");
     for (unsigned i = 0; i < ROWS; i++)
         snprintf(expected + strlen(expected), 100, ".It %s\n%s", row_at(i).line, i == ROWS - 1 ? ".El" : "");
     ck_assert_msg(strstr(manual, expected) != NULL, "raftd(8) lacks:\n%s", expected);
