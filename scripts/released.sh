@@ -11,6 +11,9 @@ prepare_released() {
     has_release "$tested_release" || die "the git history has no release $tested_release; use a full clone"
     unpack_release "$tested_release" "$build/$released_tree"
     skip_unknown_fields "$build/$released_tree/tests/e2e/etcd/client.py"
+    # api/page.sh compares the console that raftd serves with these files.
+    rm -rf "$build/$released_tree/src/console"
+    cp -r "$top/src/console" "$build/$released_tree/src/console"
 }
 
 # skip_unknown_fields FILE: makes the tests' own protobuf decoder skip unknown fields, as protobuf
@@ -26,17 +29,22 @@ released_tests() {
         sed "s,^,$released_tree/,"
 }
 
-# accept_failures TEST TEXT: marks the failed checks that contain the text. The test passes if no
-# other check has failed and it has reached its end; after an abort, later checks have not run.
-accept_failures() {
+# accept_failure TEST TEXT: marks the first failed check whose description begins with the text. The
+# test passes if no other check has failed and it has reached its end; after an abort, later checks
+# have not run.
+accept_failure() {
     local result=$build/$released_tree/tests/e2e/$1
     [ -e "$result.trs" ] || return 0
-    if ! grep -a '^not ok ' "$result.log" | grep -qF -- "$2"; then
+    if ! TEXT=$2 awk '
+        !found && match($0, /^not ok [0-9]+ - /) && index(substr($0, RLENGTH + 1), ENVIRON["TEXT"]) == 1 {
+            $0 = "accepted: " $0
+            found = 1
+        }
+        { print }
+        END { exit !found }' "$result.log" >"$result.new"; then
         fail "tests/RELEASED lists a check of $1 that does not fail: $2"
         return
     fi
-    TEXT=$2 awk '/^not ok / && index($0, ENVIRON["TEXT"]) { $0 = "accepted: " $0 } { print }' \
-        "$result.log" >"$result.new"
     mv "$result.new" "$result.log"
     if ! grep -aq '^not ok ' "$result.log" && grep -aqE '^[0-9]+ ok, [0-9]+ not ok' "$result.log"; then
         echo ':test-result: PASS' >"$result.trs"
@@ -48,7 +56,7 @@ accept_listed_failures() {
     while read -r kind test text; do
         case $kind:$text in
         omitted:) ;;
-        message:?* | corrected:?*) accept_failures "$test" "$text" ;;
+        message:?* | corrected:?* | internal:?*) accept_failure "$test" "$text" ;;
         *) fail "tests/RELEASED has an invalid line: $kind $test $text" ;;
         esac
     done < <(grep -vE '^(#|$)' "$top/tests/RELEASED")
