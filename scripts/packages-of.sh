@@ -20,7 +20,7 @@ install  ^tests/e2e/store/(power-cut|cloud-disk) libfuse3-dev
 install  ^tests/nemesis/|command.-v.nft          iproute2 nftables
 install  \<mandoc\>                              mandoc
 install  command.-v.zsh                          zsh
-install  has_release|build_release               git
+install  has_release|build_release|_short[.]sh   git
 install  tzdata|zoneinfo                         tzdata
 install  /machines[.]sh                          iproute2 systemd
 install  NEED(ip|docker-compose|kubectl)\>       iproute2
@@ -34,6 +34,7 @@ unpack   command.-v.promtool                     promtool
 unpack   NEEDpatroni                             patroni postgresql python3-etcd
 unpack   NEEDgo$                                 golang-go golang-etcd-server-dev
 unpack   need_modules.grpc                       python3-grpcio
+unpack   ^tests/e2e/etcd/migration-short         etcd-server etcd-client python3-grpcio
 unpack   need_modules.etcd$                      python3-etcd
 unpack   need_modules.etcd3                      python3-etcd3 python3-etcd3gw
 unpack   conda/docker-compose                    docker-compose
