@@ -22,6 +22,8 @@ libapi_common_a_SOURCES = \
 	src/api_common/forwarding.h \
 	src/api_common/inquiry_barrier.c \
 	src/api_common/inquiry_barrier.h \
+	src/api_common/json_text.c \
+	src/api_common/json_text.h \
 	src/api_common/limits.h \
 	src/api_common/request_begin.c \
 	src/api_common/request_begin.h \

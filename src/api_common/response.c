@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "api_common/context.h"
+#include "api_common/json_text.h"
 #include "api_common/limits.h"
 #include "base/advice.h"
 #include "base/check.h"
@@ -108,11 +109,11 @@ void response_send_error_as(struct http_request *r, const struct error_response 
     bytes_reset(body);
     if (client_prefers(r, TYPE_JSON, "text/plain")) {
         a.type = TYPE_JSON;
-        bytes_printf(body, "{\"error\":\"%s\",\"message\":\"", e->code);
-        text_json_escape(body, view_of_text(e->text));
-        bytes_append_char(body, '"');
+        json_text_begin(body);
+        json_text_string(body, "error", view_of_text(e->code));
+        json_text_string(body, "message", view_of_text(e->text));
         bytes_append(body, e->fields.data, e->fields.size);
-        bytes_append_text(body, "}\n");
+        json_text_end_line(body);
     } else {
         a.type = TYPE_TEXT;
         bytes_printf(body, "%s\n", e->text);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api_common/json_text.h"
 #include "base/address.h"
 #include "base/advice.h"
 #include "base/check.h"
@@ -99,9 +100,7 @@ static void keep_fault(struct draft *d)
     struct view fault = bytes_view(&d->text);
 
     (void)text_skip(&fault, PREFIX);
-    bytes_append_text(&d->fields, ",\"fault\":\"");
-    text_json_escape(&d->fields, fault);
-    bytes_append_char(&d->fields, '"');
+    json_text_string(&d->fields, "fault", fault);
 }
 
 /* ---- another member leads ---- */
@@ -183,14 +182,17 @@ static void explain_not_leader(struct exchange *x, enum operation operation, str
 
 static void describe_silence(const struct service_member *m, struct bytes *reason, struct bytes *fields)
 {
-    bytes_printf(fields, "{\"name\":\"%s\",\"last_contact_ms\":", m->name);
+    json_text_begin(fields);
+    json_text_string(fields, "name", view_of_text(m->name));
     if (m->last_contact_ms < 0 || m->unheard_ms != 0) {
         bytes_printf(reason, "%s for at least %" PRIu64 " s", m->name, m->unheard_ms / 1000);
-        bytes_printf(fields, "null,\"unheard_ms\":%" PRIu64 "}", m->unheard_ms);
+        json_text_null(fields, "last_contact_ms");
+        json_text_number(fields, "unheard_ms", m->unheard_ms);
     } else {
         bytes_printf(reason, "%s for %" PRId64 " s", m->name, m->last_contact_ms / 1000);
-        bytes_printf(fields, "%" PRId64 "}", m->last_contact_ms);
+        json_text_number(fields, "last_contact_ms", (uint64_t)m->last_contact_ms);
     }
+    json_text_end(fields);
 }
 
 /* Says how many voters can be reached, and for how long the others have been silent: in the header
@@ -207,7 +209,10 @@ static void explain_quorum(struct exchange *x, struct draft *d)
         reached += c->members[i].voter && c->members[i].active;
     }
     bytes_printf(&reason, "%u of %u voters can be reached", reached, voters);
-    bytes_printf(&d->fields, ",\"voters\":%u,\"reachable\":%u,\"unreachable\":[", voters, reached);
+    json_text_number(&d->fields, "voters", voters);
+    json_text_number(&d->fields, "reachable", reached);
+    json_text_name(&d->fields, "unreachable");
+    bytes_append_char(&d->fields, '[');
     for (unsigned i = 0; i < c->count; i++) {
         if (!c->members[i].voter || c->members[i].active)
             continue;
@@ -245,9 +250,9 @@ static void explain_conflict(enum service_conflict conflict, struct draft *d)
 
 static void describe_compact_revision(const struct metadata *metadata, struct draft *d)
 {
-    bytes_printf(&d->fields, ",\"floor\":%" PRIu64, metadata->compact_revision);
+    json_text_number(&d->fields, "floor", metadata->compact_revision);
     if (metadata->compact_time_ms != 0)
-        bytes_printf(&d->fields, ",\"floor_time\":\"%s\"", timestamp_of(metadata->compact_time_ms).text);
+        json_text_string(&d->fields, "floor_time", view_of_text(timestamp_of(metadata->compact_time_ms).text));
 }
 
 /* ---- all codes ---- */

@@ -5,6 +5,7 @@
  * - If limit= has ended the response, the last line is {"next":"REVISION.N"}, for before=.
  * - A search also ends when it has looked at its share of rows, with {"next":"REVISION"}. */
 #include <inttypes.h>
+#include <stdio.h>
 
 #include "api/exchange/access.h"
 #include "api/exchange/pieces.h"
@@ -14,6 +15,7 @@
 #include "api/history/filter_query.h"
 #include "api/history/past.h"
 #include "api/limits.h"
+#include "api_common/json_text.h"
 #include "base/text.h"
 #include "base/timestamp.h"
 #include "server/service/service_history.h"
@@ -48,7 +50,7 @@ static void end_record(struct history_response *h, const struct record *r)
     if (h->query.with_values)
         jsonl_append_value(h->out, &(struct jsonl_value){.value = r->value}, SIZE_MAX);
     else
-        bytes_append_text(h->out, "}\n");
+        json_text_end_line(h->out);
 }
 
 static void append_previous(struct history_response *h)
@@ -56,7 +58,7 @@ static void append_previous(struct history_response *h)
     struct record previous = h->change.previous;
 
     previous.key = h->change.record.key;
-    bytes_append_text(h->out, ",\"previous\":");
+    json_text_name(h->out, "previous");
     jsonl_append_head(h->out, &previous);
     end_record(h, &previous);
     h->out->size--; /* the line goes on */
@@ -69,7 +71,7 @@ static void append_change(struct history_response *h)
     jsonl_append_head(h->out, &change->record);
     jsonl_append_origin(h->out, &change->origin);
     if (h->query.with_previous && history_record_is_unknown(&change->previous))
-        bytes_append_text(h->out, ",\"previous_compacted\":true");
+        json_text_flag(h->out, "previous_compacted", true);
     else if (h->query.with_previous && record_exists(&change->previous))
         append_previous(h);
     switch (change->kind) {
@@ -77,10 +79,13 @@ static void append_change(struct history_response *h)
         end_record(h, &change->record);
         break;
     case KEY_DELETED:
-        bytes_append_text(h->out, ",\"deleted\":true}\n");
+        json_text_flag(h->out, "deleted", true);
+        json_text_end_line(h->out);
         break;
     case KEY_EXPIRED:
-        bytes_append_text(h->out, ",\"deleted\":true,\"expired\":true}\n");
+        json_text_flag(h->out, "deleted", true);
+        json_text_flag(h->out, "expired", true);
+        json_text_end_line(h->out);
         break;
     }
     advance(h);
@@ -93,7 +98,8 @@ static void append_revision(struct history_response *h)
     struct bytes first_key = {.limit = COMMAND_KEY_MAX};
     uint64_t counts[CHANGE_KINDS] = {0};
 
-    bytes_printf(h->out, "{\"revision\":%" PRIu64, revision);
+    json_text_begin(h->out);
+    json_text_number(h->out, "revision", revision);
     jsonl_append_origin(h->out, &h->change.origin);
     while (h->has_change && h->change.position.revision == revision) {
         counts[change_kind_of(h->change.kind, h->change.previous.revision)]++;
@@ -102,23 +108,28 @@ static void append_revision(struct history_response *h)
         advance(h);
     }
     for (enum change_kind kind = CHANGE_CREATED; kind < CHANGE_KINDS; kind++)
-        bytes_printf(h->out, ",\"%s\":%" PRIu64, change_kind_names[kind], counts[kind]);
-    bytes_append_text(h->out, ",\"key\":\"");
-    key_encode(h->out, bytes_view(&first_key));
-    bytes_append_text(h->out, "\"}\n");
+        json_text_number(h->out, change_kind_names[kind], counts[kind]);
+    json_text_key(h->out, "key", bytes_view(&first_key));
+    json_text_end_line(h->out);
     bytes_clear(&first_key);
 }
 
 static void append_next_page(struct history_response *h)
 {
     struct service_page page;
+    char next[sizeof "18446744073709551615.18446744073709551615"];
 
     if (h->has_change) {
         page = service_changes_page(h->changes);
-        bytes_printf(h->out, "{\"next\":\"%" PRIu64 ".%" PRIu64 "\"}\n", page.revision, page.passed);
+        snprintf(next, sizeof next, "%" PRIu64 ".%" PRIu64, page.revision, page.passed);
     } else if (service_changes_rest(h->changes, &page)) {
-        bytes_printf(h->out, "{\"next\":\"%" PRIu64 "\"}\n", page.revision);
+        snprintf(next, sizeof next, "%" PRIu64, page.revision);
+    } else {
+        return;
     }
+    json_text_begin(h->out);
+    json_text_string(h->out, "next", view_of_text(next));
+    json_text_end_line(h->out);
 }
 
 /* ---- the response ---- */

@@ -13,6 +13,7 @@
 #include "api/history/filter_query.h"
 #include "api/history/past.h"
 #include "api/limits.h"
+#include "api_common/json_text.h"
 #include "server/service/service_history.h"
 #include "wire/jsonl/jsonl.h"
 #include "wire/key.h"
@@ -58,18 +59,23 @@ static void note_values(struct undo_request *u, const struct undone_key *k)
     if (u->diff_keys == u->diff_keys_max || out->size >= UNDO_DIFF_MAX_BYTES)
         return;
     request_notes_read(&u->x->notes, u->x->api->options.audit_reads, (struct key_span){.key = k->key});
-    bytes_append_text(out, u->diff_keys == 0 ? "{\"key\":\"" : ",{\"key\":\"");
+    if (u->diff_keys > 0)
+        bytes_append_char(out, ',');
     u->diff_keys++;
-    key_encode(out, k->key);
-    bytes_append_char(out, '"');
+    json_text_begin(out);
+    json_text_key(out, "key", k->key);
     if (record_exists(&k->now)) {
-        bytes_printf(out, ",\"previous\":{\"etag\":%" PRIu64, k->now.revision);
+        json_text_name(out, "previous");
+        json_text_begin(out);
+        json_text_number(out, "etag", k->now.revision);
         append_value(out, k->now.value);
     }
-    if (record_exists(&k->then))
+    if (record_exists(&k->then)) {
         append_value(out, k->then.value);
-    else
-        bytes_append_text(out, ",\"deleted\":true}");
+    } else {
+        json_text_flag(out, "deleted", true);
+        json_text_end(out);
+    }
 }
 
 static void name_key(struct named_keys *named, struct view key)
@@ -134,11 +140,10 @@ static void refuse_changed(struct undo_request *u)
                      "&previous returns the previous values",
                      since);
     bytes_append_char(&text, '\0');
-    bytes_printf(&fields, ",\"changed\":%" PRIu64 ",\"changed_keys\":[", changed);
-    bytes_append(&fields, named->items.data, named->items.size);
-    bytes_append_char(&fields, ']');
+    json_text_number(&fields, "changed", changed);
+    json_text_array(&fields, "changed_keys", bytes_view(&named->items));
     if (reaches_before)
-        bytes_printf(&fields, ",\"to\":%" PRIu64, since - 1);
+        json_text_number(&fields, "to", since - 1);
     response_send_error_as(u->x->request, &(struct error_response){.status = 409,
                                                                    .code = "changed",
                                                                    .text = (const char *)text.data,
@@ -177,43 +182,35 @@ static bool make_plan(struct undo_request *u)
 
 /* ---- the response ---- */
 
-static void append_keys(struct bytes *out, const char *name, const struct named_keys *named)
-{
-    bytes_printf(out, ",\"%s\":[", name);
-    bytes_append(out, named->items.data, named->items.size);
-    bytes_append_char(out, ']');
-}
-
 static void respond_to_undo(struct undo_request *u, const struct undo_plan *effect)
 {
     const struct service_result *result = &u->x->scratch->result;
     struct bytes *out = &u->x->scratch->text;
 
     bytes_reset(out);
-    bytes_printf(out, "{\"revision\":%" PRIu64, result->store_revision);
+    json_text_begin(out);
+    json_text_number(out, "revision", result->store_revision);
     if (u->undo.scope == UNDO_PREFIX) {
         past_add_header(u->x);
-        bytes_printf(out, ",\"to\":%" PRIu64, result->at);
+        json_text_number(out, "to", result->at);
     }
-    bytes_printf(out, ",\"restored\":%" PRIu64 ",\"deleted\":%" PRIu64 ",\"skipped\":%" PRIu64,
-                 effect->keys[UNDO_RESTORE], effect->keys[UNDO_DELETE], effect->keys[UNDO_SKIP]);
+    json_text_number(out, "restored", effect->keys[UNDO_RESTORE]);
+    json_text_number(out, "deleted", effect->keys[UNDO_DELETE]);
+    json_text_number(out, "skipped", effect->keys[UNDO_SKIP]);
     if (u->undo.is_dry_run) {
-        append_keys(out, "restored_keys", &u->named[UNDO_RESTORE]);
-        append_keys(out, "deleted_keys", &u->named[UNDO_DELETE]);
+        json_text_array(out, "restored_keys", bytes_view(&u->named[UNDO_RESTORE].items));
+        json_text_array(out, "deleted_keys", bytes_view(&u->named[UNDO_DELETE].items));
     }
-    append_keys(out, "skipped_keys", &u->named[UNDO_SKIP]);
+    json_text_array(out, "skipped_keys", bytes_view(&u->named[UNDO_SKIP].items));
     if (u->undo.user.size > 0) {
-        bytes_printf(out, ",\"left\":%" PRIu64, effect->keys[UNDO_LEAVE]);
-        append_keys(out, "left_keys", &u->named[UNDO_LEAVE]);
+        json_text_number(out, "left", effect->keys[UNDO_LEAVE]);
+        json_text_array(out, "left_keys", bytes_view(&u->named[UNDO_LEAVE].items));
     }
     if (u->may_fill)
-        bytes_append_text(out, ",\"may_fill\":true");
-    if (u->diff_keys_max > 0) {
-        bytes_append_text(out, ",\"diff\":[");
-        bytes_append(out, u->diff.data, u->diff.size);
-        bytes_append_char(out, ']');
-    }
-    bytes_append_text(out, "}\n");
+        json_text_flag(out, "may_fill", true);
+    if (u->diff_keys_max > 0)
+        json_text_array(out, "diff", bytes_view(&u->diff));
+    json_text_end_line(out);
     response_send(
         u->x->request,
         &(struct response){.status = 200, .type = TYPE_JSON, .body = bytes_view(out), .stamp = &result->stamp});

@@ -22,6 +22,7 @@
 #include "api/handlers.h"
 #include "api/history/past.h"
 #include "api/limits.h"
+#include "api_common/json_text.h"
 #include "base/check.h"
 #include "base/text.h"
 #include "front/http_response.h"
@@ -158,7 +159,9 @@ static void append_preview(struct listing *l)
 {
     const struct view value = l->record.value;
 
-    bytes_printf(l->out, ",\"size\":%zu,\"preview\":\"", value.size);
+    json_text_number(l->out, "size", value.size);
+    json_text_name(l->out, "preview");
+    bytes_append_char(l->out, '"');
     text_percent_encode(l->out, view_of(value.data, MIN(value.size, l->query->preview_bytes)));
     bytes_append_char(l->out, '"');
 }
@@ -177,7 +180,7 @@ static void append_record(struct listing *l)
         jsonl_append_lease_ttl(l->out, l->lease_ttl_ms);
         if (l->query->preview_bytes > 0)
             append_preview(l);
-        bytes_append_char(l->out, '}');
+        json_text_end(l->out);
         break;
     case FORM_JSON_LINES:
         jsonl_append_head(l->out, r);
@@ -191,11 +194,13 @@ static void append_folder(struct listing *l)
 {
     const enum listing_form form = l->query->form;
 
-    if (form != FORM_TEXT)
-        bytes_append_text(l->out, "{\"folder\":\"");
-    key_encode(l->out, l->folder);
-    if (form != FORM_TEXT)
-        bytes_append_text(l->out, "\"}");
+    if (form == FORM_TEXT) {
+        key_encode(l->out, l->folder);
+    } else {
+        json_text_begin(l->out);
+        json_text_key(l->out, "folder", l->folder);
+        json_text_end(l->out);
+    }
     if (form != FORM_JSON)
         bytes_append_char(l->out, '\n');
 }
@@ -220,16 +225,20 @@ static void append_item(struct listing *l)
     l->count++;
 }
 
+static void begin_json(struct bytes *out)
+{
+    json_text_begin(out);
+    json_text_name(out, "items");
+    bytes_append_char(out, '[');
+}
+
 /* `next`: the key after which the listing can be continued; empty: it has all keys. */
 static void end_json(struct bytes *out, struct view next)
 {
     bytes_append_char(out, ']');
-    if (next.size > 0) {
-        bytes_append_text(out, ",\"next\":\"");
-        key_encode(out, next);
-        bytes_append_char(out, '"');
-    }
-    bytes_append_text(out, "}\n");
+    if (next.size > 0)
+        json_text_key(out, "next", next);
+    json_text_end_line(out);
 }
 
 bool listing_write(struct exchange *x, struct service_range *range, const struct listing_query *query)
@@ -246,7 +255,7 @@ bool listing_write(struct exchange *x, struct service_range *range, const struct
 
     bytes_reset(l.out);
     if (query->form == FORM_JSON)
-        bytes_append_text(l.out, "{\"items\":[");
+        begin_json(l.out);
     while (l.count < query->limit && next_item(&l))
         append_item(&l);
     if (l.count == query->limit)

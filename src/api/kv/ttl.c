@@ -6,8 +6,8 @@
 #include "api/exchange/access.h"
 #include "api/exchange/refusal.h"
 #include "api/handlers.h"
+#include "api_common/json_text.h"
 #include "server/service/limits.h"
-#include "wire/key.h"
 #include "wire/record.h"
 
 #define MS_PER_S 1000
@@ -50,6 +50,25 @@ static bool read_expiry(struct exchange *x, struct expiry *out)
     return result_is_ok(x, OPERATION_WRITE);
 }
 
+static void append_expiry(struct bytes *out, struct view key, const struct expiry *e)
+{
+    json_text_begin(out);
+    json_text_key(out, "key", key);
+    json_text_number(out, "etag", e->revision);
+    if (e->ttl_ms != 0) {
+        json_text_number(out, "ttl", (e->ttl_ms + MS_PER_S - 1) / MS_PER_S);
+        json_text_number(out, "left_ms", e->left_ms);
+    } else {
+        json_text_null(out, "ttl");
+        json_text_null(out, "left_ms");
+    }
+    if (e->lease != 0) {
+        json_text_name(out, "lease");
+        bytes_printf(out, "\"%016" PRIx64 "\"", e->lease);
+    }
+    json_text_end_line(out);
+}
+
 void api_ttl_get(struct exchange *x)
 {
     struct bytes *out = &x->scratch->text;
@@ -60,16 +79,7 @@ void api_ttl_get(struct exchange *x)
     if (!read_expiry(x, &e) || !access_still_holds(x))
         return;
     bytes_reset(out);
-    bytes_append_text(out, "{\"key\":\"");
-    key_encode(out, x->key);
-    bytes_printf(out, "\",\"etag\":%" PRIu64, e.revision);
-    if (e.ttl_ms != 0)
-        bytes_printf(out, ",\"ttl\":%" PRIu64 ",\"left_ms\":%" PRIu64, (e.ttl_ms + MS_PER_S - 1) / MS_PER_S, e.left_ms);
-    else
-        bytes_append_text(out, ",\"ttl\":null,\"left_ms\":null");
-    if (e.lease != 0)
-        bytes_printf(out, ",\"lease\":\"%016" PRIx64 "\"", e.lease);
-    bytes_append_text(out, "}\n");
+    append_expiry(out, x->key, &e);
     response_send(x->request,
                   &(struct response){
                       .status = 200, .type = TYPE_JSON, .body = bytes_view(out), .stamp = &x->scratch->result.stamp});

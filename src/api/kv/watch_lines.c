@@ -1,6 +1,5 @@
 #include "api/kv/watch_lines.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,6 +8,7 @@
 #include "api/exchange/exchange.h"
 #include "api/limits.h"
 #include "api_common/feed.h"
+#include "api_common/json_text.h"
 #include "api_common/watches.h"
 #include "base/check.h"
 #include "base/clock.h"
@@ -46,7 +46,9 @@ struct watcher {
 
 void watch_lines_append_revision(struct bytes *out, uint64_t index)
 {
-    bytes_printf(out, "{\"revision\":%" PRIu64 "}\n", index);
+    json_text_begin(out);
+    json_text_number(out, "revision", index);
+    json_text_end_line(out);
 }
 
 static struct feed *feed_of(const struct watcher *w)
@@ -95,7 +97,7 @@ static void append_cluster(struct watcher *w, struct bytes *out)
     struct service_stamp stamp;
 
     service_stamp(w->api->node, &stamp);
-    bytes_printf(out, ",\"cluster\":%" PRIu64, stamp.cluster);
+    json_text_number(out, "cluster", stamp.cluster);
     w->details.has_named_cluster = true;
 }
 
@@ -105,15 +107,17 @@ static void append_detailed_revision(struct watcher *w, struct bytes *out)
 
     if (w->api->loop->now_ms >= d->auth_check_ms)
         check_auth(w);
-    bytes_printf(out, "{\"revision\":%" PRIu64, w->watch.index);
+    json_text_begin(out);
+    json_text_number(out, "revision", w->watch.index);
     if (!d->has_named_cluster)
         append_cluster(w, out);
     jsonl_append_origin(out, &(struct origin){.time_ms = d->time_ms});
-    if (d->is_auth_new)
-        bytes_printf(out, ",\"auth_revision\":%" PRIu64 ",\"auth_enabled\":%s", d->auth.revision,
-                     d->auth.is_on ? "true" : "false");
+    if (d->is_auth_new) {
+        json_text_number(out, "auth_revision", d->auth.revision);
+        json_text_flag(out, "auth_enabled", d->auth.is_on);
+    }
     d->is_auth_new = false;
-    bytes_append_text(out, "}\n");
+    json_text_end_line(out);
 }
 
 /* Without a leader, this member cannot tell that nothing has changed. */
@@ -157,10 +161,13 @@ static void append_change(struct watcher *w, const struct key_change *change, st
         append_value(w, change, out);
         break;
     case KEY_DELETED:
-        bytes_append_text(out, ",\"deleted\":true}\n");
+        json_text_flag(out, "deleted", true);
+        json_text_end_line(out);
         break;
     case KEY_EXPIRED:
-        bytes_append_text(out, ",\"deleted\":true,\"expired\":true}\n");
+        json_text_flag(out, "deleted", true);
+        json_text_flag(out, "expired", true);
+        json_text_end_line(out);
         break;
     }
 }
@@ -181,7 +188,10 @@ static void append_gone(struct watcher *w, struct bytes *out)
 
     w->has_ended = true;
     w->is_broken = is_within_line(w);
-    bytes_printf(out, "{\"gone\":true,\"floor\":%" PRIu64 "}\n", metadata.compact_revision);
+    json_text_begin(out);
+    json_text_flag(out, "gone", true);
+    json_text_number(out, "floor", metadata.compact_revision);
+    json_text_end_line(out);
 }
 
 static void note_waiting(struct watcher *w, struct bytes *out)

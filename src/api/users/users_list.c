@@ -8,6 +8,7 @@
 #include "api/limits.h"
 #include "api/users/last_uses.h"
 #include "api/users/permissions_text.h"
+#include "api_common/json_text.h"
 #include "base/check.h"
 #include "server/service/service_auth.h"
 
@@ -162,16 +163,10 @@ static void append_roles(struct exchange *x, struct bytes *out)
 
     service_auth_list(x->api->node, AUTH_ROLE, &records);
     for (struct view rest = bytes_view(&records); auth_update_take(&rest, &role);) {
-        separate(out);
-        bytes_printf(out, "\"%s\":", name_text_of(role.record.name).text);
+        json_text_name(out, name_text_of(role.record.name).text);
         append_value(out, permissions_text_list(role.record.roles, role.record.permissions));
     }
     bytes_clear(&records);
-}
-
-static const char *truth(bool value)
-{
-    return value ? "true" : "false";
 }
 
 static void respond_with_list(struct exchange *x)
@@ -180,17 +175,23 @@ static void respond_with_list(struct exchange *x)
     struct bytes *out = &x->scratch->text;
 
     bytes_reset(out);
-    bytes_printf(out,
-                 "{\"checked\":%s,\"switch\":%s,\"file\":%s,\"unheard\":", truth(users_auth_enabled(x->api->users)),
-                 truth(service_auth_status(x->api->node).is_on), truth(users_have_file(x->api->users)));
+    json_text_begin(out);
+    json_text_flag(out, "checked", users_auth_enabled(x->api->users));
+    json_text_flag(out, "switch", service_auth_status(x->api->node).is_on);
+    json_text_flag(out, "file", users_have_file(x->api->users));
+    json_text_name(out, "unheard");
     append_value(out, json_incref(uses.unheard));
-    bytes_append_text(out, ",\"roles\":{");
+    json_text_name(out, "roles");
+    json_text_begin(out);
     append_roles(x, out);
-    bytes_append_text(out, "},\"users\":[");
+    json_text_end(out);
+    json_text_name(out, "users");
+    bytes_append_char(out, '[');
     append_users(x, &uses, out);
-    bytes_append_text(out, "],\"old_token_unheard\":");
+    bytes_append_char(out, ']');
+    json_text_name(out, "old_token_unheard");
     append_value(out, json_incref(uses.unheard));
-    bytes_append_text(out, "}\n");
+    json_text_end_line(out);
     last_uses_clear(&uses);
     response_send(x->request, &(struct response){.status = 200, .type = TYPE_JSON, .body = bytes_view(out)});
 }
