@@ -19,6 +19,7 @@ libapi_a_SOURCES = \
 	src/api/exchange/forwarded.h \
 	src/api/exchange/json_body.c \
 	src/api/exchange/json_body.h \
+	src/api/exchange/json_fields.h \
 	src/api/exchange/key_calls.c \
 	src/api/exchange/pieces.c \
 	src/api/exchange/pieces.h \

@@ -10,7 +10,6 @@
 #include "api_common/limits.h"
 #include "base/advice.h"
 #include "base/check.h"
-#include "base/text.h"
 #include "front/http_response.h"
 #include "net/http_list.h"
 

@@ -26,7 +26,7 @@
 #include "api/exchange/access.h"
 #include "api/exchange/body.h"
 #include "api/exchange/etag.h"
-#include "api/exchange/json_body.h"
+#include "api/exchange/json_fields.h"
 #include "api/exchange/query.h"
 #include "api/exchange/refusal.h"
 #include "api/handlers.h"
@@ -193,7 +193,7 @@ static json_t *item_of(const struct backup_file *file, const char *self, const s
     json_add_number(item, "keys", file->name.keys);
     json_add_number(item, "size", file->size);
     if (uploads->has_command && strcmp(file->name.member, self) == 0)
-        json_object_set_new(item, "uploaded", json_boolean(is_uploaded(&file->name, uploads)));
+        json_add_flag(item, "uploaded", is_uploaded(&file->name, uploads));
     return item;
 }
 

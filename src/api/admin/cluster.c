@@ -13,6 +13,7 @@
 
 #include "api/exchange/body.h"
 #include "api/exchange/json_body.h"
+#include "api/exchange/json_fields.h"
 #include "api/exchange/refusal.h"
 #include "api/handlers.h"
 #include "api/limits.h"
@@ -31,7 +32,7 @@ static json_t *member_object(const struct service_member *m)
     if (m->version[0] != '\0')
         json_add_number(object, "leader_priority", m->leader_priority);
     if (m->users_compared)
-        json_object_set_new(object, "users_agree", json_boolean(m->users_agree));
+        json_add_flag(object, "users_agree", m->users_agree);
     if (m->delays_format)
         json_object_set_new(object, "delays_format", json_true());
     if (m->is_from_etcd)
@@ -39,7 +40,7 @@ static json_t *member_object(const struct service_member *m)
     if (m->replaces != 0)
         json_add_number(object, "replaces", m->replaces);
     if (m->store != SERVICE_STORE_UNKNOWN) {
-        json_object_set_new(object, "map_agrees", json_boolean(m->store == SERVICE_STORE_AGREES));
+        json_add_flag(object, "map_agrees", m->store == SERVICE_STORE_AGREES);
         json_add_number(object, "map_index", m->store_hash_index);
     }
     if (!m->tracked)
@@ -50,7 +51,7 @@ static json_t *member_object(const struct service_member *m)
                         m->last_contact_ms < 0 ? json_null() : json_integer(m->last_contact_ms));
     if (m->unheard_ms != 0)
         json_add_number(object, "unheard_ms", m->unheard_ms);
-    json_object_set_new(object, "active", json_boolean(m->active));
+    json_add_flag(object, "active", m->active);
     if (m->is_full)
         json_object_set_new(object, "full", json_true());
     if (m->needs_snapshot)

@@ -14,7 +14,7 @@
 #include <stdlib.h>
 
 #include "api/exchange/access.h"
-#include "api/exchange/json_body.h"
+#include "api/exchange/json_fields.h"
 #include "api/handlers.h"
 #include "auth/users.h"
 #include "base/advice.h"
@@ -101,11 +101,11 @@ void api_info_status(struct exchange *x)
     service_status(x->api->node, &s);
     access_mask_hash(x, &s);
     service_stamp(x->api->node, &stamp);
-    json_object_set_new(object, "version", json_string(s.version));
-    json_object_set_new(object, "name", json_string(stamp.node));
+    json_add_text(object, "version", s.version);
+    json_add_text(object, "name", stamp.node);
     json_add_number(object, "cluster", s.cluster);
     json_add_number(object, "id", s.id);
-    json_object_set_new(object, "role", json_string(s.role));
+    json_add_text(object, "role", s.role);
     json_object_set_new(object, "leader", stamp.leader[0] != '\0' ? json_string(stamp.leader) : json_null());
     json_object_set_new(object, "leader_id", s.leader != 0 ? json_integer((json_int_t)s.leader) : json_null());
     json_add_number(object, "term", s.term);
@@ -125,15 +125,15 @@ void api_info_status(struct exchange *x)
     snprintf(hash, sizeof hash, "%016" PRIx64, s.store_hash);
     json_object_set_new(object, "map_hash", s.store_hash_index != 0 ? json_string(hash) : json_null());
     json_add_number(object, "map_index", s.store_hash_index);
-    json_object_set_new(object, "map_trusted", json_boolean(!s.store_quarantined));
+    json_add_flag(object, "map_trusted", !s.store_quarantined);
     json_object_set_new(object, "backups", backups_of(&s.backups));
     json_object_set_new(object, "progress",
                         json_pack("{s:I, s:I}", "backup_bytes", (json_int_t)s.backup_bytes, "restore_percent",
                                   (json_int_t)s.restore_percent));
     json_object_set_new(object, "conditions", conditions_of(x));
-    json_object_set_new(object, "ready", json_boolean(ready));
+    json_add_flag(object, "ready", ready);
     if (!ready)
-        json_object_set_new(object, "reason", json_string(why.text));
+        json_add_text(object, "reason", why.text);
     response_send_json(x->request, 200, object, &stamp);
 }
 

@@ -51,8 +51,3 @@ json_t *json_body_object(struct exchange *x, const char *known)
         return NULL;
     return json_incref(value);
 }
-
-void json_add_number(json_t *object, const char *name, uint64_t number)
-{
-    json_object_set_new(object, name, json_integer((json_int_t)number));
-}

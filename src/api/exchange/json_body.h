@@ -5,8 +5,6 @@
 #define API_EXCHANGE_JSON_BODY_H
 
 #include <jansson.h>
-#include <stdbool.h>
-#include <stdint.h>
 
 #include "api/exchange/exchange.h"
 
@@ -15,7 +13,5 @@
  * one of those names is an error. Other unknown fields are ignored, so that client and server
  * versions can differ. */
 json_t *json_body_object(struct exchange *x, const char *known);
-
-void json_add_number(json_t *object, const char *name, uint64_t number); /* for responses */
 
 #endif

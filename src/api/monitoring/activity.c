@@ -2,7 +2,7 @@
  * (activity_response.c). So a client needs to reach only one, as a browser often does. */
 #include <jansson.h>
 
-#include "api/exchange/json_body.h"
+#include "api/exchange/json_fields.h"
 #include "api/handlers.h"
 #include "api/limits.h"
 #include "api/monitoring/activity_rows.h"
@@ -138,7 +138,7 @@ static void add_merged(json_t *response, struct merged *m)
     json_object_set_new(response, "prefixes", heaviest_of(m->prefixes));
     json_add_number(response, "watch_count", m->watch_count);
     json_object_set_new(response, "watches", rows_keep_first(m->watches, by_lag, ACTIVITY_ROWS_MAX));
-    json_object_set_new(response, "leases_known", json_boolean(m->of_leader != NULL));
+    json_add_flag(response, "leases_known", m->of_leader != NULL);
     add_list_of_leader(response, m->of_leader, "lease_count", "leases");
     add_list_of_leader(response, m->of_leader, "lock_count", "locks");
     json_object_set_new(response, "slow", rows_keep_first(m->slow, by_youth, ACTIVITY_ROWS_MAX));

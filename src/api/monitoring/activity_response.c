@@ -7,7 +7,7 @@
 #include <stdlib.h>
 
 #include "api/api.h"
-#include "api/exchange/json_body.h"
+#include "api/exchange/json_fields.h"
 #include "api/limits.h"
 #include "api/monitoring/activity_rows.h"
 #include "api/monitoring/activity_watches.h"
@@ -98,9 +98,9 @@ static json_t *row_of_slow(const struct slow_request *slow, uint64_t now_us)
     row_add_key(row, "key", view_of(slow->key.data, slow->key.size));
     if (slow->range_end.size > 0)
         row_add_key(row, "end", view_of(slow->range_end.data, slow->range_end.size));
-    json_object_set_new(row, "outcome", json_string(outcome_names[slow->outcome]));
+    json_add_text(row, "outcome", outcome_names[slow->outcome]);
     if (slow->status.text[0] != '\0')
-        json_object_set_new(row, "status", json_string(slow->status.text));
+        json_add_text(row, "status", slow->status.text);
     json_add_number(row, "bytes_in", slow->bytes_in);
     json_add_number(row, "bytes_out", slow->bytes_out);
     json_add_number(row, "time_us", slow->duration_us);

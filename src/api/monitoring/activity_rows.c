@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "api/exchange/json_body.h"
+#include "api/exchange/json_fields.h"
 #include "api/limits.h"
 #include "base/check.h"
 #include "base/text.h"
@@ -26,7 +26,7 @@ void row_add_key(json_t *row, const char *field, struct view key)
 
     text_percent_encode(&encoded, key);
     bytes_append_char(&encoded, '\0');
-    json_object_set_new(row, field, json_string((const char *)encoded.data));
+    json_add_text(row, field, (const char *)encoded.data);
     bytes_clear(&encoded);
 }
 

@@ -2,7 +2,7 @@
 
 #include <sys/queue.h>
 
-#include "api/exchange/json_body.h"
+#include "api/exchange/json_fields.h"
 #include "api/limits.h"
 #include "api/monitoring/activity_rows.h"
 #include "server/service/service_leases.h"

@@ -3,7 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "api/exchange/json_body.h"
+#include "api/exchange/json_fields.h"
 #include "api/handlers.h"
 #include "api_common/samples.h"
 #include "auth/users.h"
@@ -19,12 +19,12 @@ static void add_condition(struct exchange *x, json_t *object, const struct servi
     const struct condition_kind *kind = &condition_kinds[e->condition];
     const bool is_cleared = e->message.text[0] == '\0';
 
-    json_object_set_new(object, "code", json_string(kind->code));
-    json_object_set_new(object, "severity", json_string(condition_severity(e->condition)));
+    json_add_text(object, "code", kind->code);
+    json_add_text(object, "severity", condition_severity(e->condition));
     if (is_cleared)
         json_object_set_new(object, "message", json_sprintf("%s no longer reports %s", e->member, kind->code));
     else if (kind->public_message != NULL && !users_may(x->api->users, &x->user, PERMISSION_ADMIN, NO_KEY))
-        json_object_set_new(object, "message", json_string(advice(kind->public_message)));
+        json_add_text(object, "message", advice(kind->public_message));
 }
 
 static json_t *event_object(struct exchange *x, const struct service_event *e, uint64_t started_wall_ms)

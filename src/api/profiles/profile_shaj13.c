@@ -18,6 +18,7 @@
 
 #include "api/exchange/access.h"
 #include "api/exchange/body.h"
+#include "api/exchange/json_fields.h"
 #include "api/exchange/refusal.h"
 #include "api/limits.h"
 #include "api/profiles/profile.h"
@@ -100,8 +101,8 @@ static bool take_pair(struct exchange *x, json_t *object, struct service_write *
         profile_error(x, 400, "bad_request", "json: Key and Value must be strings");
         return false;
     }
-    w->key = view_of(json_string_value(key), json_string_length(key));
-    w->value = view_of(json_string_value(value), json_string_length(value));
+    w->key = json_view_of(key);
+    w->value = json_view_of(value);
     if (w->key.size == 0 || w->key.size > COMMAND_KEY_MAX) {
         response_send_invalid(x->request, "Key must have 1 to %d bytes", COMMAND_KEY_MAX);
         return false;

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "api/exchange/json_body.h"
+#include "api/exchange/json_fields.h"
 #include "api/limits.h"
 #include "api/monitoring/activity_rows.h"
 #include "auth/users.h"
@@ -83,7 +83,7 @@ void last_uses_add_to_response(struct users *users, json_t *response)
     }
     json_object_set_new(response, "old_token_uses", old_token_ages);
     json_object_set_new(response, "last_uses", ages);
-    json_object_set_new(response, "last_uses_cut", json_boolean(count > LAST_USES_MAX));
+    json_add_flag(response, "last_uses_cut", count > LAST_USES_MAX);
     bytes_clear(&collected);
 }
 

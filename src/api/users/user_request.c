@@ -1,16 +1,12 @@
 #include "api/users/user_request.h"
 
 #include "api/exchange/json_body.h"
+#include "api/exchange/json_fields.h"
 #include "api/limits.h"
 #include "api/users/permissions_text.h"
 #include "base/clock.h"
 #include "base/text.h"
 #include "wire/auth/auth_change.h"
-
-static struct view text_of(const json_t *value)
-{
-    return view_of(json_string_value(value), json_string_length(value));
-}
 
 /* ---- one field ---- */
 
@@ -21,7 +17,7 @@ static int read_name(const json_t *body, struct user_request *r, struct why *why
 
     if (!json_is_string(name))
         return why_set(why, ERR_INVALID, "the user's \"name\" is required");
-    const int err = text_percent_decode(text_of(name), (uint8_t *)r->name, AUTH_NAME_MAX, &size);
+    const int err = text_percent_decode(json_view_of(name), (uint8_t *)r->name, AUTH_NAME_MAX, &size);
     if (err != 0 || !auth_name_is_valid(view_of(r->name, size)))
         return why_set(why, ERR_INVALID, "a name must be 1 to %u bytes without NUL bytes, with %% encoded as %%25",
                        AUTH_NAME_MAX);
@@ -35,7 +31,7 @@ static int read_text_of_permissions(const json_t *text, struct user_request *r, 
     if (!json_is_string(text))
         return why_set(why, ERR_INVALID,
                        "\"rights\" must be a string such as \"write:app/ read:config/\", or a list of strings");
-    return permissions_text_parse(text_of(text), &r->roles, &r->permissions, why);
+    return permissions_text_parse(json_view_of(text), &r->roles, &r->permissions, why);
 }
 
 static int read_permissions(const json_t *body, struct user_request *r, struct why *why)

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "api/exchange/access.h"
-#include "api/exchange/json_body.h"
+#include "api/exchange/json_fields.h"
 #include "api/exchange/refusal.h"
 #include "api/handlers.h"
 #include "api/limits.h"
@@ -117,8 +117,8 @@ static json_t *response_of(const struct exchange *x, const struct user_request *
     json_t *response = json_object();
 
     if (r->name[0] != '\0')
-        json_object_set_new(response, "name", json_string(name_text_of(view_of_text(r->name)).text));
-    json_object_set_new(response, "checked", json_boolean(users_auth_enabled(x->api->users)));
+        json_add_text(response, "name", name_text_of(view_of_text(r->name)).text);
+    json_add_flag(response, "checked", users_auth_enabled(x->api->users));
     if (r->roles.size + r->permissions.size > 0)
         json_object_set_new(response, "rights",
                             permissions_text_list(bytes_view(&r->roles), bytes_view(&r->permissions)));
@@ -159,7 +159,7 @@ static void commit_with_token(struct exchange *x, const struct user_request *r, 
     if (!commit(x, r, change))
         return;
     json_t *response = response_of(x, r);
-    json_object_set_new(response, "token", json_string(token));
+    json_add_text(response, "token", token);
     json_add_number(response, "tokens", find_stored(x, r, &user) && user.new_token.size > 0 ? 2 : 1);
     send_response(x, response);
 }
@@ -319,7 +319,7 @@ static void change_auth_setting(struct exchange *x, const struct user_request *r
         return;
     }
     json_t *response = response_of(x, r);
-    json_object_set_new(response, "message", json_string(preview_of(x, r)));
+    json_add_text(response, "message", preview_of(x, r));
     send_response(x, response);
 }
 

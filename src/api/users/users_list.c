@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "api/exchange/access.h"
-#include "api/exchange/json_body.h"
+#include "api/exchange/json_fields.h"
 #include "api/exchange/refusal.h"
 #include "api/handlers.h"
 #include "api/limits.h"
@@ -80,7 +80,7 @@ static json_t *row_of(const struct user_info *facts, json_t *last_use)
     json_object_set_new(row, "rights", permissions_text_list(facts->roles, facts->permissions));
     json_object_set_new(row, "roles", names_of_roles(facts->roles));
     json_add_number(row, "tokens", facts->token_count);
-    json_object_set_new(row, "password", json_boolean(facts->has_password));
+    json_add_flag(row, "password", facts->has_password);
     if (facts->is_inactive)
         json_object_set_new(row, "inactive", json_true());
     json_object_set_new(row, "limits", rate_limits_of(&facts->limits));
@@ -120,20 +120,12 @@ static void append_value(struct bytes *out, json_t *value)
     json_decref(value);
 }
 
-/* Before an item of an array or object. */
-static void separate(struct bytes *out)
-{
-    const uint8_t last = out->data[out->size - 1];
-
-    if (last != '[' && last != '{')
-        bytes_append_char(out, ',');
-}
-
 static void append_row(struct bytes *out, json_t *row)
 {
     if (row == NULL)
         return;
-    separate(out);
+    if (out->data[out->size - 1] != '[')
+        bytes_append_char(out, ',');
     append_value(out, row);
 }
 
