@@ -61,8 +61,6 @@ raftctl_SOURCES = \
 	src/ctl/backup/member_progress.c \
 	src/ctl/backup/member_progress.h \
 	src/ctl/backup/restore.c \
-	src/ctl/backup/restore_hint.c \
-	src/ctl/backup/restore_hint.h \
 	src/ctl/backup/scheduled.c \
 	src/ctl/backup/scheduled.h \
 	src/ctl/backup/trailer.c \

@@ -1,4 +1,5 @@
 /* The subcommand undo: a dry run, the question, and then the undo of exactly what was shown. */
+#include <ctype.h>
 #include <err.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -9,13 +10,13 @@
 #include "base/text.h"
 #include "ctl/args/confirm.h"
 #include "ctl/args/operand.h"
-#include "ctl/backup/restore_hint.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
 #include "ctl/history/history_table.h"
 #include "ctl/history/undo_offer.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
+#include "ctl/io/shell.h"
 #include "ctl/io/visible.h"
 #include "ctl/limits.h"
 
@@ -217,6 +218,62 @@ static _Noreturn void exit_without_work(struct ctl *ctl, const struct undoing *u
     exit(EXIT_DONE);
 }
 
+/* ---- an undo that goes back further than the history ---- */
+
+/* The file name has the revision or the time, so that it replaces no other backup. */
+static void end_command(struct bytes *out, const char *before)
+{
+    bytes_append_text(out, " before-");
+    for (const char *c = before; *c != '\0'; c++)
+        if (isalnum((unsigned char)*c))
+            bytes_append_char(out, *c);
+    bytes_append_text(out, ".dump\n");
+}
+
+/* Prints the commands that restore the prefixes from a backup older than `before`. If `count` is 0,
+ * the user must fill in the prefix. */
+static void print_restore_commands(const struct arguments *args, const char *before, const struct operand *prefixes,
+                                   size_t count)
+{
+    struct bytes text = {.limit = BYTES_NO_LIMIT};
+
+    bytes_append_text(&text, "A scheduled backup may contain these keys. To download it and restore them:\n");
+    bytes_printf(&text, "  %s backup -before ", args->invocation);
+    shell_quote(&text, before);
+    end_command(&text, before);
+    for (size_t i = 0; i < count; i++) {
+        bytes_printf(&text, "  %s restore ", args->invocation);
+        operand_quote_prefix(&text, &prefixes[i]);
+        end_command(&text, before);
+    }
+    if (count == 0) {
+        bytes_printf(&text, "  %s restore -prefix PREFIX", args->invocation);
+        end_command(&text, before);
+        bytes_append_text(&text, "Replace PREFIX with the prefix of the keys, which is no longer known. With -all "
+                                 "-dry-run instead of -prefix, restore shows all keys that differ.\n");
+    }
+    fwrite(text.data, 1, text.size, stderr);
+    bytes_clear(&text);
+}
+
+static struct when when_of_revision(uint64_t revision)
+{
+    struct when when = {.text = ""};
+
+    snprintf(when.text, sizeof when.text, "%" PRIu64, revision);
+    return when;
+}
+
+/* The value for backup -before. A backup that has exactly the revision of -to is suitable too. */
+static struct when backup_bound_of(struct when to)
+{
+    uint64_t revision = 0;
+
+    if (text_u64(to.text, INT64_MAX, &revision) != 0)
+        return to;
+    return when_of_revision(revision + 1);
+}
+
 /* Without -prefix and -all it is not known which keys the user of -by has changed. */
 static void print_way_back(const struct arguments *args)
 {
@@ -227,7 +284,7 @@ static void print_way_back(const struct arguments *args)
         warnx("a backup does not record who changed a key: the commands below undo the changes of all users");
     for (size_t i = 0; i < count; i++)
         prefixes[i] = operand_parse(args->all ? "" : args->prefixes[i]);
-    restore_hint_print_for_prefixes(args, prefixes, count);
+    print_restore_commands(args, backup_bound_of(args->to).text, prefixes, count);
     for (size_t i = 0; i < count; i++)
         operand_clear(&prefixes[i]);
     free(prefixes);
@@ -237,7 +294,7 @@ static _Noreturn void exit_below_compact_revision(const struct ctl *ctl, const s
 {
     warnx("%s", ctl->client.response.why.text);
     if (u->revision != 0)
-        restore_hint_print_for_revision(&ctl->args, u->revision);
+        print_restore_commands(&ctl->args, when_of_revision(u->revision).text, NULL, 0);
     else
         print_way_back(&ctl->args);
     exit(EXIT_REFUSED);
