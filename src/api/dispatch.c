@@ -165,7 +165,9 @@ static bool has_forwardable_route(const struct exchange *x)
         return false;
     if (x->action->handle == api_ttl_get || x->action->handle == api_cluster_transfer)
         return true;
-    return !http_request_reads(x->request) && x->type != FAMILY_MEMBERS;
+    if (x->type == FAMILY_MEMBERS)
+        return false;
+    return !http_request_reads(x->request);
 }
 
 static bool prefers_forwarding(const struct exchange *x)
@@ -194,16 +196,15 @@ static bool choose_forwarding(struct exchange *x)
     return true;
 }
 
-/* Returns whether the request is forwarded. The leader then limits, logs and audits it. */
-static bool forward(struct exchange *x)
+/* The leader limits, logs and audits a forwarded request. */
+static bool must_forward(struct exchange *x)
 {
-    if (!x->is_forwardable || x->request->injection != NULL)
+    if (!x->is_forwardable)
+        return false;
+    if (x->request->injection != NULL) /* a request is forwarded only once */
         return false;
     service_stamp(x->api->node, &x->scratch->result.stamp);
-    if (stamp_is_leader(&x->scratch->result.stamp))
-        return false;
-    forwarded_begin(x);
-    return true;
+    return !stamp_is_leader(&x->scratch->result.stamp);
 }
 
 /* ---- the beginning ---- */
@@ -231,8 +232,10 @@ static void admit(struct exchange *x, struct new_request request)
     x->last_permission = (struct requested_permission){.permission = PERMISSION_STATUS};
     switch (request_begin(x->api, &request, &x->user)) {
     case ADMITTED:
-        if (forward(x))
+        if (must_forward(x)) {
+            forwarded_begin(x);
             break;
+        }
         if (access_needs_admin(request.access))
             x->last_permission.permission = PERMISSION_ADMIN;
         access_record_permission(x, x->last_permission.permission);

@@ -46,7 +46,7 @@ static inline bool request_type_is_timed(const struct request_type *type)
 
 enum outcome {
     OUTCOME_OK,
-    OUTCOME_REDIRECTED, /* redirected to the leader, or an HTTP write that it has served */
+    OUTCOME_REDIRECTED, /* redirected to the leader, or forwarded to it by the HTTP API */
     /* The request is at fault: a missing key or permission, a failed condition. */
     OUTCOME_REFUSED,
     OUTCOME_FAILED,    /* the cluster is at fault: no leader, no space, a timeout */

@@ -33,8 +33,11 @@ bool inquiry_barrier_must_confirm(const struct api_context *api)
 /* A leader confirms its leadership, too: it may have been replaced without noticing. */
 static bool is_worth_a_call(const struct api_context *api)
 {
-    return service_auth_may_lag(api->node) ||
-           (inquiry_barrier_must_confirm(api) && service_allows(api->node, USE_WATCH, NULL));
+    if (service_auth_may_lag(api->node))
+        return true;
+    if (!inquiry_barrier_must_confirm(api))
+        return false;
+    return service_allows(api->node, USE_WATCH, NULL);
 }
 
 void inquiry_barrier_begin(void *context)

@@ -9,7 +9,7 @@ import {LINES, asFailure, exchange, pause, sleep} from './api.js';
 import {readUrl} from './members.js';
 
 const LEAST_REST_MS = 400, RETRY_MS = 2000;
-const REST_FACTOR = 4; // a slow view rests so many times as long as it has taken to load
+const PAUSE_FACTOR = 4; // the pause after a slow view has loaded, as a multiple of its loading time
 const GLANCE_MS = 250, GLANCE_REST_MS = 1000, WATCH_MS = 60000;
 const SILENCE_MS = 15000; // a member sends a revision every 10 s
 
@@ -80,7 +80,7 @@ export async function keepFresh(prefix, signal, load, report) {
     const outcome = await load().catch(asFailure);
     if (signal.aborted) return turn.abort();
     report(typeof outcome === 'number' ? null : outcome);
-    const rest = pause(Math.max(LEAST_REST_MS, REST_FACTOR * (Date.now() - begun)));
+    const rest = pause(Math.max(LEAST_REST_MS, PAUSE_FACTOR * (Date.now() - begun)));
     const due = typeof outcome === 'number' ? untilChange({prefix, since: outcome}, turn.signal) : sleep(RETRY_MS);
     await Promise.race([Promise.all([due, rest]), interrupted]);
     turn.abort();

@@ -32,7 +32,10 @@ const differences = (changes, total) => changes.length > 0 && el('details', 'dif
       change.deleted ? null : valueOf(change)))));
 
 /** @type {(parameters: import('./route.js').Query) => Promise<Plan>} */
-const dryRun = parameters => postToLeader(`undo${query({...parameters, 'dry-run': '1'})}&diff&limit=${DIFF_KEYS}`);
+function dryRun(parameters) {
+  const path = 'undo' + query({...parameters, 'dry-run': '1'});
+  return postToLeader(`${path}&diff&limit=${DIFF_KEYS}`);
+}
 
 /** @type {(title: string, parameters: import('./route.js').Query) => void} */
 function confirmUndo(title, parameters) {

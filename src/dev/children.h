@@ -30,7 +30,7 @@ struct child {
 struct children {
     const char *dir;
     uint16_t first_port;
-    char prompt[80]; /* it shows the URLs, which the logs would scroll away */
+    char prompt[80]; /* repeats the URLs, because log lines scroll the help out of view */
     bool terminal;   /* true if the output has colours and a prompt */
     /* The thread that observes the members. NULL if they outlive this process (-detach). */
     struct observer *observer;

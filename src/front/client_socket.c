@@ -166,7 +166,7 @@ void client_write(struct client *c, struct view data)
     if (c->socket.injection != NULL)
         bytes_append(&c->socket.injection->response, data.data, data.size);
     if (c->socket.fd < 0)
-        return; /* a worker also responds to a client that has gone */
+        return; /* the request is injected, or its client has disconnected */
     if (c->socket.output.size == 0)
         sent = send_some(&c->socket, data.data, data.size, c->loop->now_ms);
     if (sent < data.size)

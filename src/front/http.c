@@ -114,8 +114,10 @@ void http_set_tls(struct http *h, struct tls_context *c)
 
 int http_reload_revocations(struct http *h, struct why *why)
 {
-    const int err = h->tls != NULL ? tls_context_reload_revocations(h->tls, why) : 0;
+    int err = 0;
 
+    if (h->tls != NULL)
+        err = tls_context_reload_revocations(h->tls, why);
     pthread_mutex_lock(&h->tls_lock);
     atomic_fetch_add(&h->tls_generation, 1);
     pthread_mutex_unlock(&h->tls_lock);

@@ -139,8 +139,8 @@ int http_start(struct http *h, struct why *why);
  * new context. An existing connection is closed if `c` does not trust the CA of its client
  * certificate. The server must have started with TLS. Any thread may call this function. */
 void http_set_tls(struct http *h, struct tls_context *c);
-/* As tls_context_reload_revocations, in the thread that calls http_set_tls. Revoked clients are
- * disconnected. */
+/* Reloads the revocation lists (tls_context_reload_revocations), and disconnects the clients whose
+ * certificates are revoked. Only the thread that calls http_set_tls may call this function. */
 int http_reload_revocations(struct http *h, struct why *why);
 /* Returns when the server's certificate expires, in seconds since 1970, or 0 if there is none. Any
  * thread may call this function. */

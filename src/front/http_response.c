@@ -46,8 +46,11 @@ static const char *const reasons[] = {
 
 const char *http_status_reason(int status)
 {
-    if ((size_t)status >= sizeof reasons / sizeof reasons[0] || reasons[status] == NULL)
-        return ""; /* a newer server has sent it (http_response_pass_on) */
+    /* A leader of a newer release may send an unknown status (http_response_pass_on). */
+    if ((size_t)status >= sizeof reasons / sizeof reasons[0])
+        return "";
+    if (reasons[status] == NULL)
+        return "";
     return reasons[status];
 }
 
@@ -227,13 +230,26 @@ bool http_response_parse_injected(const struct http_request *r, struct view enco
     return true;
 }
 
+/* make_head writes these headers itself. */
+static bool is_own_header(struct view line)
+{
+    if (text_skip(&line, "Date:"))
+        return true;
+    return text_skip(&line, "Connection:");
+}
+
 void http_response_pass_on(struct http_request *r, const struct injected_response *response)
 {
     struct view lines = response->header_lines;
 
-    for (struct view line = text_word(&lines, "\r\n"); line.size > 0; line = text_word(&lines, "\r\n"))
-        if (!text_skip(&line, "Date:") && !text_skip(&line, "Connection:"))
+    for (;;) {
+        const struct view line = text_word(&lines, "\r\n");
+
+        if (line.size == 0)
+            break;
+        if (!is_own_header(line))
             bytes_printf(&r->response.headers, "%.*s\r\n", (int)line.size, (const char *)line.data);
+    }
     make_head(r, response->status, response->is_whole ? FRAMING_LENGTH : FRAMING_UNTIL_CLOSE);
     bytes_append(&r->thread->out, response->body.data, response->body.size);
     r->response.is_passed_on = true;

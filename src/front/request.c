@@ -65,9 +65,12 @@ void http_request_encode(const struct http_request *r, struct bytes *out)
 
     bytes_printf(out, "%s %s HTTP/1.%d\r\n", method_names[r->head.method], (const char *)r->head.path.data,
                  r->head.is_http_1_0 ? 0 : 1);
-    for (size_t i = 0; i < sizeof passed / sizeof passed[0]; i++)
-        if (http_request_header(r, passed[i]) != NULL)
-            bytes_printf(out, "%s: %s\r\n", http_header_names[passed[i]], http_request_header(r, passed[i]));
+    for (size_t i = 0; i < sizeof passed / sizeof passed[0]; i++) {
+        const char *value = http_request_header(r, passed[i]);
+
+        if (value != NULL)
+            bytes_printf(out, "%s: %s\r\n", http_header_names[passed[i]], value);
+    }
     bytes_printf(out, "Host: localhost\r\nContent-Length: %zu\r\n\r\n", r->body.received.size);
     bytes_append(out, r->body.received.data, r->body.received.size);
 }

@@ -174,6 +174,16 @@ static void *on_thread(const struct mg_context *civetweb, int kind)
     return &all->http->threads[number];
 }
 
+/* The accepting thread may exist, and not have run yet. */
+static void await_acceptor(struct workers *all)
+{
+    for (unsigned polls = 0; polls < WORKER_ACCEPTOR_POLLS; polls++) {
+        if (atomic_load(&all->has_acceptor))
+            return;
+        usleep(WORKER_ACCEPTOR_POLL_US);
+    }
+}
+
 /* If a worker cannot be started, civetweb continues with fewer. If its accepting thread cannot be
  * started, civetweb reports nothing, never answers, and cannot be stopped. So in both cases the
  * process ends. */
@@ -186,13 +196,11 @@ static void require_threads(struct workers *all)
     lacks_workers = strstr(all->complaint.text, "Cannot start worker thread") != NULL;
     all->is_starting = false;
     pthread_mutex_unlock(&all->lock);
-    for (unsigned looks = 0; looks < WORKER_ACCEPTOR_POLLS && !lacks_workers && !atomic_load(&all->has_acceptor);
-         looks++)
-        usleep(WORKER_ACCEPTOR_POLL_US); /* the accepting thread may exist, and not have run yet */
+    if (!lacks_workers)
+        await_acceptor(all);
     if (lacks_workers || !atomic_load(&all->has_acceptor))
         DIE(advice("cannot start all %u threads of the HTTP server: see ulimit -u, and -v and -d for their stacks; or "
-                   "lower "
-                   "-threads"),
+                   "lower -threads"),
             workers);
 }
 

@@ -43,26 +43,36 @@ static json_t *upload_of(const struct backup_name *newest)
                      (json_int_t)newest->revision);
 }
 
+static json_t *newest_of(const struct service_backups *b)
+{
+    if (b->count == 0)
+        return json_null();
+    return json_pack("{s:s, s:I, s:I}", "time", timestamp_of(b->time_ms).text, "revision", (json_int_t)b->revision,
+                     "age_ms", (json_int_t)b->age_ms);
+}
+
+static json_t *oldest_of(const struct service_backups *b)
+{
+    if (b->count == 0)
+        return json_null();
+    return json_pack("{s:s, s:I}", "time", timestamp_of(b->oldest_time_ms).text, "revision",
+                     (json_int_t)b->oldest_revision);
+}
+
 static json_t *backups_of(const struct service_backups *b)
 {
-    json_t *backups = NULL, *newest = NULL, *oldest = NULL;
+    json_t *backups = NULL;
 
     if (b->every_ms == 0)
         return json_null();
-    newest = b->count > 0 ? json_pack("{s:s, s:I, s:I}", "time", timestamp_of(b->time_ms).text, "revision",
-                                      (json_int_t)b->revision, "age_ms", (json_int_t)b->age_ms)
-                          : json_null();
-    oldest = b->count > 0 ? json_pack("{s:s, s:I}", "time", timestamp_of(b->oldest_time_ms).text, "revision",
-                                      (json_int_t)b->oldest_revision)
-                          : json_null();
     backups = json_object();
     json_add_number(backups, "every_ms", b->every_ms);
     json_add_number(backups, "count", b->count);
-    json_object_set_new(backups, "newest", newest);
+    json_object_set_new(backups, "newest", newest_of(b));
     json_add_number(backups, "checked_ms", b->checked_ms);
     json_add_number(backups, "failures", b->failures);
     json_add_number(backups, "command_failures", b->command_failures);
-    json_object_set_new(backups, "oldest", oldest);
+    json_object_set_new(backups, "oldest", oldest_of(b));
     if (b->uploads.has_command)
         json_object_set_new(backups, "uploaded", upload_of(&b->uploads.newest));
     return backups;
@@ -77,13 +87,15 @@ static json_t *conditions_of(struct exchange *x)
     service_conditions(x->api->node, all);
     for (enum condition c = 0; c < CONDITIONS; c++) {
         const struct condition_kind *kind = &condition_kinds[c];
-        const char *message =
-            is_admin || kind->public_message == NULL ? all->messages[c].text : advice(kind->public_message);
+        const char *message = all->messages[c].text;
 
-        if (condition_holds(all, c))
-            json_array_append_new(list, json_pack("{s:s, s:s, s:b, s:s}", "code", kind->code, "severity",
-                                                  condition_severity(c), "stops_writes", kind->stops_writes, "message",
-                                                  message));
+        if (!condition_holds(all, c))
+            continue;
+        if (!is_admin && kind->public_message != NULL)
+            message = advice(kind->public_message);
+        json_array_append_new(list,
+                              json_pack("{s:s, s:s, s:b, s:s}", "code", kind->code, "severity", condition_severity(c),
+                                        "stops_writes", kind->stops_writes, "message", message));
     }
     free(all);
     return list;
@@ -95,7 +107,7 @@ void api_info_status(struct exchange *x)
     struct service_stamp stamp;
     struct why why = {""};
     char hash[17];
-    bool ready = service_allows(x->api->node, USE_READYZ, &why);
+    const bool ready = service_allows(x->api->node, USE_READYZ, &why);
     json_t *object = json_object();
 
     service_status(x->api->node, &s);

@@ -37,15 +37,32 @@ static void go_on_after_barrier(struct http_request *request)
         x->after_call(x);
 }
 
+/* This member has lost its leadership since it decided not to forward the request. */
+static bool needs_forwarding(const struct exchange *x)
+{
+    if (x->scratch->result.code != SERVICE_NOT_LEADER)
+        return false;
+    if (x->request->injection != NULL)
+        return false;
+    return x->is_forwardable;
+}
+
 /* A new leader takes no write whose permissions were checked before it knew its users. */
+static bool needs_new_permission_check(const struct exchange *x)
+{
+    const enum service_code code = x->scratch->result.code;
+    const bool is_lost = code == SERVICE_LOST || code == SERVICE_NO_QUORUM; /* a renewal's */
+
+    if (!is_lost)
+        return false;
+    return x->users_version != users_version(x->api->users);
+}
+
 static void go_on_after_write(struct http_request *request)
 {
     struct exchange *x = request->state;
-    const enum service_code code = x->scratch->result.code;
-    const bool is_lost = code == SERVICE_LOST || code == SERVICE_NO_QUORUM; /* a renewal's */
-    const bool must_forward = code == SERVICE_NOT_LEADER && x->is_forwardable && request->injection == NULL;
 
-    if (must_forward || (is_lost && x->users_version != users_version(x->api->users)))
+    if (needs_forwarding(x) || needs_new_permission_check(x))
         x->begin_again(x);
     else
         x->after_call(x);

@@ -384,9 +384,8 @@ void refuse_value_of_line(struct exchange *x, uint64_t line)
     struct draft d = {.status = 413, .code = "too_large", .text.limit = BYTES_NO_LIMIT, .fields.limit = BYTES_NO_LIMIT};
 
     bytes_printf(&d.text,
-                 advice("the value is longer than %" PRIu64
-                        " bytes, the limit set by -max-value-size; the lines before it "
-                        "were written"),
+                 advice("the value is longer than %" PRIu64 " bytes, the limit set by -max-value-size; "
+                        "the lines before it were written"),
                  x->api->options.max_value_size);
     name_line(&d, "line ", line, "");
     send_draft(x, &d);

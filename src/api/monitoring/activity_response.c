@@ -1,4 +1,4 @@
-/* Responds to the surveys of all members with the activity of this one.
+/* Responds to any member's activity survey with the activity of this member.
  *
  * A response has the fields of GET /activity, but neither "members" nor any "member". Only a
  * leader's has leases and locks. It also serves GET /users (last_uses.h). The event loop copies

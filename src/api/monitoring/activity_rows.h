@@ -1,6 +1,6 @@
-/* activity_rows.h -- builds and reads the lists in the JSON of /activity. Each member reports its
- * own activity in a "survey response", and the member that serves the request merges those. Both
- * forms use the same lists. A list is an array of objects, called rows. */
+/* activity_rows.h -- builds and reads the lists in the JSON of /activity. Each member responds to
+ * an "activity survey" with its own activity, and the member that serves the request merges the
+ * responses. Both forms use the same lists. A list is an array of objects, called rows. */
 #ifndef API_MONITORING_ACTIVITY_ROWS_H
 #define API_MONITORING_ACTIVITY_ROWS_H
 
@@ -11,7 +11,7 @@
 #include "base/bytes.h"
 
 struct service_response;
-/* Returns the JSON object in a member's survey response, or NULL if there is no valid object. */
+/* Returns the JSON object in a response to the activity survey, or NULL if it has none. */
 json_t *rows_of_response(const struct service_response *response);
 
 /* These functions add a field to a row. A key is percent-encoded. A name is cut where it stops

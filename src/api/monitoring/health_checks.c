@@ -62,7 +62,10 @@ static void check_ready(struct exchange *x)
 {
     struct why why;
 
-    end_check(x, service_allows(x->api->node, USE_READYZ, &why) ? NULL : why.text);
+    if (service_allows(x->api->node, USE_READYZ, &why))
+        end_check(x, NULL);
+    else
+        end_check(x, why.text);
 }
 
 static const struct {

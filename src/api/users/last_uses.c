@@ -1,7 +1,10 @@
-/* A response has "last_uses", an object with the age in seconds under the checksum of each name: so
- * neither the clocks of the members nor the lengths of the names matter. "last_uses_cut" says that
- * it lacks the oldest. "old_token_uses" has the same for the old token of each
- * rotation, or null if that token was not used. */
+/* A member's response to the activity survey has these fields:
+ *
+ * - "last_uses" maps the checksum of each user's name to the seconds since its last request. Thus
+ *   neither the members' clocks nor the lengths of the names matter.
+ * - "last_uses_cut" is true if the oldest uses were omitted.
+ * - "old_token_uses" is the same map for the old token of each rotation, with null for a token that
+ *   was not used. */
 #include "api/users/last_uses.h"
 
 #include <inttypes.h>
@@ -104,8 +107,8 @@ static void keep_least(json_t *min, json_t *ages)
 
 static void add_response(const struct last_uses *uses, json_t *response, const char *member)
 {
-    json_t *ages = json_object_get(response, "last_uses"),
-           *old_token_ages = json_object_get(response, "old_token_uses");
+    json_t *ages = json_object_get(response, "last_uses");
+    json_t *old_token_ages = json_object_get(response, "old_token_uses");
     const bool is_complete = ages != NULL && !json_is_true(json_object_get(response, "last_uses_cut"));
 
     if (!is_complete)

@@ -1,6 +1,6 @@
 /* last_uses.h -- determines when each user last sent a request to any member. Each member knows
  * only the requests that it has received. One member therefore queries all members for their
- * activity. That query is called a "survey" (activity_response.c). */
+ * activity. That query is the "activity survey" (activity_response.c). */
 #ifndef API_USERS_LAST_USES_H
 #define API_USERS_LAST_USES_H
 
@@ -22,7 +22,7 @@ struct last_uses {
     json_t *ages, *old_token_ages;
     json_t *unheard; /* the names of the members whose data is missing */
 };
-/* Surveys all members and merges their responses. The call blocks. */
+/* Sends the activity survey to all members, and merges their responses. The call blocks. */
 struct last_uses last_uses_gather(struct node *node);
 /* Returns a new reference to the milliseconds since the user's last use, or to JSON null if `ages`
  * does not have the user. */

@@ -272,7 +272,11 @@ static bool may_enable_auth(struct exchange *x, const struct user_request *r)
         refuse_conflict(x, "%s", auth_outcome_text(AUTH_NO_ADMINISTRATOR));
         return false;
     }
-    if (r->force || users_auth_enabled(x->api->users) || users_would_administer(x->api->users, &x->user))
+    if (r->force)
+        return true;
+    if (users_auth_enabled(x->api->users))
+        return true;
+    if (users_would_administer(x->api->users, &x->user))
         return true;
     refuse_lockout(x, "send the request with the token or certificate of a user with the admin permission");
     return false;

@@ -101,19 +101,19 @@ static void respond_to_change(struct rpc *r, uint64_t added, uint64_t removed)
     free(cluster);
 }
 
-enum standing { NOT_A_MEMBER, LEARNER, VOTER };
+enum member_state { NOT_A_MEMBER, LEARNER, VOTER };
 
-static enum standing standing_of(const struct rpc *r, int64_t id)
+static enum member_state member_state_of(const struct rpc *r, int64_t id)
 {
     struct service_cluster *cluster = xmalloc(sizeof *cluster);
-    enum standing standing = NOT_A_MEMBER;
+    enum member_state state = NOT_A_MEMBER;
 
     service_cluster(r->api->node, cluster);
     for (unsigned i = 0; i < cluster->count; i++)
         if (cluster->members[i].id == (uint64_t)id)
-            standing = cluster->members[i].voter ? VOTER : LEARNER;
+            state = cluster->members[i].voter ? VOTER : LEARNER;
     free(cluster);
-    return standing;
+    return state;
 }
 
 /* A new member's list is empty or obsolete until it has the entry that added it. */
@@ -124,7 +124,7 @@ static bool knows_cluster(const struct rpc *r)
     if (!service_allows(r->api->node, USE_CONNECTION, NULL))
         return false;
     service_stamp(r->api->node, &own);
-    return standing_of(r, (int64_t)own.id) != NOT_A_MEMBER;
+    return member_state_of(r, (int64_t)own.id) != NOT_A_MEMBER;
 }
 
 /* The list does not come from the store, so it is given even if a read has failed. But clients
@@ -249,7 +249,7 @@ static void after_update_barrier(struct rpc *r)
 {
     if (!rpc_check_result(r))
         return;
-    if (standing_of(r, r->request.member_update.ID) == NOT_A_MEMBER)
+    if (member_state_of(r, r->request.member_update.ID) == NOT_A_MEMBER)
         rpc_fail(r, GRPC_NOT_FOUND, MEMBER_NOT_FOUND);
     else if (rpc_check_lead(r))
         rpc_offload_member_change(r, update_member);
@@ -300,7 +300,7 @@ static void after_removal_barrier(struct rpc *r)
 {
     if (!rpc_check_result(r))
         return;
-    if (standing_of(r, r->request.member.ID) == NOT_A_MEMBER)
+    if (member_state_of(r, r->request.member.ID) == NOT_A_MEMBER)
         rpc_fail(r, GRPC_NOT_FOUND, MEMBER_NOT_FOUND);
     else
         rpc_offload_member_change(r, remove_member);
@@ -330,7 +330,7 @@ static void after_promotion_barrier(struct rpc *r)
 {
     if (!rpc_check_result(r))
         return;
-    switch (standing_of(r, r->request.member.ID)) {
+    switch (member_state_of(r, r->request.member.ID)) {
     case NOT_A_MEMBER:
         rpc_fail(r, GRPC_NOT_FOUND, MEMBER_NOT_FOUND);
         break;
@@ -375,7 +375,7 @@ static void after_move_barrier(struct rpc *r)
     service_stamp(r->api->node, &present);
     if (present.leader_id != present.id)
         rpc_fail(r, GRPC_PRECONDITION, "not leader");
-    else if (standing_of(r, r->request.move.targetID) != VOTER)
+    else if (member_state_of(r, r->request.move.targetID) != VOTER)
         rpc_fail(r, GRPC_PRECONDITION, "bad leader transferee");
     else
         rpc_offload_member_change(r, move_leader);

@@ -15,7 +15,7 @@
 
 /* ---- at the leader ---- */
 
-/* It outlives an RPC that is cancelled, because a worker may still have the request. */
+/* This struct outlives a cancelled RPC, because a worker may still be serving the request. */
 struct served {
     struct http_injection injection;
     struct user user;
@@ -117,19 +117,23 @@ static enum forwarding_outcome outcome_of(const struct rpc *r)
     return FORWARDING_UNKNOWN;
 }
 
-/* A pending body first needs memory, which a chunked one claims in steps. */
+/* The RPC must claim memory before the body can be received. The size of a chunked body is unknown,
+ * so its claim grows in steps. */
 static void take_body(const struct http_request *request, struct rpc *r)
 {
-    const bool is_too_long = http_body_exceeds(request, FORWARD_HTTP_BODY_MAX_BYTES);
     const struct http_head *head = &request->head.fields;
 
-    if (http_body_is_pending(request) && !is_too_long) {
+    if (http_body_exceeds(request, FORWARD_HTTP_BODY_MAX_BYTES)) {
+        rpc_fail(r, GRPC_INVALID, "invalid body");
+        return;
+    }
+    if (http_body_is_pending(request)) {
         const uint64_t expected = head->is_chunked ? 4 * request->body.received.size : head->content_length;
 
         r->input.announced = MIN(expected, FORWARD_HTTP_BODY_MAX_BYTES);
         return;
     }
-    if (!request->body.is_whole || is_too_long) {
+    if (!request->body.is_whole) {
         rpc_fail(r, GRPC_INVALID, "invalid body");
         return;
     }

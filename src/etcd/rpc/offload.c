@@ -31,7 +31,7 @@ static const struct {
     [RPC_POOL_LONG] = {"etcd-long", POOL_LONG_THREADS, BUDGET_NO_LIMIT},
     /* These wait for a majority, for seconds if there is none, and must hold up no read. */
     [RPC_POOL_MEMBERS] = {"etcd-members", POOL_MEMBERS_THREADS, BUDGET_NO_LIMIT},
-    /* Long reads must not hold up a backup, as raftd-etcd(7) promises. */
+    /* A backup has its own pool, so that it does not queue behind long reads. */
     [RPC_POOL_BACKUPS] = {"etcd-backup", POOL_BACKUP_THREADS, BUDGET_NO_LIMIT},
 };
 

@@ -62,7 +62,9 @@ size_t rpc_request_max(const struct etcd *e)
 
 static size_t request_max(const struct rpc *r)
 {
-    return r->method != NULL && r->method->request_max != 0 ? r->method->request_max : rpc_request_max(r->etcd);
+    if (r->method != NULL && r->method->request_max != 0)
+        return r->method->request_max;
+    return rpc_request_max(r->etcd);
 }
 
 /* Flow control lets one request and a window wait. Before them take_request leaves as many bytes

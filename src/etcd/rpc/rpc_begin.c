@@ -14,21 +14,26 @@
 #include "etcd/rpc/rpc_stats.h"
 #include "etcd/rpc/transport.h"
 
-void rpc_set_method(struct rpc *r, const struct rpc_method *method, struct view path)
+static void refuse_unknown_method(struct rpc *r, struct view path)
 {
     char text[RPC_ERROR_SIZE];
 
-    CHECK(r->method == NULL);
-    r->method = method;
-    if (method != NULL)
-        r->input.frames.limit += method->request_max;
-    if (method != NULL && rpc_has_client(r))
-        rpc_stats_record_start(r);
-    if (method != NULL)
-        return;
     bytes_append(&r->stats.unknown_path, path.data, MIN(path.size, RPC_ERROR_SIZE));
     method_explain_missing(path, text, sizeof text);
     rpc_fail(r, GRPC_UNIMPLEMENTED, text);
+}
+
+void rpc_set_method(struct rpc *r, const struct rpc_method *method, struct view path)
+{
+    CHECK(r->method == NULL);
+    if (method == NULL) {
+        refuse_unknown_method(r, path);
+        return;
+    }
+    r->method = method;
+    r->input.frames.limit += method->request_max;
+    if (rpc_has_client(r))
+        rpc_stats_record_start(r);
 }
 
 void rpc_set_client(struct rpc *r, const char *address, const char *ip)
@@ -44,7 +49,9 @@ void rpc_set_client(struct rpc *r, const char *address, const char *ip)
  * their watches for good. So a new stream has the time that an open one has. */
 static bool needs_leader_at_once(const struct rpc *r)
 {
-    if (!r->caller.needs_leader || r->method == NULL)
+    if (!r->caller.needs_leader)
+        return false;
+    if (r->method == NULL)
         return false;
     if (rpc_takes_many_requests(r) || r->method->precedes_streams)
         return rpc_is_cut_off(r);

@@ -75,9 +75,15 @@ static inline bool rpc_has_client(const struct rpc *r)
 /* Returns whether this member created the RPC on behalf of another RPC. */
 static inline bool rpc_is_internal(const struct rpc *r)
 {
-    return !rpc_has_client(r) && r->caller.member == 0 && r->caller.transport->request_input == NULL;
+    if (rpc_has_client(r))
+        return false;
+    if (r->caller.member != 0)
+        return false;
+    /* The RPC of a forwarded HTTP request has no client, but reads that request's body. */
+    return r->caller.transport->request_input == NULL;
 }
 
+/* Returns whether the RPC is idle, and its client may still send input. */
 static inline bool rpc_awaits_input(const struct rpc *r)
 {
     return rpc_is_idle(r) && !r->input.has_ended;

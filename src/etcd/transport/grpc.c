@@ -122,14 +122,21 @@ static void wake(struct rpc *r)
     }
 }
 
-/* Go reports trailers inside a message as "unexpected EOF", whatever their status. gRPC clients
- * translate a reset after their deadline back to that status. Other errors keep their text. */
+/* If trailers interrupt a message, Go's client reports "unexpected EOF" instead of their status. An
+ * expired deadline therefore resets the stream, which clients report as DEADLINE_EXCEEDED. Other
+ * errors still end with trailers, because a reset cannot carry their text. */
+static bool needs_reset(const struct rpc *r)
+{
+    const bool is_inside_message = r->parts.sent > 0 && r->parts.sent < r->parts.size;
+
+    return is_inside_message && r->status == GRPC_DEADLINE;
+}
+
 static enum http2_body end_body(struct grpc_stream *s)
 {
     struct rpc *r = s->rpc;
-    const bool is_inside_message = r->parts.sent > 0 && r->parts.sent < r->parts.size;
 
-    if (!is_inside_message || r->status != GRPC_DEADLINE) {
+    if (!needs_reset(r)) {
         finish(s);
         return HTTP2_BODY_ENDS;
     }
