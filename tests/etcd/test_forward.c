@@ -427,6 +427,8 @@ START_TEST(the_status_and_not_the_text_decides_whether_an_http_write_may_have_be
         const char *error, *expected;
     } cases[] = {
         {UNAVAILABLE, "etcdserver: server stopped", "HTTP/1.1 503"},
+        {UNAVAILABLE, "etcdserver: no leader", "HTTP/1.1 503"}, /* the text that 0.7.0 compares */
+        {UNAVAILABLE, "", "HTTP/1.1 503"},
         {INTERNAL, "etcdserver: no leader", "HTTP/1.1 504"},
         {RESOURCE_EXHAUSTED, "etcdserver: too many requests", "Raftd-Cause: memory"},
     };
