@@ -89,7 +89,8 @@ _Static_assert(RAFT_MEMBERS_MAX <= CLIENT_SERVERS_MAX, "all members of a cluster
  * backup, that is, by 2 s per MB. */
 #define RESTORE_SLOWEST_BYTES_A_MS 500
 
-_Static_assert(SERVICE_SURVEY_MS < CLIENT_RESPONSE_MS, "a member that waits for a survey does not count as hung");
+_Static_assert(SERVICE_SURVEY_MS < CLIENT_RESPONSE_MS,
+               "a member that waits for an activity survey does not count as hung");
 _Static_assert(SERVICE_DEADLINE_MS + NODE_APPLIER_WAIT_MAX_MS < DELETION_RESPONSE_MS,
                "raftctl waits for a deletion as long as the leader does");
 _Static_assert(SERVICE_DEADLINE_MS + NODE_APPLIER_WAIT_MAX_MS < UNDO_RESPONSE_MS,

@@ -16,13 +16,13 @@
 #include "ctl/limits.h"
 #include "store/disk/file.h"
 
-/* Where the line of a change is. A deletion has no size, because its key says all. */
-struct place {
+/* The location of a change's line. A deletion has the size 0, because only its key is needed. */
+struct location {
     uint64_t offset, sum;
     uint32_t entry, size;
 };
 
-_Static_assert(COMMAND_KEY_MAX + sizeof(struct place) <= SORTER_PAIR_MAX, "the sorter takes any key");
+_Static_assert(COMMAND_KEY_MAX + sizeof(struct location) <= SORTER_PAIR_MAX, "the sorter takes any key");
 
 static void exit_if_unsorted(struct change_index *x, int error)
 {
@@ -95,7 +95,7 @@ static bool is_beyond_limit(const struct change_index *x, const struct change_li
 static void add_change(struct change_index *x, struct change_file *file, struct view line)
 {
     const struct change_line *change = &x->change;
-    struct place place = {.offset = file->in->offset - line.size, .entry = (uint32_t)x->open_entry};
+    struct location location = {.offset = file->in->offset - line.size, .entry = (uint32_t)x->open_entry};
 
     if (!change_line_parse(&x->change, line)) {
         (void)reader_fail(file->in, ERR_CORRUPT, "it is not a valid change");
@@ -108,10 +108,11 @@ static void add_change(struct change_index *x, struct change_file *file, struct 
         return;
     }
     if (!change->is_deletion) {
-        place.size = (uint32_t)line.size;
-        place.sum = checksum(line.data, line.size, 0);
+        location.size = (uint32_t)line.size;
+        location.sum = checksum(line.data, line.size, 0);
     }
-    exit_if_unsorted(x, sorter_add(x->places, (struct sorter_pair){change->record.key, view_of(&place, sizeof place)}));
+    exit_if_unsorted(
+        x, sorter_add(x->locations, (struct sorter_pair){change->record.key, view_of(&location, sizeof location)}));
     exit_if_unsorted(x, lease_index_add_grant(x->leases, change->record.lease, &change->grant));
     x->last = (struct archive_point){change->record.revision, change->time_ms};
 }
@@ -207,7 +208,7 @@ void change_index_build(struct change_index *x, struct catalogue *c, struct rebu
                                .fd = -1,
                                .text.limit = BYTES_NO_LIMIT};
     change_line_init(&x->change);
-    exit_if_unsorted(x, sorter_new(scratch, REBUILD_SORT_BYTES, &x->places));
+    exit_if_unsorted(x, sorter_new(scratch, REBUILD_SORT_BYTES, &x->locations));
     x->progress.count.total = measure_files(x);
     for (size_t i = 0; i < c->count && !x->has_reached_limit && !x->is_corrupt; i++) {
         if (!is_needed(x, i))
@@ -220,42 +221,43 @@ void change_index_build(struct change_index *x, struct catalogue *c, struct rebu
     if (!x->is_corrupt)
         x->progress.count.done = x->progress.count.total;
     progress_end(&x->progress);
-    exit_if_unsorted(x, sorter_rewind(x->places));
+    exit_if_unsorted(x, sorter_rewind(x->locations));
 }
 
 /* ---- reading them in key order ---- */
 
-static bool read_change(struct change_index *x, const struct place *place)
+static bool read_change(struct change_index *x, const struct location *location)
 {
     bytes_reset(&x->text);
 
-    uint8_t *text = bytes_reserve(&x->text, place->size);
-    open_file(x, place->entry);
+    uint8_t *text = bytes_reserve(&x->text, location->size);
+    open_file(x, location->entry);
     if (x->fd < 0) {
         note_unreadable(x);
         return false;
     }
-    if (file_read(x->fd, place->offset, text, place->size) != 0 || checksum(text, place->size, 0) != place->sum) {
+    if (file_read(x->fd, location->offset, text, location->size) != 0 ||
+        checksum(text, location->size, 0) != location->sum) {
         note_corruption(x, (struct checkpoint){.end = 0}, "it has changed while it was read");
         return false;
     }
-    CHECK(change_line_parse(&x->change, view_of(text, place->size)));
+    CHECK(change_line_parse(&x->change, view_of(text, location->size)));
     return true;
 }
 
 bool change_index_next(struct change_index *x)
 {
     struct sorter_pair pair;
-    struct place place;
-    const int error = sorter_next(x->places, &pair);
+    struct location location;
+    const int error = sorter_next(x->locations, &pair);
 
     if (error == ERR_NOT_FOUND)
         return false;
     exit_if_unsorted(x, error);
-    CHECK(pair.value.size == sizeof place);
-    memcpy(&place, pair.value.data, sizeof place);
-    if (place.size > 0)
-        return read_change(x, &place);
+    CHECK(pair.value.size == sizeof location);
+    memcpy(&location, pair.value.data, sizeof location);
+    if (location.size > 0)
+        return read_change(x, &location);
     x->change.is_deletion = true;
     x->change.record = (struct record){.key = pair.key};
     return true;
@@ -264,7 +266,7 @@ bool change_index_next(struct change_index *x)
 void change_index_clear(struct change_index *x)
 {
     close_file(x);
-    sorter_free(x->places);
+    sorter_free(x->locations);
     bytes_clear(&x->text);
     change_line_clear(&x->change);
 }

@@ -1,5 +1,5 @@
 /* change_index.h -- the changes between a base and a moment, sorted by key, of which it yields the
- * last one for each key. Only the keys and the places of their lines are sorted, on disk.
+ * last one for each key. Only the keys and the locations of their lines are sorted, on disk.
  *
  * A function that finds a corrupt file reports it, and updates its entry in the catalogue. Errors
  * of the temporary files end the process. */
@@ -20,7 +20,7 @@
 struct change_index {
     struct catalogue *catalogue;
     const char *scratch; /* the path prefix of temporary files */
-    struct sorter *places;
+    struct sorter *locations;
     struct lease_index *leases;
     bool is_corrupt;
     /* The last change that was added, or the base's revision and time. */

@@ -42,11 +42,15 @@ struct arguments {
     /* The value of -before as a revision or a time; "" if not given. Subcommands with the trait
      * BEFORE_IS_WHEN (subcommand.h) use this field instead of `before`. */
     struct when before_when;
-    uint64_t limit, depth, revision, document; /* 0 if not given */
-    const char *from;                          /* NULL if not given */
-    const char *format, *separator;            /* NULL if not given */
-    const char **excludes;                     /* the value of every -exclude; NULL-terminated */
-    const char **allowed_names;                /* the value of every -allow; NULL-terminated */
+    uint64_t limit;             /* 0 if not given */
+    uint64_t depth;             /* 0 if not given */
+    uint64_t revision;          /* 0 if not given */
+    uint64_t document;          /* 0 if not given */
+    const char *from;           /* NULL if not given */
+    const char *format;         /* NULL if not given */
+    const char *separator;      /* NULL if not given */
+    const char **excludes;      /* the value of every -exclude; NULL-terminated */
+    const char **allowed_names; /* the value of every -allow; NULL-terminated */
     bool prune, missing, in_parts, gitignore, check, show_secrets, follow, restart, include_ttl, keep_case, learner;
     /* The text that stands for "raftctl" in the commands that raftctl suggests to the user. It
      * consists of the environment variables that select this cluster, quoted for a shell, followed

@@ -106,12 +106,15 @@ struct why advice_for(const struct http_response *response, struct advice_contex
     return why;
 }
 
-/* Appends the assignment that gives the variable `own` the value of `theirs`, if it lacks that. */
+/* Appends a shell assignment that copies the variable `theirs` to `own`, unless they are equal. */
 static void append_assignment(struct bytes *out, const char *own, const char *theirs)
 {
-    const char *wanted = getenv(theirs), *present = getenv(own);
+    const char *wanted = getenv(theirs);
+    const char *present = getenv(own);
 
-    if (wanted == NULL || wanted[0] == '\0' || (present != NULL && strcmp(present, wanted) == 0))
+    if (wanted == NULL || wanted[0] == '\0')
+        return;
+    if (present != NULL && strcmp(present, wanted) == 0)
         return;
     bytes_printf(out, " %s=", own);
     shell_quote(out, wanted);

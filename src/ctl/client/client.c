@@ -204,7 +204,8 @@ static void attempt(struct client *c, struct member_address member, const struct
 
 /* ---- the round of the servers ---- */
 
-/* A write that is forwarded to a failed leader would have an unknown outcome. */
+/* Returns whether the server can reach its leader. raftctl asks for forwarding only then, because a
+ * write that is forwarded to a failed leader would have an unknown outcome. */
 static bool reaches_leader(struct client *c, struct member_address server, uint64_t limit_ms)
 {
     const struct http_response kept = c->response;
@@ -220,6 +221,14 @@ static bool needs_forwarding(const struct client *c)
     if (c->response.status == HTTP_TEMPORARY_REDIRECT)
         return strcmp(c->response.leader, c->unreachable_leader) == 0;
     return strcmp(c->response.cause, "loopback_leader") == 0;
+}
+
+/* Through a tunnel, the leader's address may lead to a follower, which redirects again. */
+static bool has_missed_leader(const struct http_response *response)
+{
+    if (response->contact == CONTACT_NOT_SENT)
+        return true;
+    return response->status == HTTP_TEMPORARY_REDIRECT;
 }
 
 /* Asks the current server, and the leader if that server names one. */
@@ -238,9 +247,11 @@ static void attempt_via_server(struct client *c, const struct request *r, uint64
         return;
     const struct http_response redirect = c->response; /* the next attempt overwrites c->response */
     attempt(c, (struct member_address){.address = redirect.leader, .tls = redirect.leader_speaks_tls}, r, deadline_ms);
-    /* Through a tunnel, the leader's address may lead to a follower. */
-    const bool has_missed = c->response.contact == CONTACT_NOT_SENT || c->response.status == HTTP_TEMPORARY_REDIRECT;
-    if (has_missed && reaches_leader(c, server, MIN(limit_of_attempt_ms(r, deadline_ms), client_probe_ms(c))))
+    if (!has_missed_leader(&c->response))
+        return;
+
+    const uint64_t probe_ms = MIN(limit_of_attempt_ms(r, deadline_ms), client_probe_ms(c));
+    if (reaches_leader(c, server, probe_ms))
         memcpy(c->unreachable_leader, redirect.leader, sizeof c->unreachable_leader);
 }
 

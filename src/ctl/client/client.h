@@ -39,7 +39,9 @@ struct client {
      * responds. */
     unsigned current;
     bool has_reported_rate_limit;
-    char unreachable_leader[ADDRESS_MAX]; /* followers forward the requests for this address */
+    /* A leader's address that raftctl cannot reach, or "". Instead of following a redirect to this
+     * address, raftctl asks the follower to forward the request. */
+    char unreachable_leader[ADDRESS_MAX];
     /* The response to the last request, and its body. They are valid until the next request. */
     struct http_response response;
     struct bytes body;

@@ -62,7 +62,7 @@ static void await_server(struct client *client, const char *server, uint64_t dea
         give_up(is_hopeless(response) ? EXIT_REFUSED : EXIT_NOT_APPLIED, server, response);
 }
 
-/* This is no error, because a script may wait for several clusters at once. */
+/* This is only a warning, because a script may wait for several clusters at once. */
 static void warn_of_different_clusters(struct client *client)
 {
     const struct http_request get = {.path = "/cluster/identity", .limit_ms = client_probe_ms(client)};
@@ -71,7 +71,9 @@ static void warn_of_different_clusters(struct client *client)
 
     for (unsigned i = 0; i < client->options.server_count; i++) {
         client_request_member(client, (struct member_address){.address = client->options.servers[i]}, &get);
-        json_auto_t *report = client->response.status == HTTP_OK ? fields_parse(&client->body) : NULL;
+        if (client->response.status != HTTP_OK)
+            continue;
+        json_auto_t *report = fields_parse(&client->body);
         status_count_server(&census, client->options.servers[i], report);
     }
     if (census.other == NULL)

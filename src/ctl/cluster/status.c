@@ -17,12 +17,12 @@
 #define NO_RESPONSE "no answer"
 
 /* The responses to GET /cluster. Each of their members has got its "status" or an "error". */
-struct survey {
+struct status_poll {
     json_t *first;         /* of the first server that answered */
     json_t *of_leader;     /* only the leader knows who is active and who lags; NULL: none came */
     const json_t *witness; /* a member of `first` that answered, if possible the leader; or NULL */
     json_t *joining;       /* the servers of -servers that respond, but have not joined a cluster */
-    struct bytes warning;  /* if those servers belong to different clusters */
+    struct bytes warning;  /* not empty if -servers names servers of different clusters */
 };
 
 struct votes {
@@ -118,45 +118,58 @@ static bool comes_from_leader(const json_t *cluster)
     return false;
 }
 
-/* Returns the member at that address if add_status has left nothing to find out, or else NULL. */
-static const json_t *find_surveyed(const json_t *members, const char *address)
+static const json_t *find_by_address(const json_t *members, const char *address)
 {
     for (size_t i = 0; i < json_array_size(members); i++) {
         const json_t *member = json_array_get(members, i);
 
         if (strcmp(field_text(member, "client"), address) == 0)
-            return field_exists(member, "status") || strcmp(field_text(member, "error"), NO_RESPONSE) == 0 ? member
-                                                                                                           : NULL;
+            return member;
     }
     return NULL;
 }
 
-/* If DNS fails here too, a member that reports it responds only at its address in -servers. */
+/* Returns whether add_status has left nothing to find out about the server at its address. */
+static bool is_polled(const json_t *member)
+{
+    if (field_exists(member, "status"))
+        return true;
+    return strcmp(field_text(member, "error"), NO_RESPONSE) == 0;
+}
+
+/* If DNS fails on this machine too, a member that reports `dns_fails` can be reached only at its
+ * address in -servers. The status from that address then replaces the member's error. */
 static void keep_dns_report(const json_t *members, json_t *status)
 {
     json_auto_t *server = json_pack("{s:O?}", "status", status);
 
-    for (size_t i = 0; i < json_array_size(members) && status_has_condition(server, "dns_fails"); i++) {
+    if (!status_has_condition(server, "dns_fails"))
+        return;
+    for (size_t i = 0; i < json_array_size(members); i++) {
         json_t *member = json_array_get(members, i);
 
-        if (field_number(member, "id") == field_number(status, "id") && json_object_del(member, "error") == 0)
-            json_object_set(member, "status", status);
+        if (field_number(member, "id") != field_number(status, "id"))
+            continue;
+        if (!field_exists(member, "error"))
+            continue;
+        json_object_del(member, "error");
+        json_object_set(member, "status", status);
     }
 }
 
 /* No member lists a server that has not joined, so only the server itself can report its
  * conditions. The same holds for a server of another cluster. */
-static void ask_listed_servers(struct survey *survey, struct client *client)
+static void ask_listed_servers(struct status_poll *poll, struct client *client)
 {
-    const json_t *members = members_of(survey->first);
+    const json_t *members = members_of(poll->first);
     struct cluster_census census = {.first = NULL};
 
     for (unsigned i = 0; i < client->options.server_count; i++) {
         const char *address = client->options.servers[i];
         json_auto_t *server = json_pack("{s:s}", "client", address);
-        const json_t *member = find_surveyed(members, address);
+        const json_t *member = find_by_address(members, address);
 
-        if (member != NULL) {
+        if (member != NULL && is_polled(member)) {
             status_count_server(&census, address, json_object_get(member, "status"));
             continue;
         }
@@ -166,49 +179,49 @@ static void ask_listed_servers(struct survey *survey, struct client *client)
         if (strcmp(field_text(status, "role"), "joining") != 0)
             continue;
         json_object_set(server, "status", status);
-        json_array_append(survey->joining, server);
+        json_array_append(poll->joining, server);
     }
     if (census.other != NULL)
-        status_advise_on_clusters(&survey->warning, &census);
+        status_advise_on_clusters(&poll->warning, &census);
 }
 
-static void survey_init(struct survey *survey, struct client *client)
+static void poll_init(struct status_poll *poll, struct client *client)
 {
     members_request_or_exit(client, "/cluster");
-    *survey = (struct survey){.first = fields_parse(&client->body), .joining = json_array()};
-    bytes_init(&survey->warning, BYTES_NO_LIMIT);
-    add_statuses(client, members_of(survey->first));
-    ask_listed_servers(survey, client);
-    survey->witness = choose_witness(members_of(survey->first));
-    if (says_it_leads(survey->witness)) {
-        survey->of_leader = ask_member(client, survey->witness, "/cluster", client_probe_ms(client));
-        add_statuses(client, members_of(survey->of_leader));
+    *poll = (struct status_poll){.first = fields_parse(&client->body), .joining = json_array()};
+    bytes_init(&poll->warning, BYTES_NO_LIMIT);
+    add_statuses(client, members_of(poll->first));
+    ask_listed_servers(poll, client);
+    poll->witness = choose_witness(members_of(poll->first));
+    if (says_it_leads(poll->witness)) {
+        poll->of_leader = ask_member(client, poll->witness, "/cluster", client_probe_ms(client));
+        add_statuses(client, members_of(poll->of_leader));
     }
     /* Through a tunnel or proxy the members' own addresses may be out of reach. */
-    if (survey->of_leader == NULL && comes_from_leader(survey->first))
-        survey->of_leader = json_incref(survey->first);
+    if (poll->of_leader == NULL && comes_from_leader(poll->first))
+        poll->of_leader = json_incref(poll->first);
 }
 
-static void survey_clear(struct survey *survey)
+static void poll_clear(struct status_poll *poll)
 {
-    json_decref(survey->first);
-    json_decref(survey->of_leader);
-    json_decref(survey->joining);
-    bytes_clear(&survey->warning);
+    json_decref(poll->first);
+    json_decref(poll->of_leader);
+    json_decref(poll->joining);
+    bytes_clear(&poll->warning);
 }
 
 /* The best list that there is. */
-static json_t *survey_members(const struct survey *survey)
+static json_t *poll_members(const struct status_poll *poll)
 {
-    return members_of(survey->of_leader != NULL ? survey->of_leader : survey->first);
+    return members_of(poll->of_leader != NULL ? poll->of_leader : poll->first);
 }
 
 /* ---- judging ---- */
 
 /* It responds to the leader, or without a leader to raftctl. */
-static bool responds(const struct survey *survey, const json_t *member)
+static bool responds(const struct status_poll *poll, const json_t *member)
 {
-    if (survey->of_leader != NULL)
+    if (poll->of_leader != NULL)
         return field_is_true(member, "active");
     return !field_exists(member, "error");
 }
@@ -225,10 +238,11 @@ static const char *find_impediment(const json_t *member)
     return status_has_condition(member, "stalled") ? "is stalled" : NULL;
 }
 
-static struct votes count_votes(const struct survey *survey)
+static struct votes count_votes(const struct status_poll *poll)
 {
-    const json_t *members = survey_members(survey);
-    const json_t *missing = NULL, *impeded = NULL;
+    const json_t *members = poll_members(poll);
+    const json_t *missing = NULL;
+    const json_t *impeded = NULL;
     int voters = 0;
     int responding = 0;
     int impeded_count = 0;
@@ -236,12 +250,12 @@ static struct votes count_votes(const struct survey *survey)
     for (size_t i = 0; i < json_array_size(members); i++) {
         const json_t *member = json_array_get(members, i);
 
-        if (missing == NULL && !responds(survey, member))
+        if (missing == NULL && !responds(poll, member))
             missing = member;
         if (!field_is_true(member, "voter"))
             continue;
         voters++;
-        if (!responds(survey, member)) {
+        if (!responds(poll, member)) {
             missing = member;
             continue;
         }
@@ -257,13 +271,13 @@ static struct votes count_votes(const struct survey *survey)
 }
 
 /* Without a leader only the refusal of a read tells since when the other members are silent. */
-static void append_silences(struct bytes *verdict, struct client *client, const struct survey *survey)
+static void append_silences(struct bytes *verdict, struct client *client, const struct status_poll *poll)
 {
     const struct http_response *response = &client->response;
 
-    if (survey->of_leader != NULL || survey->witness == NULL)
+    if (poll->of_leader != NULL || poll->witness == NULL)
         return;
-    json_decref(ask_member(client, survey->witness, ANY_KEY_PATH, CLIENT_RESPONSE_MS));
+    json_decref(ask_member(client, poll->witness, ANY_KEY_PATH, CLIENT_RESPONSE_MS));
     if (response->status == HTTP_UNAVAILABLE && response->reason.text[0] != '\0')
         bytes_printf(verdict, "; %s", response->reason.text);
 }
@@ -287,14 +301,14 @@ static const char *find_obstacle(const json_t *member)
 }
 
 /* Writes the last line of the status, and returns whether the cluster can be written to. */
-static bool judge(struct bytes *verdict, struct client *client, const struct survey *survey, struct votes votes)
+static bool judge(struct bytes *verdict, struct client *client, const struct status_poll *poll, struct votes votes)
 {
-    bool leader_responds = survey->of_leader != NULL;
-    bool leader_is_known = field_number(survey->first, "leader_id") != 0;
-    const char *obstacle = find_obstacle(survey->witness);
+    bool leader_responds = poll->of_leader != NULL;
+    bool leader_is_known = field_number(poll->first, "leader_id") != 0;
+    const char *obstacle = find_obstacle(poll->witness);
 
-    if (json_array_size(members_of(survey->first)) == 0) {
-        status_advise_on_joining(verdict, survey->joining);
+    if (json_array_size(members_of(poll->first)) == 0) {
+        status_advise_on_joining(verdict, poll->joining);
         return false;
     }
     if (!leader_responds && leader_is_known) {
@@ -304,13 +318,13 @@ static bool judge(struct bytes *verdict, struct client *client, const struct sur
     }
     if (votes.can_lose < 0) {
         bytes_append_text(verdict, "nothing can be written: no majority is reachable");
-        append_silences(verdict, client, survey);
+        append_silences(verdict, client, poll);
         bytes_append_text(verdict, "; start the members that are down, or if they are lost: raftd recover");
         return false;
     }
     if (!leader_responds) {
         bytes_append_text(verdict, "nothing can be written: no leader is reachable");
-        append_silences(verdict, client, survey);
+        append_silences(verdict, client, poll);
         bytes_append_text(verdict, "; see journalctl -u raftd");
         return false;
     }
@@ -328,38 +342,38 @@ static bool judge(struct bytes *verdict, struct client *client, const struct sur
 
 int run_status(struct ctl *ctl)
 {
-    struct survey survey;
+    struct status_poll poll;
     struct bytes verdict;
 
-    survey_init(&survey, &ctl->client);
+    poll_init(&poll, &ctl->client);
     if (!ctl->args.json) { /* before the verdict, which may take seconds */
-        status_table_print(survey_members(&survey), survey.of_leader != NULL ? STATUS_FROM_LEADER : STATUS_FROM_OTHER,
+        status_table_print(poll_members(&poll), poll.of_leader != NULL ? STATUS_FROM_LEADER : STATUS_FROM_OTHER,
                            &ctl->args);
-        status_print_joining(survey.joining, ctl->args.invocation);
-        if (survey.warning.size > 0)
-            printf("warning: %.*s\n", (int)survey.warning.size, (const char *)survey.warning.data);
+        status_print_joining(poll.joining, ctl->args.invocation);
+        if (poll.warning.size > 0)
+            printf("warning: %.*s\n", (int)poll.warning.size, (const char *)poll.warning.data);
     }
 
-    const struct votes votes = count_votes(&survey);
+    const struct votes votes = count_votes(&poll);
     bytes_init(&verdict, BYTES_NO_LIMIT);
-    bool is_writable = judge(&verdict, &ctl->client, &survey, votes);
+    bool is_writable = judge(&verdict, &ctl->client, &poll, votes);
     /* JSON must be UTF-8, which the paths in the invocation need not be. */
     if (is_writable && votes.missing != NULL)
-        status_advise_on_missing(&verdict, ctl->args.json ? "raftctl" : ctl->args.invocation, survey_members(&survey),
+        status_advise_on_missing(&verdict, ctl->args.json ? "raftctl" : ctl->args.invocation, poll_members(&poll),
                                  votes.missing);
     if (ctl->args.json) {
         json_auto_t *all =
             json_pack("{s:b, s:i, s:s%, s:O, s:O}", "writable", is_writable, "can_lose", votes.can_lose, "message",
-                      verdict.data, verdict.size, "members", survey_members(&survey), "joining", survey.joining);
+                      verdict.data, verdict.size, "members", poll_members(&poll), "joining", poll.joining);
 
-        if (survey.warning.size > 0)
-            json_object_set_new(all, "warning", json_stringn((const char *)survey.warning.data, survey.warning.size));
+        if (poll.warning.size > 0)
+            json_object_set_new(all, "warning", json_stringn((const char *)poll.warning.data, poll.warning.size));
         json_dumpf(all, stdout, JSON_COMPACT);
     } else {
         fwrite(verdict.data, 1, verdict.size, stdout);
     }
     putchar('\n');
     bytes_clear(&verdict);
-    survey_clear(&survey);
+    poll_clear(&poll);
     return is_writable ? EXIT_DONE : EXIT_NOT_APPLIED;
 }

@@ -89,9 +89,11 @@ void status_advise_on_missing(struct bytes *verdict, const char *invocation, con
 
 void status_count_server(struct cluster_census *census, const char *server, const json_t *report)
 {
-    const json_int_t cluster = json_integer_value(json_object_get(report, "cluster"));
+    const long cluster = field_number(report, "cluster");
 
-    if (cluster == 0 || cluster == census->cluster)
+    if (cluster == 0) /* the server has not responded, or has not joined */
+        return;
+    if (cluster == census->cluster)
         return;
     if (census->first == NULL)
         *census = (struct cluster_census){.first = server, .cluster = cluster};

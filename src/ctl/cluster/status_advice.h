@@ -19,8 +19,9 @@ void status_advise_on_missing(struct bytes *verdict, const char *invocation, con
 
 /* Finds out whether the servers that the user has listed belong to one cluster. Zero it first. */
 struct cluster_census {
-    const char *first, *other; /* two servers; `other` is NULL while all are in one cluster */
-    json_int_t cluster;        /* that of `first` */
+    const char *first; /* the first server that has reported its cluster, or NULL */
+    long cluster;      /* the ID of that cluster */
+    const char *other; /* the first server of another cluster, or NULL */
 };
 /* `report` is the server's /status or /cluster/identity, or NULL. `server` must remain valid. */
 void status_count_server(struct cluster_census *census, const char *server, const json_t *report);

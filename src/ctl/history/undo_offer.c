@@ -27,7 +27,10 @@ static void offer_plan(const struct ctl *ctl, const char *done, long revision, c
         printf("%s To take this back: %s undo %ld\n", done, ctl->args.invocation, revision);
         return;
     }
-    printf("%s %s\n", done, skipped > 0 ? "Undo cannot restore a key with a TTL or a lease." : "No value has changed.");
+    if (skipped > 0)
+        printf("%s Undo cannot restore a key with a TTL or a lease.\n", done);
+    else
+        printf("%s No value has changed.\n", done);
     if (prefix == NULL)
         return;
     fputs("To see what they were: ", stdout);

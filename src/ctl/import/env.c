@@ -70,7 +70,9 @@ static void warn_if_in_environment(struct parser *p, struct view name, struct vi
     const char *value = getenv(variable);
     const bool differs = value != NULL && *value != '\0' && !view_equal(view_of_text(value), fallback);
 
-    if (differs && ++p->ignored_variables <= IMPORT_WARNINGS_MAX)
+    if (differs)
+        p->ignored_variables++;
+    if (differs && p->ignored_variables <= IMPORT_WARNINGS_MAX)
         source_warn(&p->tree->source, p->cursor.line,
                     "%s is set in the environment, but import uses the default after :- instead. To store another "
                     "value, write it in the file, or use raftctl put",
@@ -78,20 +80,37 @@ static void warn_if_in_environment(struct parser *p, struct view name, struct vi
     free(variable);
 }
 
+/* Parses ":-TEXT", and returns false if something else follows the name. */
+static bool parse_default(struct parser *p, struct view name, struct view *out)
+{
+    if (name.size == 0)
+        return false;
+    if (!cursor_skip(&p->cursor, ":-"))
+        return false;
+    *out = cursor_take(&p->cursor, strcspn(p->cursor.at, "{}$`\\'\"#\n"));
+    return true;
+}
+
 /* The cursor is after "${". raftctl's own environment is never used. */
 static void parse_reference(struct parser *p)
 {
     const struct view name = cursor_take_any(&p->cursor, IN_SHELL_NAME);
     const struct tree_node *value = definitions_find(&p->variables, name);
-    const bool has_default = name.size > 0 && cursor_skip(&p->cursor, ":-");
-    const struct view fallback = cursor_take(&p->cursor, has_default ? strcspn(p->cursor.at, "{}$`\\'\"#\n") : 0);
+    struct view fallback = view_of_text("");
+    const bool has_default = parse_default(p, name, &fallback);
+    bool is_valid = false;
 
-    if ((value == NULL && !has_default) || !cursor_skip(&p->cursor, "}"))
+    if (value != NULL || has_default)
+        is_valid = cursor_skip(&p->cursor, "}");
+    if (!is_valid)
         refuse(p, "${...} must contain a name that an earlier line sets, or NAME:-TEXT with plain text: write the "
                   "exact value in single quotes");
     else if (value == NULL && p->tree->source.error_count == 0)
         warn_if_in_environment(p, name, fallback);
-    append(p, value != NULL && value->text.size > 0 ? value->text : fallback);
+    if (value != NULL && value->text.size > 0)
+        append(p, value->text);
+    else
+        append(p, fallback);
 }
 
 /* Parses a reference or one character, outside single quotes. */
@@ -236,6 +255,14 @@ static struct tree_child parse_assignment(struct parser *p, const struct tree_no
     return (struct tree_child){.name = name, .value = value};
 }
 
+static void parse_line(struct parser *p, struct tree_node *mapping)
+{
+    const struct tree_node *name = parse_name(p);
+
+    if (name != NULL)
+        tree_add_child(p->tree, mapping, parse_assignment(p, name));
+}
+
 const struct tree_node *import_parse_env(struct tree *t)
 {
     struct parser p = {.tree = t, .cursor = {.at = t->source.text, .line = 1}, .value.limit = OPTIONS_VALUE_SIZE_MAX};
@@ -246,15 +273,15 @@ const struct tree_node *import_parse_env(struct tree *t)
         cursor_take_any(&p.cursor, BLANKS "\n");
         if (*p.cursor.at == '\0')
             break;
-        const struct tree_node *name = *p.cursor.at != '#' ? parse_name(&p) : NULL;
-        if (name != NULL)
-            tree_add_child(t, mapping, parse_assignment(&p, name));
+        if (*p.cursor.at != '#')
+            parse_line(&p, mapping);
         cursor_take(&p.cursor, strcspn(p.cursor.at, "\n"));
     }
     definitions_clear(&p.variables);
     bytes_clear(&p.value);
     tree_finish_mapping(t, mapping);
-    source_exit_if_invalid(&t->source); /* a name may otherwise be part of a value */
+    /* After an error, an apparent name may be part of a secret value, and must not be printed. */
+    source_exit_if_invalid(&t->source);
     if (p.ignored_variables > IMPORT_WARNINGS_MAX)
         warnx("warning: %zu defaults in total are used instead of the environment", p.ignored_variables);
     return mapping;

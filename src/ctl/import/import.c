@@ -83,6 +83,15 @@ static int compare_with_name(const void *key, const void *child)
     return view_compare(*(const struct view *)key, ((const struct tree_child *)child)->name->text);
 }
 
+static bool is_imported(const struct tree_node *keys, struct view encoded_key)
+{
+    uint8_t decoded[COMMAND_KEY_MAX];
+    struct view key = view_of(decoded, 0);
+
+    (void)text_percent_decode(encoded_key, decoded, sizeof decoded, &key.size);
+    return bsearch(&key, keys->children, keys->count, sizeof *keys->children, compare_with_name) != NULL;
+}
+
 /* The import has succeeded even if this listing fails, for example for lack of permission. */
 static void warn_of_other_keys(struct client *client, const struct operand *prefix, const struct tree_node *keys)
 {
@@ -90,20 +99,25 @@ static void warn_of_other_keys(struct client *client, const struct operand *pref
     unsigned count = 0;
 
     http_set_path(&list.http, "/db/?prefix=%s&limit=%zu", prefix->encoded, keys->count + IMPORT_WARNINGS_MAX + 1);
-    struct view lines = client_request(client, &list) == OUTCOME_DONE ? bytes_view(&client->body) : view_of_text("");
+    const enum outcome outcome = client_request(client, &list);
     http_request_clear(&list.http);
+    if (outcome != OUTCOME_DONE)
+        return;
+
+    struct view lines = bytes_view(&client->body);
     while (lines.size > 0) {
         const struct view line = text_cut(&lines, '\n');
-        uint8_t decoded[COMMAND_KEY_MAX];
-        struct view key = view_of(decoded, 0);
 
-        (void)text_percent_decode(line, decoded, sizeof decoded, &key.size);
-        const bool is_imported = bsearch(&key, keys->children, keys->count, sizeof *keys->children, compare_with_name);
-        if (!is_imported && ++count <= IMPORT_WARNINGS_MAX)
+        if (is_imported(keys, line))
+            continue;
+        count++;
+        if (count <= IMPORT_WARNINGS_MAX)
             warnx("warning: %.*s is not in the file, and was kept", (int)line.size, line.data);
     }
-    if (count > 0)
-        warnx("%s-prune deletes such keys, unless they expire", count > IMPORT_WARNINGS_MAX ? "there are more; " : "");
+    if (count > IMPORT_WARNINGS_MAX)
+        warnx("there are more; -prune deletes such keys, unless they expire");
+    else if (count > 0)
+        warnx("-prune deletes such keys, unless they expire");
 }
 
 static bool take_key(void *remaining, struct record *out)
@@ -116,6 +130,21 @@ static bool take_key(void *remaining, struct record *out)
     keys->children++;
     keys->count--;
     return true;
+}
+
+/* Also deletes the keys of the prefix that the file lacks. */
+static void import_and_prune(struct ctl *ctl, const struct operand *prefix, const struct source *source,
+                             const struct tree_node *keys)
+{
+    struct tree_node remaining = *keys;
+
+    difference_apply(ctl, &(struct wanted_keys){.prefix = prefix,
+                                                .source = source->name,
+                                                .question = "Import this",
+                                                .next = take_key,
+                                                .context = &remaining,
+                                                .prunes = true,
+                                                .must_share_a_key = true});
 }
 
 /* Returns the number of keys. */
@@ -133,7 +162,6 @@ static uint64_t import_format(struct ctl *ctl)
     const struct tree_node *root = format->parse(&tree);
     const struct tree_node *keys = import_flatten(&tree, root, view_of(prefix.decoded, prefix.decoded_size));
     const uint64_t count = keys->count;
-    struct tree_node remaining = *keys;
 
     if (count == 0)
         errx(EXIT_UNMET, "%s has no keys", tree.source.name);
@@ -143,13 +171,7 @@ static uint64_t import_format(struct ctl *ctl)
     if (format->parse == import_parse_env)
         import_warn_of_converted_names(&tree.source, root);
     if (ctl->args.prune) {
-        difference_apply(ctl, &(struct wanted_keys){.prefix = &prefix,
-                                                    .source = tree.source.name,
-                                                    .question = "Import this",
-                                                    .next = take_key,
-                                                    .context = &remaining,
-                                                    .prunes = true,
-                                                    .must_share_a_key = true});
+        import_and_prune(ctl, &prefix, &tree.source, keys);
     } else if (!ctl->args.dry_run) {
         large_txn_send(&txn, ctl, NULL, 0);
         if (prefix.decoded_size > 0) /* with -all, the other keys are those of all applications */
@@ -163,12 +185,20 @@ static uint64_t import_format(struct ctl *ctl)
     return count;
 }
 
+/* None of these options applies to JSON Lines. */
+static bool is_json_lines(const struct arguments *args)
+{
+    if (args->format != NULL || args->document != 0)
+        return false;
+    if (args->prefix != NULL || args->all)
+        return false;
+    return !args->force && !args->prune;
+}
+
 int run_import(struct ctl *ctl)
 {
     const struct arguments *args = &ctl->args;
-    const bool is_json_lines = args->format == NULL && args->prefix == NULL && !args->all && !args->force &&
-                               !args->prune && args->document == 0;
-    const uint64_t count = is_json_lines ? import_lines(ctl) : import_format(ctl);
+    const uint64_t count = is_json_lines(args) ? import_lines(ctl) : import_format(ctl);
 
     if (args->json)
         printf("{\"keys\":%" PRIu64 "}\n", count);

@@ -21,18 +21,28 @@ static _Noreturn void refuse(const struct parser *p, const char *advice)
     source_refuse(&p->tree->source, p->cursor.line, "invalid JSON: %s", advice);
 }
 
+/* Returns false if no comment follows, or if the comment is never closed. */
+static bool skip_comment(struct cursor *c)
+{
+    if (cursor_skip(c, "//")) {
+        cursor_take(c, strcspn(c->at, "\n"));
+        return true;
+    }
+    if (strncmp(c->at, "/*", 2) != 0)
+        return false;
+
+    const char *end = strstr(c->at + 2, "*/");
+    if (end == NULL)
+        return false;
+    cursor_take(c, (size_t)(end + 2 - c->at));
+    return true;
+}
+
 static void skip_space(struct cursor *c)
 {
-    for (;;) {
+    do {
         cursor_take_any(c, SPACE);
-        const char *end = strncmp(c->at, "/*", 2) == 0 ? strstr(c->at + 2, "*/") : NULL;
-        if (end != NULL)
-            cursor_take(c, (size_t)(end + 2 - c->at));
-        else if (cursor_skip(c, "//"))
-            cursor_take(c, strcspn(c->at, "\n"));
-        else
-            return;
-    }
+    } while (skip_comment(c));
 }
 
 /* Skips white space, and then the punctuation mark if it follows. */
@@ -109,7 +119,9 @@ static const struct tree_node *parse_container(struct parser *p, enum tree_kind 
     while (!skip_mark(p, end)) {
         const struct tree_node *name = kind == TREE_MAPPING ? parse_name(p) : NULL;
         tree_add_child(p->tree, node, (struct tree_child){.name = name, .value = parse_value(p, depth + 1)});
-        if (!skip_mark(p, ",") && *p->cursor.at != *end)
+        if (skip_mark(p, ","))
+            continue;
+        if (*p->cursor.at != *end)
             refuse(p, "add the missing comma or closing bracket");
     }
     if (kind == TREE_MAPPING)

@@ -47,7 +47,8 @@ void source_error(struct source *s, size_t line, const char *format, ...)
     if (line == s->error_line)
         return;
     s->error_line = line;
-    if (++s->error_count > UNUSABLE_KEYS_SHOWN_MAX)
+    s->error_count++;
+    if (s->error_count > UNUSABLE_KEYS_SHOWN_MAX)
         source_refuse(s, line, "too many errors: check -format");
     va_start(arguments, format);
     report("nothing was written", s, line, format, arguments);

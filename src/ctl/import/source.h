@@ -14,7 +14,8 @@ struct source {
     const char *name;
     /* Valid UTF-8 without a byte-order mark. Lines end with LF, and the only NUL is at the end. */
     char *text;
-    size_t error_count, error_line; /* how many source_error has printed, and the last one's line */
+    size_t error_count; /* the number of errors that source_error has printed */
+    size_t error_line;  /* the line of the last of those errors */
     /* If not NULL, the first source_error prints this message instead of its own, and exits. */
     const char *wrong_format;
 };

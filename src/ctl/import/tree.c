@@ -63,14 +63,16 @@ static int compare_children(const void *first, const void *second)
 
 void tree_finish_mapping(struct tree *t, struct tree_node *mapping)
 {
-    const bool shows_names = t->source.error_count == 0; /* else one may be part of a value */
+    /* After an error, an apparent name may be part of a secret value. */
+    const bool shows_names = t->source.error_count == 0;
     size_t kept = 1;
 
     if (mapping->count == 0)
         return;
     qsort(mapping->children, mapping->count, sizeof *mapping->children, compare_children);
     for (size_t i = 1; i < mapping->count; i++) {
-        const struct tree_child last = mapping->children[kept - 1], next = mapping->children[i];
+        const struct tree_child last = mapping->children[kept - 1];
+        const struct tree_child next = mapping->children[i];
 
         if (!view_equal(last.name->text, next.name->text))
             mapping->children[kept++] = next;

@@ -187,21 +187,27 @@ static const struct tree_node *parse_alias(const struct parser *p)
     const struct tree_node *node =
         definitions_find(&p->anchors, view_of_text((const char *)p->event.data.alias.anchor));
 
-    if (node == NULL)
-        source_error(&p->tree->source, p->line,
-                     "the alias is undefined or refers to itself: define its anchor first, or quote a value that "
-                     "begins with *");
-    return node != NULL ? node : tree_new_node(p->tree, TREE_MAPPING, p->line);
+    if (node != NULL)
+        return node;
+    source_error(&p->tree->source, p->line,
+                 "the alias is undefined or refers to itself: define its anchor first, or quote a value that "
+                 "begins with *");
+    return tree_new_node(p->tree, TREE_MAPPING, p->line);
 }
 
 /* In "&a:b c" the anchor is a:b, but libyaml ends it after the a, and returns the value ":b c". */
 static void check_anchor(const struct parser *p, const yaml_char_t *anchor)
 {
-    if (!is_plain(&p->event) || strspn((const char *)text_of(&p->event).data, ":?") == 0)
+    if (!is_plain(&p->event))
         return;
+
+    const char first = (char)text_of(&p->event).data[0];
+    if (first != ':' && first != '?')
+        return;
+
     const size_t size = strlen((const char *)anchor) + sizeof "&:";
     char *joined = xmalloc(size);
-    snprintf(joined, size, "&%s%c", anchor, text_of(&p->event).data[0]);
+    snprintf(joined, size, "&%s%c", anchor, first);
     if (strstr(p->tree->source.text, joined) != NULL)
         source_error(&p->tree->source, p->line, "use only letters, digits, - and _ in the name of an anchor");
     free(joined);
@@ -241,7 +247,8 @@ const struct tree_node *import_parse_yaml(struct tree *t)
         next_event(&p);
         if (is_null(&p.event)) /* an empty document, as after a final "---" */
             continue;
-        if (++documents != t->document && t->document != 0)
+        documents++;
+        if (t->document != 0 && documents != t->document)
             continue;
         if (root != NULL)
             refuse(&p, "a second YAML document begins here: select one with -document 1, -document 2 and so on");

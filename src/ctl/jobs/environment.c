@@ -88,16 +88,21 @@ static struct view without_newline(struct view value)
     return value;
 }
 
-/* `standard` is the path's name without any option. */
+/* Appends the variable's name for a path. `standard` is the name without -separator and -keep-case,
+ * and has one character for each byte of the path. */
 static void append_name(struct bytes *out, struct view path, const char *standard, const struct arguments *args)
 {
     for (size_t i = 0; i < path.size; i++) {
-        const bool is_kept = standard[i] == '_' ? args->separator != NULL : args->keep_case;
+        const char original = (char)path.data[i];
 
-        if (is_kept && (path.data[i] == '/' || path.data[i] == ':'))
+        if (standard[i] != '_')
+            bytes_append_char(out, (char)(args->keep_case ? original : standard[i]));
+        else if (args->separator == NULL)
+            bytes_append_char(out, '_');
+        else if (original == '/' || original == ':')
             bytes_append_text(out, args->separator);
         else
-            bytes_append_char(out, (char)(is_kept ? path.data[i] : standard[i]));
+            bytes_append_char(out, original);
     }
 }
 

@@ -35,7 +35,7 @@ struct reaper {
 
 /* ---- in the reaper ---- */
 
-/* It fails if the program has changed its user, as sudo does. */
+/* Returns false if the signal cannot be sent, as when sudo has changed the program's user. */
 static bool signal_program(const struct reaper *r, int signal)
 {
     if (kill(r->program, signal) == 0)

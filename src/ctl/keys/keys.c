@@ -45,14 +45,28 @@ static void print_value(const struct bytes *value)
 }
 
 /* A missing key that ends with a slash or an asterisk was probably meant as a prefix. */
+static void suggest_prefix(struct ctl *ctl, const struct operand *key)
+{
+    size_t prefix_size = strlen(key->encoded);
+
+    if (key->decoded_size <= 1)
+        return;
+
+    const uint8_t last = key->decoded[key->decoded_size - 1];
+    if (last != '/' && last != '*')
+        return;
+    if (last == '*')
+        prefix_size -= strlen("%2A");
+    why_set(&ctl->client.response.why, 0, "no such key: for all keys with this prefix, use raftctl %s -prefix %.*s",
+            ctl->args.name, (int)prefix_size, key->encoded);
+}
+
 static void request_key(struct ctl *ctl, const struct request *r, const struct operand *key)
 {
     const enum outcome outcome = client_request(&ctl->client, r);
-    const uint8_t last = key->decoded_size > 1 ? key->decoded[key->decoded_size - 1] : 0;
 
-    if (ctl->client.response.status == HTTP_NOT_FOUND && (last == '/' || last == '*'))
-        why_set(&ctl->client.response.why, 0, "no such key: for all keys with this prefix, use raftctl %s -prefix %.*s",
-                ctl->args.name, (int)(strlen(key->encoded) - (last == '*' ? strlen("%2A") : 0)), key->encoded);
+    if (ctl->client.response.status == HTTP_NOT_FOUND)
+        suggest_prefix(ctl, key);
     if (outcome != OUTCOME_DONE)
         client_exit(&ctl->client, outcome);
 }
@@ -182,6 +196,15 @@ static void read_input(struct bytes *value)
         err(EXIT_LOCAL_ERROR, "standard input");
 }
 
+static void prompt_for_value(const char *key)
+{
+    if (strchr(key, '=') != NULL)
+        warnx("did you mean put KEY VALUE, without the =? If not, type the value and then Ctrl-D, or cancel with "
+              "Ctrl-C");
+    else
+        warnx("type the value and then Ctrl-D, or cancel with Ctrl-C");
+}
+
 int run_put(struct ctl *ctl)
 {
     const char *operand = ctl->args.operand_count > 1 ? ctl->args.operands[1] : "-";
@@ -189,8 +212,7 @@ int run_put(struct ctl *ctl)
 
     bytes_init(&value, BYTES_NO_LIMIT);
     if (ctl->args.operand_count == 1 && isatty(STDIN_FILENO))
-        warnx("%stype the value and then Ctrl-D, or cancel with Ctrl-C",
-              strchr(ctl->args.operands[0], '=') != NULL ? "did you mean put KEY VALUE, without the =? If not, " : "");
+        prompt_for_value(ctl->args.operands[0]);
     if (strcmp(operand, "-") == 0)
         read_input(&value);
     else
