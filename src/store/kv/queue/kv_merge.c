@@ -94,20 +94,30 @@ static struct slice_record take_from_slice(struct view *rest)
 
 static bool is_close(const struct slice *slice, const MDB_val *value)
 {
-    return slice->address != 0 && (uintptr_t)value->mv_data - slice->address <= 2 * KV_MERGE_GAP_BYTES;
+    if (slice->address == 0)
+        return false;
+    return (uintptr_t)value->mv_data - slice->address <= 2 * KV_MERGE_GAP_BYTES;
 }
 
-/* A record with a corrupt key would overwrite another one, so it must verify. */
-static void add_unchanged(struct slice *slice, const struct key_state *k)
+static bool may_include_unchanged(const struct slice *slice, const struct key_state *k)
 {
     struct record r;
 
+    if (slice->address == 0)
+        return false;
+    if (slice->unchanged_bytes > KV_MERGE_GAP_BYTES)
+        return false;
+    /* A record with a corrupt key would overwrite another one, so it must verify. */
+    return kv_record_split(k->key, &k->row, &r) == 0;
+}
+
+static void add_unchanged(struct slice *slice, const struct key_state *k)
+{
     slice->unchanged_keys++;
     if (!k->has_row)
         return;
     slice->unchanged_bytes += k->key.size + k->row.mv_size;
-    if (slice->address != 0 && slice->unchanged_bytes <= KV_MERGE_GAP_BYTES &&
-        kv_record_split(k->key, &k->row, &r) == 0)
+    if (may_include_unchanged(slice, k))
         add_to_slice(slice, k, &k->row);
     else
         slice->address = 0;
@@ -129,9 +139,20 @@ static void add_update(struct merging *m, struct slice *slice, const struct key_
         pay(&m->budget, update->size);
     queue_uncount(&m->store->open.queue, k, k->has_row ? base->mv_size : update->value.mv_size);
     add_to_slice(slice, k, &update->value);
-    *slice = (struct slice){.records = slice->records, .size = slice->records.size, .address = address};
+    slice->size = slice->records.size;
+    slice->address = address;
+    slice->unchanged_keys = 0;
+    slice->unchanged_bytes = 0;
     pay(&m->progress->debt, kv_queue_weight(update->size, 1));
     continue_at(m, update->key);
+}
+
+/* Reads the record to merge for the key at the cursor. Returns ERR_NOT_FOUND if there is none. */
+static int find_mergeable(const struct merging *m, struct queue_cursor *c, struct queued *out)
+{
+    if (m->is_disk_full && !c->at.has_row) /* a creation */
+        return ERR_NOT_FOUND;
+    return queue_find_current(c->queue, &c->at, out);
 }
 
 /* Fills the slice from the sweep's key on, and wraps around at the table's end. Returns
@@ -145,7 +166,7 @@ static int collect_slice(struct merging *m, struct slice *slice)
     for (; err == 0; err = queue_cursor_step(c)) {
         struct queued update;
 
-        err = m->is_disk_full && !c->at.has_row ? ERR_NOT_FOUND : queue_find_current(c->queue, &c->at, &update);
+        err = find_mergeable(m, c, &update);
         if (err == 0)
             add_update(m, slice, &c->at, &update);
         else if (err == ERR_NOT_FOUND)
@@ -157,24 +178,37 @@ static int collect_slice(struct merging *m, struct slice *slice)
         if (is_done(m) || slice->size >= KV_MERGE_SLICE)
             return 0;
     }
+    if (err == ERR_CORRUPT)
+        return ERR_NOT_FOUND;
     if (err != ERR_NOT_FOUND)
-        return err == ERR_CORRUPT ? ERR_NOT_FOUND : err;
+        return err;
     continue_at(m, view_of("", 1)); /* the smallest key */
     return 0;
 }
 
 /* Values are copied with their stored hashes, so that corruption stays corruption. */
-static int write_row(struct key_cursor *c, const struct slice_record *r)
+static int put_row(struct key_cursor *c, const struct slice_record *r)
 {
     uint8_t *space = NULL;
-    const int err = r->value.size > 0 ? key_cursor_put(c, r->key, r->value.size, &space) : key_cursor_find(c, r->key);
+    const int err = key_cursor_put(c, r->key, r->value.size, &space);
 
+    if (err == ERR_NOT_FOUND)
+        return ERR_CORRUPT;
     if (err != 0)
-        return err == ERR_NOT_FOUND ? ERR_CORRUPT : err;
-    if (space == NULL)
-        return key_cursor_delete(c);
+        return err;
     memcpy(space, r->value.data, r->value.size);
     return 0;
+}
+
+static int delete_row(struct key_cursor *c, struct view key)
+{
+    const int err = key_cursor_find(c, key);
+
+    if (err == ERR_NOT_FOUND) /* the sweep has just seen the row */
+        return ERR_CORRUPT;
+    if (err != 0)
+        return err;
+    return key_cursor_delete(c);
 }
 
 static int write_slice(struct kv_store *s, const struct slice *slice)
@@ -187,7 +221,10 @@ static int write_slice(struct kv_store *s, const struct slice *slice)
 
         if (r.removes_item)
             queue_index_set(s->open.queue.index, r.key, NULL);
-        err = write_row(&s->open.cursors.records, &r);
+        if (r.value.size > 0)
+            err = put_row(&s->open.cursors.records, &r);
+        else
+            err = delete_row(&s->open.cursors.records, r.key);
         kv_count_step(s);
     }
     return err;
@@ -216,7 +253,9 @@ static int check_current(struct queue_cursor *c, const struct queued *r)
     struct queue_item newest;
     struct queued current;
 
-    if (!queue_index_find(c->queue->index, r->key, &newest) || newest.position != (uint32_t)r->position)
+    if (!queue_index_find(c->queue->index, r->key, &newest))
+        return ERR_NOT_FOUND;
+    if (newest.position != (uint32_t)r->position)
         return ERR_NOT_FOUND;
     int err = queue_cursor_find(c, r->key);
     if (err == 0 || err == ERR_NOT_FOUND)
@@ -301,7 +340,9 @@ static uint64_t budget_of(const struct kv_store *s, bool has_entries)
 {
     const uint64_t counted = kv_merge_budget(s);
 
-    return has_entries || s->needs_trim ? counted : MAX(counted, KV_MERGE_COMMIT_MIN);
+    if (has_entries || s->needs_trim)
+        return counted;
+    return MAX(counted, KV_MERGE_COMMIT_MIN);
 }
 
 int kv_merge(struct kv_store *s)
@@ -317,7 +358,7 @@ int kv_merge(struct kv_store *s)
     struct queued oldest;
     int err = 0;
 
-    if (s->open.state.queue.end == s->state.queue.begin)
+    if (s->open.state.queue.end == s->state.queue.begin) /* it was empty, and nothing was added */
         return 0;
     if (s->open.state.queue.count == 0 || s->open.is_index_pinned)
         return queue_finish(&s->open.queue);
@@ -325,8 +366,13 @@ int kv_merge(struct kv_store *s)
     if (!has_entries || kv_queue_is_too_long(s))
         m.progress->debt = MAX(m.progress->debt, KV_MERGE_SLICE);
     m.droppable = KV_MERGE_DROPPED_FACTOR * MAX(written, m.progress->debt);
-    err = m.progress->debt >= KV_MERGE_COMMIT_MIN ? pay_debt(&m) : drop_obsolete(&m, &oldest);
+    if (m.progress->debt >= KV_MERGE_COMMIT_MIN)
+        err = pay_debt(&m);
+    else
+        err = drop_obsolete(&m, &oldest);
     if (s->open.state.queue.count == 0)
         queue_clear(&s->open.queue); /* corruption may have falsified its totals */
-    return err == 0 || err == ERR_NOT_FOUND ? queue_finish(&s->open.queue) : err;
+    if (err != 0 && err != ERR_NOT_FOUND)
+        return err;
+    return queue_finish(&s->open.queue);
 }

@@ -19,35 +19,48 @@ uint64_t kv_queue_length(const struct queue_extent *extent, const struct queue_i
 {
     const uint64_t of_records = kv_queue_weight(extent->end - extent->begin + extent->deleted.bytes, extent->count);
     const uint64_t of_keys = (extent->created.keys + extent->deleted.keys) * KV_QUEUE_KEY_WEIGHT;
+    const uint64_t of_index = KV_QUEUE_MAX / KV_QUEUE_INDEX_MAX * queue_index_bytes(index);
 
-    return MAX(MAX(of_records, of_keys), KV_QUEUE_MAX / KV_QUEUE_INDEX_MAX * queue_index_bytes(index));
+    return MAX(MAX(of_records, of_keys), of_index);
 }
 
 static uint64_t limit_of(const struct kv_store *s)
 {
-    const uint64_t quota = s->max_size - s->reserve, in_quota = quota - MIN(s->committed, quota);
+    const uint64_t quota = s->max_size - s->reserve;
+    const uint64_t left_in_quota = quota - MIN(s->committed, quota);
     const uint64_t useful = MIN(KV_QUEUE_STORE_FACTOR * s->committed, KV_QUEUE_MAX);
 
     if (s->state.metadata.format < FORMAT_PACKED)
         return 0;
-    return MIN(MIN(in_quota, kv_spare_disk(s)) / KV_QUEUE_SPACE_PART, useful);
+    const uint64_t free_space = MIN(left_in_quota, kv_spare_disk(s));
+    return MIN(free_space / KV_QUEUE_SPACE_PART, useful);
+}
+
+/* Whether readers keep so many old versions of the index that it must not change any further. */
+static bool is_index_pinned(const struct kv_store *s)
+{
+    return queue_versions_bytes(s->queue_versions) > KV_QUEUE_VERSIONS_MAX;
 }
 
 bool kv_queue_can_shrink(const struct kv_store *s)
 {
     const struct queue_extent *e = &s->state.queue;
 
-    if (e->count == 0 || queue_versions_bytes(s->queue_versions) > KV_QUEUE_VERSIONS_MAX)
+    if (e->count == 0 || is_index_pinned(s))
         return false;
-    if (kv_merge_budget(s) > 0 || e->deleted.keys > 0)
+    if (kv_merge_budget(s) > 0)
+        return true;
+    /* The disk is full, so creations stay queued. Only the other records can free space. */
+    if (e->deleted.keys > 0)
         return true;
     return e->end - e->begin > e->created.bytes + e->created.bytes / KV_QUEUE_WASTE_PART;
 }
 
 bool kv_queue_is_too_long(const struct kv_store *s)
 {
-    return kv_queue_can_shrink(s) &&
-           kv_queue_length(&s->state.queue, queue_versions_committed(s->queue_versions)) > limit_of(s);
+    if (!kv_queue_can_shrink(s))
+        return false;
+    return kv_queue_length(&s->state.queue, queue_versions_committed(s->queue_versions)) > limit_of(s);
 }
 
 /* ---- the open transaction ---- */
@@ -59,7 +72,7 @@ void kv_queue_begin(struct kv_store *s)
                                    .extent = &s->open.state.queue,
                                    .index = queue_versions_begin(s->queue_versions)};
     s->open.keys = (struct queue_cursor){.queue = &s->open.queue, .rows = &s->open.cursors.records};
-    s->open.is_index_pinned = queue_versions_bytes(s->queue_versions) > KV_QUEUE_VERSIONS_MAX;
+    s->open.is_index_pinned = is_index_pinned(s);
     s->open.queue_limit = s->open.is_index_pinned ? 0 : limit_of(s);
     s->open.merge = s->merge;
 }
@@ -67,9 +80,12 @@ void kv_queue_begin(struct kv_store *s)
 static bool is_queued(const struct kv_store *s, const struct key_change *change)
 {
     const struct kv_base *base = &s->open.base;
-    const bool has_row = s->open.keys.at.has_row, is_update = has_row && change->kind == KEY_SET;
+    const bool has_row = s->open.keys.at.has_row;
+    const bool is_update = has_row && change->kind == KEY_SET;
 
-    if (!is_update && (s->state.metadata.format < FORMAT_QUEUED || change->number >= KV_QUEUE_ENTRY_KEYS))
+    if (!is_update && s->state.metadata.format < FORMAT_QUEUED)
+        return false;
+    if (!is_update && change->number >= KV_QUEUE_ENTRY_KEYS)
         return false;
     if (has_row && (base->hash == 0 || base->revision == 0)) /* 0 would be read as "no base" */
         return false;

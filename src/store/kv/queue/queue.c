@@ -68,7 +68,9 @@ static uint64_t end_of_piece(const MDB_val *key)
 
 static int open_cursor(struct queue *q)
 {
-    return q->pieces != NULL ? 0 : env_error(q->env, mdb_cursor_open(q->txn, env_table(q->env, QUEUE), &q->pieces));
+    if (q->pieces != NULL)
+        return 0;
+    return env_error(q->env, mdb_cursor_open(q->txn, env_table(q->env, QUEUE), &q->pieces));
 }
 
 void queue_close(struct queue *q)
@@ -85,30 +87,48 @@ static bool is_held(const struct queue *q, uint64_t position)
     return position >= q->extent->end - q->held.size;
 }
 
+/* Finds the stored piece that has the position, and the position at which that piece ends. */
+static int find_piece(struct queue *q, uint64_t position, MDB_val *piece, uint64_t *end)
+{
+    uint64_t after = htobe64(position + 1);
+    MDB_val key = {sizeof after, &after};
+    int err = open_cursor(q);
+
+    if (err == 0)
+        err = env_error(q->env, mdb_cursor_get(q->pieces, &key, piece, MDB_SET_RANGE));
+    if (err == ERR_NOT_FOUND)
+        return ERR_CORRUPT;
+    if (err != 0)
+        return err;
+    *end = end_of_piece(&key);
+    return 0;
+}
+
 /* Sets *rest to the bytes from the position to the end of its piece. */
 static int locate(struct queue *q, uint64_t position, struct view *rest)
 {
-    uint64_t after = htobe64(position + 1), end = q->extent->end;
-    MDB_val key = {sizeof after, &after}, piece = env_val(bytes_view(&q->held));
+    MDB_val piece = env_val(bytes_view(&q->held));
+    uint64_t end = q->extent->end;
 
     if (!is_held(q, position)) {
-        int err = open_cursor(q);
+        const int err = find_piece(q, position, &piece, &end);
 
-        if (err == 0)
-            err = env_error(q->env, mdb_cursor_get(q->pieces, &key, &piece, MDB_SET_RANGE));
         if (err != 0)
-            return err == ERR_NOT_FOUND ? ERR_CORRUPT : err;
-        end = end_of_piece(&key);
+            return err;
     }
-    if (position >= end || end - position > piece.mv_size || !queue_is_in_file(q, &piece))
+    if (position >= end)
         return ERR_CORRUPT;
-    *rest = view_of((const uint8_t *)piece.mv_data + piece.mv_size - (end - position), end - position);
+    const uint64_t size = end - position;
+    if (size > piece.mv_size)
+        return ERR_CORRUPT;
+    if (!queue_is_in_file(q, &piece))
+        return ERR_CORRUPT;
+    *rest = view_of((const uint8_t *)piece.mv_data + piece.mv_size - size, size);
     return 0;
 }
 
 int queue_read(struct queue *q, uint64_t position, struct queued *out)
 {
-    uint64_t key_size = 0, value_size = 0;
     struct view rest;
     const int err = locate(q, position, &rest);
 
@@ -116,14 +136,17 @@ int queue_read(struct queue *q, uint64_t position, struct queued *out)
         return err;
     if (rest.size < KEY_AT)
         return ERR_CORRUPT;
-    key_size = codec_get_u32(rest.data + KEY_SIZE_AT);
-    value_size = codec_get_u32(rest.data + VALUE_SIZE_AT);
-    if (key_size == 0 || key_size > RECORD_KEY_MAX || KEY_AT + key_size + value_size > rest.size)
+    const uint64_t key_size = codec_get_u32(rest.data + KEY_SIZE_AT);
+    const uint64_t value_size = codec_get_u32(rest.data + VALUE_SIZE_AT);
+    const uint64_t size = KEY_AT + key_size + value_size;
+    if (key_size == 0 || key_size > RECORD_KEY_MAX)
+        return ERR_CORRUPT;
+    if (size > rest.size)
         return ERR_CORRUPT;
     if (codec_get_u64(rest.data) != checksum_of(rest.data, key_size, position))
         return ERR_CORRUPT;
     *out = (struct queued){.position = position,
-                           .size = KEY_AT + key_size + value_size,
+                           .size = size,
                            .effect = decode_effect(rest.data),
                            .key = view_of(rest.data + KEY_AT, key_size),
                            .value = env_val(view_of(rest.data + KEY_AT + key_size, value_size))};
@@ -148,8 +171,10 @@ enum presence queue_presence(const struct queue *q, const struct key_state *k)
 
 struct key_state queue_look_up(const struct queue *q, struct view key, const MDB_val *row)
 {
-    struct key_state k = {.key = key, .has_row = row != NULL, .row = row != NULL ? *row : (MDB_val){0, NULL}};
+    struct key_state k = {.key = key, .has_row = row != NULL};
 
+    if (k.has_row)
+        k.row = *row;
     k.has_item = queue_index_find(q->index, key, &k.item);
     k.presence = queue_presence(q, &k);
     return k;
@@ -158,7 +183,10 @@ struct key_state queue_look_up(const struct queue *q, struct view key, const MDB
 static int read_indexed(struct queue *q, const struct key_state *k, struct queued *out)
 {
     CHECK(k->has_item);
-    return queue_read(q, q->extent->begin + (uint32_t)(k->item.position - q->extent->begin), out);
+    /* The item has only the low bits of the position, so the subtraction may wrap around. */
+    const uint32_t offset = (uint32_t)(k->item.position - q->extent->begin);
+
+    return queue_read(q, q->extent->begin + offset, out);
 }
 
 /* A flipped bit must not make an obsolete update current, so the hash identifies the base. The
@@ -166,17 +194,25 @@ static int read_indexed(struct queue *q, const struct key_state *k, struct queue
  * flipped bit hides a current record, the reader gets the corrupt base, and notices that. */
 static int find_update(struct queue *q, const struct key_state *k, struct queued *out)
 {
-    struct record base, newest;
-    uint64_t hash = 0;
-    int err = kv_record_head(k->key, &k->row, &base, &hash);
+    struct record base, update;
+    uint64_t base_hash = 0, update_hash = 0;
+    int err = kv_record_head(k->key, &k->row, &base, &base_hash);
 
-    if (err == 0)
-        err = hash == k->item.effect.base.hash ? read_indexed(q, k, out) : ERR_NOT_FOUND;
-    if (err == 0)
-        err = kv_record_head(k->key, &out->value, &newest, &hash);
-    if (err != 0 || newest.revision > base.revision)
+    if (err != 0)
         return err;
-    return kv_record_verify(&newest, hash) == 0 ? ERR_NOT_FOUND : ERR_CORRUPT;
+    if (base_hash != k->item.effect.base.hash)
+        return ERR_NOT_FOUND;
+    err = read_indexed(q, k, out);
+    if (err == 0)
+        err = kv_record_head(k->key, &out->value, &update, &update_hash);
+    if (err != 0)
+        return err;
+    if (update.revision > base.revision)
+        return 0;
+    /* The update is obsolete, unless its revision is corrupt. */
+    if (kv_record_verify(&update, update_hash) != 0)
+        return ERR_CORRUPT;
+    return ERR_NOT_FOUND;
 }
 
 int queue_find_current(struct queue *q, const struct key_state *k, struct queued *out)
@@ -199,10 +235,14 @@ int queue_value(struct queue *q, struct key_state *k, MDB_val *value)
     if (k->has_row && !queue_is_in_file(q, &k->row))
         return ERR_CORRUPT;
     const int err = queue_find_current(q, k, &current);
-    *value = err == 0 ? current.value : k->row;
-    if (err == 0 && !k->has_row)
+    if (err != 0) {
+        *value = k->row;
+        return err == ERR_NOT_FOUND ? 0 : err;
+    }
+    *value = current.value;
+    if (!k->has_row)
         k->key = current.key;
-    return err == ERR_NOT_FOUND ? 0 : err;
+    return 0;
 }
 
 int queue_count_keys(const struct queue *q, const struct key_table *table, uint64_t *keys)
@@ -222,7 +262,8 @@ static void index_record(struct queue *q, struct view key, struct queue_item ite
 
 static int index_records(struct queue *q)
 {
-    uint64_t position = q->extent->begin, count = 0;
+    uint64_t position = q->extent->begin;
+    uint64_t count = 0;
 
     while (position < q->extent->end && count < q->extent->count) {
         struct queued r;
@@ -238,7 +279,9 @@ static int index_records(struct queue *q)
         position += r.size;
         count++;
     }
-    return position == q->extent->end && count == q->extent->count ? 0 : ERR_CORRUPT;
+    if (position != q->extent->end || count != q->extent->count)
+        return ERR_CORRUPT;
+    return 0;
 }
 
 int queue_build_index(struct queue *q, struct queue_versions *versions)
@@ -254,14 +297,15 @@ void queue_hold_piece(struct queue *q, struct view key, struct view piece)
 {
     const MDB_val piece_key = env_val(key);
     const uint64_t end = end_of_piece(&piece_key);
-    size_t size = piece.size;
 
     CHECK(q->held.size == q->extent->end - q->extent->begin);
-    if (end <= q->extent->begin || end > q->extent->end || size == 0)
+    if (piece.size == 0)
         return;
-    if (size > end - q->extent->begin)
-        size = end - q->extent->begin;
-    memcpy(q->held.data + (end - q->extent->begin - size), piece.data + piece.size - size, size);
+    if (end <= q->extent->begin || end > q->extent->end)
+        return;
+    const size_t held_end = end - q->extent->begin;
+    const size_t size = MIN(piece.size, held_end); /* the first piece may begin before the extent */
+    memcpy(q->held.data + held_end - size, piece.data + piece.size - size, size);
 }
 
 /* ---- writing ---- */
@@ -269,18 +313,19 @@ void queue_hold_piece(struct queue *q, struct view key, struct view piece)
 static int write_held(struct queue *q)
 {
     uint64_t end = htobe64(q->extent->end);
-    MDB_val key = {sizeof end, &end}, piece = env_val(bytes_view(&q->held));
-    int rc = 0, err = 0;
+    MDB_val key = {sizeof end, &end};
+    MDB_val piece = env_val(bytes_view(&q->held));
 
     if (q->held.size == 0)
         return 0;
-    err = open_cursor(q);
+    const int err = open_cursor(q);
     if (err != 0)
         return err;
-    rc = env_put(q->env, q->pieces, &key, &piece, MDB_APPEND);
+    const int rc = env_put(q->env, q->pieces, &key, &piece, MDB_APPEND);
     bytes_reset(&q->held);
-    /* With MDB_KEYEXIST the key of the last piece is corrupt. */
-    return rc == MDB_KEYEXIST ? ERR_CORRUPT : env_error(q->env, rc);
+    if (rc == MDB_KEYEXIST) /* the key of the last piece is corrupt */
+        return ERR_CORRUPT;
+    return env_error(q->env, rc);
 }
 
 int queue_append(struct queue *q, struct view key, struct queue_effect effect, struct view head, struct view rest)

@@ -27,10 +27,16 @@ static int verify_next_row(struct queue_cursor *c)
     const MDB_val *row = &c->rows->value;
     struct record r;
 
-    if (c->row_err != 0 || c->is_row_verified || c->queue->reader == NULL)
+    if (c->row_err != 0 || c->is_row_verified)
         return 0;
-    c->is_row_verified = queue_is_in_file(c->queue, row) && kv_record_split(c->rows->key, row, &r) == 0;
-    return c->is_row_verified ? 0 : ERR_CORRUPT;
+    if (c->queue->reader == NULL) /* a write transaction */
+        return 0;
+    if (!queue_is_in_file(c->queue, row))
+        return ERR_CORRUPT;
+    if (kv_record_split(c->rows->key, row, &r) != 0)
+        return ERR_CORRUPT;
+    c->is_row_verified = true;
+    return 0;
 }
 
 /* The result is negative if the row comes first, and positive if the index item does. */
@@ -105,7 +111,10 @@ static int start(struct queue_cursor *c, int row_err)
 int queue_cursor_find(struct queue_cursor *c, struct view key)
 {
     c->row_err = key_cursor_find(c->rows, key);
-    c->at = queue_look_up(c->queue, c->row_err == 0 ? c->rows->key : key, c->row_err == 0 ? &c->rows->value : NULL);
+    if (c->row_err == 0)
+        c->at = queue_look_up(c->queue, c->rows->key, &c->rows->value);
+    else
+        c->at = queue_look_up(c->queue, key, NULL);
     if (c->row_err != 0 && c->row_err != ERR_NOT_FOUND)
         return c->row_err;
     return key_exists(&c->at) ? 0 : ERR_NOT_FOUND;
@@ -135,9 +144,13 @@ int queue_cursor_step(struct queue_cursor *c)
 
 int queue_cursor_value(struct queue_cursor *c, MDB_val *value)
 {
-    const int err = c->at.has_row ? 0 : verify_next_row(c);
+    if (!c->at.has_row) {
+        const int err = verify_next_row(c);
 
-    return err == 0 ? queue_value(c->queue, &c->at, value) : err;
+        if (err != 0)
+            return err;
+    }
+    return queue_value(c->queue, &c->at, value);
 }
 
 void queue_cursor_close(struct queue_cursor *c)

@@ -96,7 +96,15 @@ static size_t shared_size(struct view a, struct view b)
 
 /* ---- reading ---- */
 
-/* Returns whether the item after *it has the key. */
+/* Compares an item with a key, which consists of `shared` bytes of the lower bound and `suffix`. */
+static int compare_item(const struct packed_item *item, size_t shared, struct view suffix)
+{
+    if (item->shared != shared) /* a key that shares less with the lower bound is greater */
+        return (int)shared - item->shared;
+    return view_compare(view_of(item->suffix, item->suffix_size), suffix);
+}
+
+/* Sets *it before the first item that is not less than the key. Returns whether they are equal. */
 static bool search(const struct queue_index *index, struct view key, struct queue_iterator *it)
 {
     *it = (struct queue_iterator){.index = index};
@@ -120,10 +128,7 @@ static bool search(const struct queue_index *index, struct view key, struct queu
     const struct view suffix = shared > 0 ? view_of(key.data + shared, key.size - shared) : key;
 
     for (it->offset = leaf->bound_size; it->offset < leaf->size; it->offset = end_of_item(leaf, it->offset)) {
-        const struct packed_item *item = item_at(leaf, it->offset);
-        /* A key that shares less with the lower bound is greater. */
-        const int order = item->shared != shared ? (int)shared - item->shared
-                                                 : view_compare(view_of(item->suffix, item->suffix_size), suffix);
+        const int order = compare_item(item_at(leaf, it->offset), shared, suffix);
 
         if (order >= 0)
             return order == 0;
@@ -174,8 +179,10 @@ static struct queue_item read_item(const struct leaf *leaf, size_t offset, struc
 
 bool queue_index_next(struct queue_iterator *it, struct bytes *key, struct queue_item *out)
 {
-    while (it->index == NULL || it->offset == leaf_of(*it)->size) {
-        if (it->index == NULL || it->leaf + 1 == count_of(&it->index->leaves))
+    if (it->index == NULL)
+        return false;
+    while (it->offset == leaf_of(*it)->size) {
+        if (it->leaf + 1 == count_of(&it->index->leaves))
             return false;
         it->leaf++;
         it->offset = leaf_of(*it)->bound_size;
@@ -199,7 +206,9 @@ static size_t item_before(const struct leaf *leaf, size_t end)
 
 bool queue_index_previous(struct queue_iterator *it, struct bytes *key, struct queue_item *out)
 {
-    while (it->index == NULL || it->offset == leaf_of(*it)->bound_size) {
+    if (it->index == NULL)
+        return false;
+    while (it->offset == leaf_of(*it)->bound_size) {
         if (it->leaf == 0)
             return false;
         it->leaf--;
@@ -280,7 +289,10 @@ bool queue_index_find(const struct queue_index *index, struct view key, struct q
 {
     struct queue_iterator it;
 
-    return search(index, key, &it) && queue_index_next(&it, NULL, out);
+    if (!search(index, key, &it))
+        return false;
+    *out = read_item(leaf_of(it), it.offset, NULL);
+    return true;
 }
 
 /* ---- writing ---- */
@@ -369,14 +381,16 @@ static void append_item(struct bytes *draft, size_t bound_size, struct view key,
 static void split(struct queue_index *index, size_t n)
 {
     const struct leaf *leaf = array_of(&index->leaves)[n];
-    const size_t middle =
-        MAX(item_before(leaf, (leaf->bound_size + leaf->size) / 2), end_of_item(leaf, leaf->bound_size));
-    struct bytes *draft = &index->all->draft, *key = &index->all->key;
+    const size_t second_item = end_of_item(leaf, leaf->bound_size);
+    const size_t central_item = item_before(leaf, (leaf->bound_size + leaf->size) / 2);
+    const size_t middle = MAX(central_item, second_item);
+    struct bytes *draft = &index->all->draft;
+    struct bytes *key = &index->all->key;
 
     CHECK(middle <= leaf->size);
     if (middle == leaf->size) /* it has one long key */
         return;
-    (void)read_item(leaf, middle, draft);
+    (void)read_item(leaf, middle, draft); /* its key is the lower bound of the right leaf */
     const size_t bound_size = draft->size;
     for (size_t offset = middle; offset < leaf->size; offset = end_of_item(leaf, offset)) {
         const struct queue_item item = read_item(leaf, offset, key);
