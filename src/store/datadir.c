@@ -496,7 +496,13 @@ int datadir_record_sighting(struct datadir *d, struct why *why)
 
 static bool was_emptied_while_serving(const struct datadir *d)
 {
-    return d->log_data.st_ino != 0 && d->directory >= 0 && !is_replaced(d) && is_missing(d->directory, IDENTITY_FILE);
+    const bool has_served = d->log_data.st_ino != 0;
+
+    if (!has_served || d->directory < 0)
+        return false;
+    if (is_replaced(d))
+        return false;
+    return is_missing(d->directory, IDENTITY_FILE);
 }
 
 void datadir_close(struct datadir *d)

@@ -200,7 +200,9 @@ enum identity_standing identity_standing(const struct identity *i)
         return STANDING_BLANK;
     if (i->is_fenced)
         return STANDING_FENCED;
-    return i->bootstrap_size != 0 || i->is_taking_over ? STANDING_FORMING : STANDING_MEMBER;
+    if (i->bootstrap_size != 0 || i->is_taking_over)
+        return STANDING_FORMING;
+    return STANDING_MEMBER;
 }
 
 /* Asserts the valid combinations of every state but BLANK. */
@@ -208,10 +210,14 @@ static int save_member(struct datadir *d, const struct identity *i, struct why *
 {
     CHECK(i->cluster != 0);
     CHECK(i->joined != 0);
-    CHECK(i->removed || !i->is_old_copy);
-    CHECK(i->is_restored || !i->is_taking_over);
-    CHECK(!i->is_restored || !i->is_fenced); /* it yields only until its next start */
-    CHECK(!i->is_restored || i->bootstrap_size == 0);
+    if (i->is_old_copy)
+        CHECK(i->removed);
+    if (i->is_taking_over)
+        CHECK(i->is_restored);
+    if (i->is_restored) {
+        CHECK(!i->is_fenced); /* a restored member yields only until its next start */
+        CHECK(i->bootstrap_size == 0);
+    }
     return datadir_save(d, i, why);
 }
 

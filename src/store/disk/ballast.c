@@ -26,9 +26,11 @@ struct ballast {
 
 static uint64_t size_for_disk(const char *directory)
 {
-    const uint64_t size = MIN(BALLAST_BYTES_MAX, file_growth(0));
+    const uint64_t allowed = MIN(BALLAST_BYTES_MAX, file_growth(0));
+    const uint64_t share_of_disk = dir_disk_size(directory) / BALLAST_DISK_PART;
+    const uint64_t size = MIN(allowed, share_of_disk);
 
-    return MIN(size, dir_disk_size(directory) / BALLAST_DISK_PART) / BALLAST_STEP_MIN * BALLAST_STEP_MIN;
+    return size - size % BALLAST_STEP_MIN;
 }
 
 /* Bytes that root has taken from its reserve on ext4. Freed blocks refill that first, and until

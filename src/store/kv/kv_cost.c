@@ -101,14 +101,15 @@ static void add_index_place(struct kv_copies *c, uint64_t lease)
     c->lease = lease;
 }
 
-/* The record at the cursor. False: it is corrupt. */
+/* Reads the record at the cursor. Returns false if it is corrupt. */
 static bool read_old_record(struct kv_copies *c, struct record *old)
 {
     MDB_val value;
     uint64_t hash = 0;
 
-    return queue_value(&c->txn->queue, &c->keys.at, &value) == 0 &&
-           kv_record_head(c->keys.at.key, &value, old, &hash) == 0;
+    if (queue_value(&c->txn->queue, &c->keys.at, &value) != 0)
+        return false;
+    return kv_record_head(c->keys.at.key, &value, old, &hash) == 0;
 }
 
 /* For the record at the cursor, which is replaced or deleted. Returns the size of its value. */
@@ -128,13 +129,16 @@ static uintptr_t leaf_of(const struct kv_copies *c, struct view key)
     return (uintptr_t)key.data / page_size(c);
 }
 
-/* For the result of a seek. The leaf of a long key or a queued creation is not known. */
+/* Counts the leaf that a seek has reached, unless it was the last one counted. `err` is the result
+ * of the seek. The leaf of a long key or a queued creation is not known, so it always counts. */
 static void add_leaf(struct kv_copies *c, int err)
 {
     const struct view key = c->cursors.records.key;
     const uintptr_t leaf = err == 0 ? leaf_of(c, key) : AFTER_LAST_LEAF;
+    const bool is_short_row = c->keys.at.has_row && key.size <= OLD_KEY_MAX;
+    const bool is_leaf_known = err != 0 || is_short_row;
 
-    if (leaf == c->leaf && (err != 0 || (c->keys.at.has_row && key.size <= OLD_KEY_MAX)))
+    if (is_leaf_known && leaf == c->leaf)
         return;
     c->leaf = leaf;
     c->places.records++;
@@ -181,7 +185,9 @@ static bool continue_replacing(struct kv_copies *c, struct view key)
 
     if (!c->is_at_replaced || key.size > OLD_KEY_MAX)
         return false;
-    if (move_on(c) != 0 || !at->has_row || !view_equal(at->key, key))
+    if (move_on(c) != 0)
+        return false;
+    if (!at->has_row || !view_equal(at->key, key))
         return false;
     if (leaf_of(c, at->key) != c->leaf)
         end_replaced_leaf(c);
@@ -227,13 +233,22 @@ void kv_copies_add_put(struct kv_copies *c, struct view key)
     c->is_at_replaced = false; /* the size of the new record is not known */
 }
 
+/* Moves the cursor to the next key. Returns whether `key` continues a run of adjacent deletes. */
+static bool continue_deleting(struct kv_copies *c, struct view key)
+{
+    if (!c->is_at_deleted)
+        return false;
+    if (move_on(c) != 0)
+        return false;
+    return view_equal(c->keys.at.key, key);
+}
+
 void kv_copies_add_delete(struct kv_copies *c, struct view key)
 {
-    const struct key_state *at = &c->keys.at;
-    const bool continues_run = c->is_at_deleted && move_on(c) == 0 && view_equal(at->key, key);
-
-    if (!continues_run) {
-        if (seek(c, key) != 0 || !view_equal(at->key, key))
+    if (!continue_deleting(c, key)) {
+        if (seek(c, key) != 0)
+            return;
+        if (!view_equal(c->keys.at.key, key))
             return;
         add_leaf(c, 0);
     }
@@ -331,11 +346,16 @@ static uint64_t pages_of_places(const struct kv_copies *c, unsigned table, uint6
     const uint64_t leaves = table == c->txn->table ? places - c->replaced_leaves.count : places;
     MDB_stat st;
 
-    if (places == 0 || mdb_stat(c->txn->reader->txn, env_table(c->txn->store->env, table), &st) != 0)
-        return 0;                                                 /* the format lacks the table */
-    if (table == c->txn->table || table == TAILS + c->txn->table) /* others may have merged more */
+    if (places == 0)
+        return 0;
+    if (mdb_stat(c->txn->reader->txn, env_table(c->txn->store->env, table), &st) != 0)
+        return 0; /* the format lacks the table */
+    /* Other members may already have merged the creations that are still queued here. */
+    if (table == c->txn->table || table == TAILS + c->txn->table)
         st.ms_leaf_pages += 2 * c->txn->queue.extent->created.bytes / page_size(c);
-    return MIN(2 * leaves, of_each * st.ms_leaf_pages) + MIN(places * st.ms_depth, of_each * st.ms_branch_pages);
+    const uint64_t leaf_pages = MIN(2 * leaves, of_each * st.ms_leaf_pages);
+    const uint64_t branch_pages = MIN(places * st.ms_depth, of_each * st.ms_branch_pages);
+    return leaf_pages + branch_pages;
 }
 
 /* The two bounds are not mixed, except at the ends of one run. Other places are counted in this

@@ -40,7 +40,10 @@ static bool takes_rest(struct dumping *d)
 {
     const uint64_t steps = kv_store_steps(d->store);
 
-    d->rests_left = steps != d->steps ? KV_DUMP_REST_PIECES : MAX(d->rests_left - 1, 0);
+    if (steps != d->steps)
+        d->rests_left = KV_DUMP_REST_PIECES;
+    else if (d->rests_left > 0)
+        d->rests_left--;
     d->steps = steps;
     return d->rests_left > 0;
 }
@@ -400,7 +403,8 @@ static int replace(struct loading *l)
     if (err != 0)
         return err;
     s->state = l->state;
-    CHECK(queue_build_index(&(struct queue){.extent = &s->state.queue}, s->queue_versions) == 0);
+    err = queue_build_index(&(struct queue){.extent = &s->state.queue}, s->queue_versions);
+    CHECK(err == 0); /* a loaded store has an empty queue */
     s->needs_trim = false;
     kv_update_committed(s, l->usage);
     kv_recent_restart(s->recent, s->state.applied.index);

@@ -116,7 +116,7 @@ struct kv_read_txn {
 
 /* A key's record in the table, which a queued record may supersede (queue/queue.h). */
 struct kv_base {
-    uint64_t hash; /* all is 0 if the key has no row */
+    uint64_t hash; /* all fields are 0 if the key has no row */
     raft_index revision;
     size_t value_size;
 };

@@ -48,6 +48,16 @@ static int begin_txn(struct kv_store *s, struct kv_read_txn **out)
     return 0;
 }
 
+/* Gives the transaction the index of its queue. Returns false if there has been a commit since
+ * `version` was read, so that the transaction must begin again. */
+static bool attach_index(struct kv_read_txn *t, uint64_t version)
+{
+    if (t->state.queue.count == 0)
+        return true;
+    t->queue.index = queue_versions_ref(t->store->queue_versions, version, mdb_txn_id(t->reader->txn));
+    return t->queue.index != NULL;
+}
+
 int kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out)
 {
     for (;;) {
@@ -57,9 +67,7 @@ int kv_read_txn_open(struct kv_store *s, struct kv_read_txn **out)
 
         if (err != 0)
             return err;
-        if (t->state.queue.count > 0)
-            t->queue.index = queue_versions_ref(s->queue_versions, version, mdb_txn_id(t->reader->txn));
-        if (t->state.queue.count == 0 || t->queue.index != NULL) {
+        if (attach_index(t, version)) {
             *out = t;
             return 0;
         }
@@ -141,7 +149,11 @@ static int move_cursor(struct kv_read_txn *t, struct view from, bool after)
         err = confirm_absent(t, from);
     if (err == 0 || err == ERR_NOT_FOUND)
         err = queue_cursor_seek(&t->keys, from, QUEUE_EXISTING);
-    return err == 0 && after && view_equal(t->keys.at.key, from) ? queue_cursor_step(&t->keys) : err;
+    if (err != 0)
+        return err;
+    if (after && view_equal(t->keys.at.key, from))
+        return queue_cursor_step(&t->keys);
+    return 0;
 }
 
 int kv_read_txn_seek(struct kv_read_txn *t, struct view from, bool after)
@@ -171,7 +183,8 @@ static int read_at_cursor(struct kv_read_txn *t, unsigned flags, struct record *
     err = queue_cursor_value(&t->keys, &value);
     if (err != 0)
         return err;
-    if ((flags & KV_FIND_HEAD) != 0 || (t->keys.is_row_verified && !c->has_item))
+    const bool is_verified = t->keys.is_row_verified && !c->has_item;
+    if ((flags & KV_FIND_HEAD) != 0 || is_verified)
         return kv_record_head(c->key, &value, out, &hash);
     return kv_record_split(c->key, &value, out);
 }

@@ -48,7 +48,7 @@ struct pass {
     struct bytes links;         /* struct link, of the long keys */
     struct bytes batch;         /* record_append: verified, but not written yet */
     struct queue_index *unseen; /* the index without merged creations; NULL for staged keys */
-    bool has_seen_rows;
+    bool has_seen_rows;         /* if so, the remaining keys are queued creations, without a row */
     struct written written, committed;
 };
 
@@ -726,7 +726,8 @@ static void read_queue(struct kv_salvage *s)
     if (extent->count == 0)
         return;
     s->queue.held = (struct bytes){.data = xcalloc(size, 1), .size = size, .capacity = size, .limit = size};
-    CHECK(env_salvage_table(s->pages, &pieces) == 0);
+    const int err = env_salvage_table(s->pages, &pieces);
+    CHECK(err == 0); /* take_queue_piece cannot fail */
     s->has_corrupt_queue = queue_build_index(&s->queue, s->from.queue_versions) != 0;
 }
 

@@ -17,8 +17,10 @@
 
 struct kv_usage kv_usage_of(struct env *e, MDB_txn *txn, const struct queue_extent *extent)
 {
-    const uint64_t history = kv_rows_used(e, txn), queue = env_table_used(e, txn, QUEUE);
-    const uint64_t tables = env_used(e, txn) - history - queue, deleted = MIN(extent->deleted.bytes, tables);
+    const uint64_t history = kv_rows_used(e, txn);
+    const uint64_t queue = env_table_used(e, txn, QUEUE);
+    const uint64_t tables = env_used(e, txn) - history - queue;
+    const uint64_t deleted = MIN(extent->deleted.bytes, tables);
 
     return (struct kv_usage){.data = tables - deleted + extent->created.bytes,
                              .history = history,

@@ -19,11 +19,11 @@
 /* The numbers of the records "position", "restoring" and "queue.extent". */
 enum { APPLIED_INDEX, APPLIED_TERM, RECORDS_HASH, STORE_REVISION, POSITION_NUMBERS };
 enum { LIVE_TABLE, RESTORE_BEGIN, STAGED_COUNT, STAGED_HASH, RESTORING_NUMBERS };
-enum { QUEUE_BEGIN, QUEUE_END, QUEUE_COUNT, CREATED, DELETED = CREATED + 2, QUEUE_NUMBERS = DELETED + 2 };
+enum { QUEUE_BEGIN, QUEUE_END, QUEUE_COUNT, CREATED_KEYS, CREATED_BYTES, DELETED_KEYS, DELETED_BYTES, QUEUE_NUMBERS };
 
 static size_t queue_numbers(unsigned format)
 {
-    return format >= FORMAT_QUEUED ? QUEUE_NUMBERS : CREATED;
+    return format >= FORMAT_QUEUED ? QUEUE_NUMBERS : QUEUE_COUNT + 1;
 }
 
 static size_t position_numbers(unsigned format)
@@ -86,8 +86,11 @@ int kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out)
         .records = p[RECORDS_HASH],
         .metadata = {.format = format, .store_revision = p[STORE_REVISION]},
         .restoring = {(unsigned)r[LIVE_TABLE], r[RESTORE_BEGIN], r[STAGED_COUNT], r[STAGED_HASH]},
-        .queue =
-            {q[QUEUE_BEGIN], q[QUEUE_END], q[QUEUE_COUNT], {q[CREATED], q[CREATED + 1]}, {q[DELETED], q[DELETED + 1]}},
+        .queue = {.begin = q[QUEUE_BEGIN],
+                  .end = q[QUEUE_END],
+                  .count = q[QUEUE_COUNT],
+                  .created = {q[CREATED_KEYS], q[CREATED_BYTES]},
+                  .deleted = {q[DELETED_KEYS], q[DELETED_BYTES]}},
     };
     if (err == 0 && format >= FORMAT_HISTORY)
         err = read_history_state(s, txn, out);

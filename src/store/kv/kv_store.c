@@ -108,7 +108,8 @@ static int open_env(struct kv_store *s, const char *path, unsigned readers, stru
     options.headroom = s->reserve;
     options.address_part = KV_ADDRESS_PART;
     options.quota = s->max_size == KV_NO_QUOTA ? 0 : s->max_size;
-    options.map_size = (options.quota != 0 ? options.quota : KV_ADDRESS_MORE) * KV_ADDRESS_FACTOR + KV_ADDRESS_MORE;
+    const uint64_t planned_size = options.quota != 0 ? options.quota : KV_ADDRESS_MORE;
+    options.map_size = planned_size * KV_ADDRESS_FACTOR + KV_ADDRESS_MORE;
     options.readers = readers + KV_OWN_READERS;
     options.guard.marker_path = s->quarantine_path.text;
     options.guard.text = "unreadable\nit has an invalid page\n";
@@ -220,12 +221,20 @@ static int apply_config(struct kv_store *s, struct entry *e, raft_index index)
     return kv_put_members(s, s->open.txn, index, entry_payload(e));
 }
 
+static bool is_visible_to_readers(MDB_env *mdb, uint64_t txn_id)
+{
+    MDB_envinfo info;
+
+    if (mdb_env_info(mdb, &info) != 0)
+        return false;
+    return info.me_last_txnid == txn_id;
+}
+
 /* Ends the open transaction, and with it its cursors: commits if err is 0, else aborts. */
 static int open_end(struct kv_store *s, int err)
 {
     const uint64_t txn_id = mdb_txn_id(s->open.txn);
     MDB_env *mdb = mdb_txn_env(s->open.txn);
-    MDB_envinfo info;
 
     kv_cursors_close(&s->open.cursors);
     queue_cursor_close(&s->open.keys);
@@ -238,7 +247,7 @@ static int open_end(struct kv_store *s, int err)
     }
     atomic_store(&s->open_keys, -1);
     /* Even a commit that has failed may be visible to readers. */
-    if (err == 0 || (mdb_env_info(mdb, &info) == 0 && info.me_last_txnid == txn_id))
+    if (err == 0 || is_visible_to_readers(mdb, txn_id))
         queue_versions_commit(s->queue_versions);
     else
         queue_versions_abort(s->queue_versions);

@@ -13,7 +13,9 @@ static int move_to_key(struct queue_cursor *c, struct view key, unsigned flags)
 {
     if (is_step_of_count(flags))
         return queue_cursor_step(c);
-    return (flags & KV_FIND_FROM) != 0 ? queue_cursor_seek(c, key, QUEUE_EXISTING) : queue_cursor_find(c, key);
+    if ((flags & KV_FIND_FROM) != 0)
+        return queue_cursor_seek(c, key, QUEUE_EXISTING);
+    return queue_cursor_find(c, key);
 }
 
 /* Reads the current record of the key at the cursor into s->open.found, and records its base. */
@@ -23,13 +25,17 @@ static int read_found(struct kv_store *s)
     struct record row = {.revision = 0};
     MDB_val value = k->row;
     uint64_t hash = 0;
-    int err = k->has_row ? kv_record_head(k->key, &k->row, &row, &hash) : 0;
+    int err = 0;
 
+    if (k->has_row)
+        err = kv_record_head(k->key, &k->row, &row, &hash);
     s->open.base = (struct kv_base){hash, row.revision, row.value.size};
     if (err == 0)
         err = queue_value(&s->open.queue, k, &value);
     s->open.found_size = value.mv_size;
-    return err == 0 ? kv_record_head(k->key, &value, &s->open.found, &s->open.found_hash) : err;
+    if (err != 0)
+        return err;
+    return kv_record_head(k->key, &value, &s->open.found, &s->open.found_hash);
 }
 
 /* The cursor stays at the record, and write_change needs its hash and its place in the index of
@@ -44,8 +50,12 @@ static int find_key(struct kv_store *s, struct view key, unsigned flags, struct 
     if (err == 0 || err == ERR_NOT_FOUND)
         err = read_found(s);
     *out = s->open.found;
-    if (err != 0 || is_step_of_count(flags) || (flags & (KV_FIND_VERIFIED | KV_FIND_KEY)) == 0)
+    if (err != 0)
         return err;
+    if (is_step_of_count(flags))
+        return 0;
+    if ((flags & (KV_FIND_VERIFIED | KV_FIND_KEY)) == 0)
+        return 0;
     return kv_record_verify(out, s->open.found_hash);
 }
 

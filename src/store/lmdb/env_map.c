@@ -16,7 +16,9 @@ static bool can_reserve(uint64_t size)
 {
     void *map = mmap(NULL, size, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
 
-    return map != MAP_FAILED && munmap(map, size) == 0;
+    if (map == MAP_FAILED)
+        return false;
+    return munmap(map, size) == 0;
 }
 
 /* Returns how many bytes can be mapped in one piece, up to `enough`, while leaving some for the
@@ -30,17 +32,29 @@ static uint64_t free_address_space(uint64_t enough)
     return size;
 }
 
-struct env_map env_map_for(const char *path, const struct env_options *o)
+/* Returns 0 if the environment has no file yet. */
+static uint64_t data_file_size(const char *path)
 {
     struct stat st;
-    const uint64_t file = stat(path_add(path, ENV_DATA).text, &st) == 0 ? (uint64_t)st.st_size : 0;
-    const uint64_t least = MAX(file, MIN(o->quota, dir_disk_size(path))) + o->headroom;
+
+    if (stat(path_add(path, ENV_DATA).text, &st) != 0)
+        return 0;
+    return (uint64_t)st.st_size;
+}
+
+struct env_map env_map_for(const char *path, const struct env_options *o)
+{
+    const uint64_t file = data_file_size(path);
+    const uint64_t disk = dir_disk_size(path);
+    const uint64_t usable_quota = MIN(o->quota, disk);
+    const uint64_t least = MAX(file, usable_quota) + o->headroom;
     uint64_t wanted = o->map_size;
 
     if (o->address_part != 0) {
-        const uint64_t available = MAX(free_address_space(wanted * o->address_part), file);
+        const uint64_t available = free_address_space(wanted * o->address_part);
+        const uint64_t beyond_file = available - MIN(file, available);
 
-        wanted = MIN(wanted, file + (available - file) / o->address_part);
+        wanted = MIN(wanted, file + beyond_file / o->address_part);
     }
     return (struct env_map){.wanted = MAX(wanted, least), .least = least};
 }

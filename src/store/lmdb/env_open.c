@@ -106,12 +106,16 @@ static int allocate_lock_file(const char *path, const struct env_options *o)
 static int mdb_start(const char *path, const struct env_options *o, MDB_env **out)
 {
     const struct env_map map = env_map_for(path, o);
-    int rc = (o->flags & MDB_RDONLY) != 0 ? 0 : allocate_lock_file(path, o);
+    int rc = 0;
 
+    if ((o->flags & MDB_RDONLY) == 0)
+        rc = allocate_lock_file(path, o);
     if (rc != 0)
         return rc;
     rc = mdb_start_with(path, o, map.wanted, out);
-    return rc == ENOMEM ? mdb_start_with(path, o, map.least, out) : rc;
+    if (rc == ENOMEM)
+        rc = mdb_start_with(path, o, map.least, out);
+    return rc;
 }
 
 /* Opens the tables of that format. `flags`: of mdb_dbi_open, whose code it returns. */

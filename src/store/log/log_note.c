@@ -39,8 +39,11 @@ static raft_index index_of(struct log_note note, uint64_t salt, const struct log
         return 0;
     if (pos.index <= log->last)
         return log_holds(log, pos) ? pos.index : 0;
-    /* If the store has changed too, both were restored or recovered on purpose. */
-    return codec_get_u64(note.bytes + AT_PUBLISHED) == published ? pos.index : 0;
+    /* The log ends before the position. If the store has changed too, an operator has restored or
+     * recovered both on purpose. Otherwise the log has lost entries. */
+    if (codec_get_u64(note.bytes + AT_PUBLISHED) != published)
+        return 0;
+    return pos.index;
 }
 
 raft_index log_note_index(const char *path, uint64_t salt, struct log_note journaled, const struct log_state *log,

@@ -22,12 +22,13 @@ static int totals_before(const struct kv_rows *rows, const struct metadata *meta
     struct history_row row;
     int err = kv_compact_find_revision(rows, revision, &row);
 
-    if (err == 0)
-        *out = row.before;
-    else if (err == ERR_NOT_FOUND)
+    if (err == ERR_NOT_FOUND) {
         *out = history_totals_of_all(metadata);
-    else
+        return 0;
+    }
+    if (err != 0)
         return err;
+    *out = row.before;
     return 0;
 }
 
@@ -123,7 +124,8 @@ static int find_last_before(struct kv_read_txn *t, uint64_t bytes, raft_index *o
 {
     const struct kv_rows *rows = &kv_read_txn_tables(t, NULL)->rows;
     const struct metadata *metadata = kv_read_txn_metadata(t);
-    raft_index begin = metadata->first, end = metadata->store_revision + 1, last = 0;
+    raft_index begin = metadata->first, end = metadata->store_revision + 1;
+    raft_index last = 0;
 
     while (begin < end) {
         const raft_index middle = begin + (end - begin) / 2;
