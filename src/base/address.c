@@ -145,9 +145,13 @@ bool address_texts_match(const char *a, const char *b)
 {
     struct address first, second;
 
-    if (address_parse(a, &first) != 0 || address_parse(b, &second) != 0 || first.port != second.port)
+    if (address_parse(a, &first) != 0 || address_parse(b, &second) != 0)
         return false;
-    return strcasecmp(first.host, second.host) == 0 || (is_localhost(first.host) && is_localhost(second.host));
+    if (first.port != second.port)
+        return false;
+    if (strcasecmp(first.host, second.host) == 0)
+        return true;
+    return is_localhost(first.host) && is_localhost(second.host);
 }
 
 bool address_is_unspecified(const char *host)

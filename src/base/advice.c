@@ -24,11 +24,16 @@ static void translate(const char *literal, struct bytes *out)
 {
     for (const char *p = literal; *p != '\0';) {
         const bool begins_word = p == literal || p[-1] == ' ' || p[-1] == '(';
-        const size_t replaced = begins_word && *p == '-' ? renamer(p, out) : 0;
+        size_t replaced = 0;
 
-        if (replaced == 0)
-            bytes_append_char(out, *p++);
-        p += replaced;
+        if (begins_word && *p == '-')
+            replaced = renamer(p, out);
+        if (replaced > 0) {
+            p += replaced;
+        } else {
+            bytes_append_char(out, *p);
+            p++;
+        }
     }
     bytes_append_char(out, '\0');
 }

@@ -40,12 +40,20 @@ static size_t whole_lines_size(const uint8_t *text, size_t size)
     return newline == NULL ? 0 : (size_t)(newline - text) + 1;
 }
 
+static size_t first_line_size(const uint8_t *text, size_t size)
+{
+    const uint8_t *newline = memchr(text, '\n', size);
+
+    return newline == NULL ? size : (size_t)(newline - text) + 1;
+}
+
 size_t line_file_shared_size(struct view lines)
 {
-    const size_t size = whole_lines_size(lines.data, MIN(lines.size, PIPE_BUF));
-    const uint8_t *newline = memchr(lines.data, '\n', lines.size);
+    const size_t atomic_size = whole_lines_size(lines.data, MIN(lines.size, PIPE_BUF));
 
-    return MAX(size, newline == NULL ? lines.size : (size_t)(newline - lines.data) + 1);
+    if (atomic_size > 0)
+        return atomic_size;
+    return first_line_size(lines.data, lines.size);
 }
 
 /* Other processes share the descriptor's flags, so it may be non-blocking, and must stay so. */
@@ -84,21 +92,28 @@ static off_t find_last_line(int fd, off_t end)
     return 0;
 }
 
-/* A power failure can leave zero bytes in place of the line, and an earlier repair spaces. */
+/* Returns whether raftd wrote the partial line at `offset`. A power failure can leave zero bytes in
+ * place of that line, and an earlier repair can have indented it with spaces. */
 static bool is_own_line(const struct line_file *f, off_t offset)
 {
     char start[BLOCK_BYTES];
-    ssize_t size = 0;
 
     if (f->line_start == NULL)
         return false;
-    while ((size = pread(f->fd, start, sizeof start - 1, offset)) > 0) {
+    for (;;) {
+        const ssize_t size = pread(f->fd, start, sizeof start - 1, offset);
+
+        if (size < 0)
+            return false;
+        if (size == 0) /* the line has only spaces */
+            return true;
         start[size] = '\0';
+        if (start[0] == '\0')
+            return true;
         if (start[0] != ' ')
-            return start[0] == '\0' || memcmp(start, f->line_start, MIN(strlen(f->line_start), (size_t)size)) == 0;
+            return memcmp(start, f->line_start, MIN(strlen(f->line_start), (size_t)size)) == 0;
         offset += (off_t)strspn(start, " ");
     }
-    return size == 0;
 }
 
 /* With O_APPEND, pwrite would append. An append-only file does not allow clearing that flag. */
@@ -113,7 +128,9 @@ static bool overwrite_with_spaces(int fd, off_t begin, off_t end)
 
         is_written = pwrite(fd, spaces, size, at) == (ssize_t)size;
     }
-    return fcntl(fd, F_SETFL, O_APPEND) == 0 && is_written;
+    if (fcntl(fd, F_SETFL, O_APPEND) != 0)
+        return false;
+    return is_written;
 }
 
 /* Turns the partial line that a crash has left into indentation of the next line. If another
@@ -191,24 +208,44 @@ static bool can_complete_line(const struct line_file *f)
 {
     struct stat st;
 
-    return f->line_start != NULL && fstat(f->fd, &st) == 0 && st.st_size == lseek(f->fd, 0, SEEK_CUR);
+    if (f->line_start == NULL)
+        return false;
+    if (fstat(f->fd, &st) != 0)
+        return false;
+    return st.st_size == lseek(f->fd, 0, SEEK_CUR);
+}
+
+static bool is_disk_nearly_full(int fd, size_t size)
+{
+    struct statvfs disk;
+
+    if (fstatvfs(fd, &disk) != 0)
+        return false;
+    return disk.f_bavail * disk.f_frsize < size + LINE_FILE_SPARE_BYTES;
+}
+
+/* Reserves space at the end of the file. Returns -1 and sets errno only if the disk is full. */
+static int reserve_space(int fd, size_t size)
+{
+    struct stat st;
+
+    if (fstat(fd, &st) != 0)
+        return 0;
+    if (fallocate(fd, FALLOC_FL_KEEP_SIZE, st.st_size, (off_t)size) == 0)
+        return 0;
+    return errno == ENOSPC ? -1 : 0;
 }
 
 /* On a disk that is nearly full, each line's space is reserved first. A collector then sees no
  * partial line, unless the file system cannot reserve space. */
 static ssize_t write_lines(int fd, const uint8_t *text, size_t size)
 {
-    const uint8_t *newline = memchr(text, '\n', size);
-    struct statvfs disk;
-    struct stat st;
-
-    if (fstatvfs(fd, &disk) != 0 || disk.f_bavail * disk.f_frsize >= size + LINE_FILE_SPARE_BYTES)
+    if (!is_disk_nearly_full(fd, size))
         return write(fd, text, size);
-    if (newline != NULL)
-        size = (size_t)(newline - text) + 1;
-    if (fstat(fd, &st) == 0 && fallocate(fd, FALLOC_FL_KEEP_SIZE, st.st_size, (off_t)size) != 0 && errno == ENOSPC)
+    const size_t line_size = first_line_size(text, size);
+    if (reserve_space(fd, line_size) != 0)
         return -1;
-    return write(fd, text, size);
+    return write(fd, text, line_size);
 }
 
 static int append_lines(struct line_file *f, struct view *lines)

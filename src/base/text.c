@@ -210,7 +210,8 @@ int text_seconds_to_ms(const char *text, uint64_t max, uint64_t *out)
     return parse_time(text, 1000, max, out);
 }
 
-int text_go_ms(const char *text, uint64_t max, uint64_t *out)
+/* Returns the nanoseconds in a unit of Go's durations, or 0 if there is no such unit. */
+static uint64_t ns_of_go_unit(struct view name)
 {
     static const struct {
         const char *name;
@@ -222,28 +223,36 @@ int text_go_ms(const char *text, uint64_t max, uint64_t *out)
                  {"ms", NS_PER_MS},
                  {"s", 1000 * NS_PER_MS},
                  {"m", 60000 * NS_PER_MS},
-                 {"h", 3600000 * NS_PER_MS},
-                 {NULL, 0}};
+                 {"h", 3600000 * NS_PER_MS}};
+
+    for (size_t i = 0; i < sizeof units / sizeof units[0]; i++)
+        if (view_equal(name, view_of_text(units[i].name)))
+            return units[i].ns;
+    return 0;
+}
+
+int text_go_ms(const char *text, uint64_t max, uint64_t *out)
+{
+    const uint64_t max_ns = MIN(max, INT64_MAX / NS_PER_MS) * NS_PER_MS;
     const int err = text_ms(text, max, out);
     uint64_t ns = 0;
 
     if (err != ERR_INVALID)
         return err;
-    text += *text == '+';
+    if (*text == '+')
+        text++;
     do {
         const char *number = text;
-        size_t i = 0;
 
         text += strspn(text, DIGITS);
         if (*text == '.')
             text += 1 + strspn(text + 1, DIGITS);
         const struct view unit = view_of(text, strcspn(text, DIGITS "."));
+        const uint64_t unit_ns = ns_of_go_unit(unit);
 
-        while (units[i].name != NULL && !view_equal(unit, view_of_text(units[i].name)))
-            i++;
-        if (units[i].name == NULL || decimal_length(number) == 0)
+        if (unit_ns == 0 || decimal_length(number) == 0)
             return ERR_INVALID;
-        if (add_decimal(number, units[i].ns, MIN(max, INT64_MAX / NS_PER_MS) * NS_PER_MS, &ns) != 0)
+        if (add_decimal(number, unit_ns, max_ns, &ns) != 0)
             return ERR_TOO_LONG;
         text += unit.size;
     } while (*text != '\0');
@@ -463,15 +472,29 @@ void text_json_escape(struct bytes *out, struct view in)
     }
 }
 
+/* Returns the JSON escape if the three bytes are U+2028 or U+2029 in UTF-8, and otherwise NULL. */
+static const char *escape_of_separator(const uint8_t *bytes)
+{
+    if (bytes[0] != 0xe2 || bytes[1] != 0x80)
+        return NULL;
+    if (bytes[2] == 0xa8)
+        return "\\u2028";
+    if (bytes[2] == 0xa9)
+        return "\\u2029";
+    return NULL;
+}
+
 void text_json_escape_for_log(struct bytes *out, struct view in)
 {
     size_t begin = 0;
 
     for (size_t i = 0; i + 3 <= in.size; i++) {
-        if (in.data[i] != 0xe2 || in.data[i + 1] != 0x80 || (in.data[i + 2] & 0xfe) != 0xa8)
+        const char *escape = escape_of_separator(in.data + i);
+
+        if (escape == NULL)
             continue;
         text_json_escape(out, view_of(in.data + begin, i - begin));
-        bytes_append_text(out, in.data[i + 2] == 0xa8 ? "\\u2028" : "\\u2029");
+        bytes_append_text(out, escape);
         begin = i + 3;
     }
     if (begin < in.size)
