@@ -153,25 +153,37 @@ int etcd_dir_sync(const struct etcd_dir *d, struct why *why)
 uint64_t etcd_dir_data_checksum(const struct etcd_dir *d)
 {
     struct bbolt db;
-    uint64_t sum = bbolt_init(&db, d->db_fd, d->db.size) ? bbolt_find_number(&db, "meta", "consistent_index") : 0;
+    uint64_t sum = 0;
 
+    if (bbolt_init(&db, d->db_fd, d->db.size))
+        sum = bbolt_find_number(&db, "meta", "consistent_index");
     for (size_t i = 0; i < d->segment_count; i++)
         sum = checksum(d->segments[i].data, d->segments[i].size, sum);
     return sum;
 }
 
-bool etcd_dir_is_empty_db(const char *path)
+static bool is_empty_db(int fd)
 {
-    const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     struct bbolt_bucket keys;
     struct stat status;
     struct bbolt db;
-    bool is_empty = false;
+
+    if (fstat(fd, &status) != 0)
+        return false;
+    if (!bbolt_init(&db, fd, (uint64_t)status.st_size))
+        return false;
+    if (bbolt_find_bucket(&db, "key", &keys))
+        return false;
+    return db.err == 0;
+}
+
+bool etcd_dir_is_empty_db(const char *path)
+{
+    const int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 
     if (fd < 0)
         return false;
-    if (fstat(fd, &status) == 0 && bbolt_init(&db, fd, (uint64_t)status.st_size))
-        is_empty = !bbolt_find_bucket(&db, "key", &keys) && db.err == 0;
+    const bool is_empty = is_empty_db(fd);
     close(fd);
     return is_empty;
 }
@@ -305,7 +317,11 @@ int etcd_dir_read(struct etcd_dir *d, struct why *why)
     }
     if (db.err != 0)
         return why_set(why, db.err, "cannot import %.150s: %s", d->db_path.text, db.why.text);
-    return err == 0 && d->applied > wal_last_index(&d->wal) ? etcd_dir_check_complete(d, why) : err;
+    if (err != 0)
+        return err;
+    if (d->applied > wal_last_index(&d->wal))
+        return etcd_dir_check_complete(d, why);
+    return 0;
 }
 
 int etcd_dir_check_complete(const struct etcd_dir *d, struct why *why)

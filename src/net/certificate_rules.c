@@ -142,7 +142,8 @@ int certificate_rules_reload(const SSL_CTX *ssl, struct why *why)
     CHECK(r != NULL);
     if (r->given.crl == NULL)
         return 0;
-    STACK_OF(X509_CRL) *old = r->lists, *fresh = sk_X509_CRL_new_null();
+    STACK_OF(X509_CRL) *old = r->lists;
+    STACK_OF(X509_CRL) *fresh = sk_X509_CRL_new_null();
 
     CHECK_ALLOC(fresh != NULL);
     if (load_lists(r->given.crl, fresh, why) != 0) {

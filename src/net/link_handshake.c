@@ -153,7 +153,9 @@ static bool is_address_current(const char *host)
     return status.error == NULL && status.unresolved_ms < RESOLVER_REFRESH_MS;
 }
 
-/* Release 0.6.0 reads one frame, decodes only the short form, and yields even to a namesake. */
+/* Sends the expectation in both forms. Release 0.6.0 reads only one frame, which must have the
+ * short form. That form has no peer address, so such a server could yield although it is not the
+ * expected member. It is therefore sent only to an address that is known to be current. */
 static void describe_expected_member(struct link *l, const char *host, struct socket_wait w)
 {
     if (l->expectation == NULL || l->expectation->name[0] == '\0')
@@ -193,16 +195,20 @@ int link_probe(const struct secret *secret, const struct address *to, const stru
                struct refusal *refusal)
 {
     struct link *l = link_new();
-    unsigned tries = 0;
+    const unsigned tries = secret->count > 0 ? secret->count : 1;
     int err = 0;
 
     link_set_secret(l, secret);
-    do {
+    for (unsigned i = 0; i < tries; i++) { /* each refusal makes the link use the next key */
         refusal->reason = 0;
         err = link_open(l, to, hello, timeout_ms, refusal);
-    } while (refusal->reason == REFUSAL_SECRET && ++tries < secret->count);
+        if (refusal->reason != REFUSAL_SECRET)
+            break;
+    }
     link_free(l);
-    return err == ERR_REFUSED && refusal->reason != REFUSAL_SECRET ? 0 : err;
+    if (err == ERR_REFUSED && refusal->reason != REFUSAL_SECRET)
+        return 0;
+    return err;
 }
 
 const struct welcome *link_welcomed(const struct link *l)
@@ -300,20 +306,32 @@ static int send_refusal(struct link *l, const struct refusal *r, struct socket_w
     return send_greeting(l, FRAME_REFUSED, &out, w);
 }
 
+static int read_expectation(struct link *l, struct socket_wait w, struct expectation *out)
+{
+    struct view payload = {NULL, 0};
+    struct frame_header h = {0};
+    int err = link_await_frame(l, FRAME_GREETING_MAX, w, &h);
+
+    if (err != 0)
+        return err;
+    if (h.type != FRAME_EXPECTATION)
+        return ERR_MALFORMED;
+    err = link_take_frame(l, &h, &payload);
+    if (err != 0)
+        return err;
+    return expectation_decode(payload, out);
+}
+
 void link_refuse_cluster(struct link *l, const struct refusal *r, int timeout_ms, struct expectation *out)
 {
     const struct socket_wait w = socket_allow_for_distance(l->fd, link_wait(l, timeout_ms));
-    struct view payload = {NULL, 0};
-    struct frame_header h = {0};
     int err = send_refusal(l, r, w);
 
-    for (unsigned form = 0; form < 2 && err == 0; form++) { /* the short and the long one */
-        err = link_await_frame(l, FRAME_GREETING_MAX, w, &h);
-        if (err == 0)
-            err = h.type == FRAME_EXPECTATION ? link_take_frame(l, &h, &payload) : ERR_MALFORMED;
-        if (err == 0)
-            err = expectation_decode(payload, out);
-    }
+    /* The caller may send both forms. The long one comes last, and replaces the short one. */
+    if (err == 0)
+        err = read_expectation(l, w, out);
+    if (err == 0)
+        (void)read_expectation(l, w, out);
     link_close(l);
 }
 

@@ -151,22 +151,35 @@ static bool is_listed(const union ip_address *a, const struct ip_addresses *list
     return false;
 }
 
+static bool means_all_addresses(const char *listen_host)
+{
+    return *listen_host == '\0' || strcmp(listen_host, "*") == 0;
+}
+
+static enum socket_reach reach_of_wildcard(const struct ip_addresses *targets)
+{
+    for (unsigned i = 0; i < targets->count; i++)
+        if (is_of_this_machine(&targets->all[i]))
+            return SOCKET_REACHES;
+    return SOCKET_MAY_REACH;
+}
+
 enum socket_reach socket_reach(const char *host, const char *listen_host)
 {
-    const bool all = *listen_host == '\0' || strcmp(listen_host, "*") == 0;
-    struct ip_addresses targets, own = {.count = 0};
-    enum socket_reach reach = all ? SOCKET_MAY_REACH : SOCKET_REACHES_NOT;
+    struct ip_addresses targets, own;
 
     if (strcasecmp(host, listen_host) == 0)
         return SOCKET_REACHES;
     if (resolver_query(host, 0, &targets) != 0)
         return SOCKET_MAY_REACH;
-    if (!all && resolver_query(listen_host, 0, &own) != 0)
-        reach = SOCKET_MAY_REACH;
-    for (const union ip_address *a = targets.all; a < targets.all + targets.count; a++)
-        if (all ? is_of_this_machine(a) : is_listed(a, &own))
-            reach = SOCKET_REACHES;
-    return reach;
+    if (means_all_addresses(listen_host))
+        return reach_of_wildcard(&targets);
+    if (resolver_query(listen_host, 0, &own) != 0)
+        return SOCKET_MAY_REACH;
+    for (unsigned i = 0; i < targets.count; i++)
+        if (is_listed(&targets.all[i], &own))
+            return SOCKET_REACHES;
+    return SOCKET_REACHES_NOT;
 }
 
 uint16_t socket_reserve_port(void)
@@ -187,15 +200,15 @@ uint16_t socket_reserve_port(void)
 
 int socket_listen(const char *host, uint16_t port, int *fd, struct why *why)
 {
-    const bool all = *host == '\0' || strcmp(host, "*") == 0;
+    const bool all = means_all_addresses(host);
     struct ip_addresses list;
-    int error, err = resolver_query(all ? NULL : host, port, &list);
+    const int err = resolver_query(all ? NULL : host, port, &list);
 
     if (err != 0)
         return why_set(why, err, "cannot listen on \"%s\": %s; give a bare address of this host", host, err_text(err));
     /* All addresses of IPv6 include those of IPv4. For a name IPv4 comes first: for some clients
      * "localhost" is only 127.0.0.1, and those that try both find it, too. */
-    error = listen_family(&list, all ? AF_INET6 : AF_INET, fd);
+    int error = listen_family(&list, all ? AF_INET6 : AF_INET, fd);
     if (error == EADDRNOTAVAIL)
         error = listen_family(&list, all ? AF_INET : AF_INET6, fd);
     if (error != 0)

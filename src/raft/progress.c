@@ -302,8 +302,11 @@ raft_time progress_due(const struct raft *r, const struct progress *p)
         return p->append_at;
     if (lacks_entries(r, p) && window_open(&p->window))
         return min(p->append_at, thrifty_due(p));
-    if (lacks_newest_ticket(r, p))
-        return min(p->append_at, max(min(reads_overlap_at(r, p->append_at), p->commit_at), thrifty_due(p)));
+    if (lacks_newest_ticket(r, p)) {
+        const raft_time wanted_at = min(reads_overlap_at(r, p->append_at), p->commit_at);
+
+        return min(p->append_at, max(wanted_at, thrifty_due(p)));
+    }
     if (lacks_commit(r, p))
         return min(p->append_at, max(p->commit_at, thrifty_due(p)));
     return p->append_at;

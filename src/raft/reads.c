@@ -124,7 +124,9 @@ enum raft_read_state raft_read_poll(const struct raft *r, uint64_t ticket, raft_
 
 raft_time reads_overlap_at(const struct raft *r, raft_time repeat_at)
 {
-    return max(repeat_at, r->heartbeat_ms) - r->heartbeat_ms + READ_OVERLAP_MS;
+    const raft_time sent_at = repeat_at - min(r->heartbeat_ms, repeat_at);
+
+    return sent_at + READ_OVERLAP_MS;
 }
 
 /* ---- a leader ---- */
@@ -180,7 +182,8 @@ void reads_handle_request(struct raft *r, struct progress *p, uint64_t ticket)
     if (!p->member || p->forgot || ticket == 0)
         return;
     const bool supersedes = p->read_index != 0 && ticket > p->read_ticket;
-    if (p->read_ticket != 0 && !supersedes && reads_request_state(r, p, &index) != RAFT_READ_LOST)
+    const bool has_earlier_request = p->read_ticket != 0 && !supersedes;
+    if (has_earlier_request && reads_request_state(r, p, &index) != RAFT_READ_LOST)
         return;
     p->read_ticket = ticket;
     p->read_index = 0;

@@ -158,7 +158,8 @@ static void walk_expectation(struct codec *c, struct expectation *e)
     codec_text(c, e->client, sizeof e->client);
     codec_u64(c, &e->created_ns);
     codec_bool(c, &e->is_from_leader);
-    if (c->decoding ? c->in.size > 0 : e->peer[0] != '\0') {
+    const bool is_long_form = c->decoding ? c->in.size > 0 : e->peer[0] != '\0';
+    if (is_long_form) {
         codec_text(c, e->peer, sizeof e->peer);
         codec_u32(c, &e->cluster_token);
         codec_require(c, e->peer[0] != '\0' && member_address_valid(e->peer));
