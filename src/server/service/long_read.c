@@ -82,7 +82,11 @@ static bool shows_all_needed(struct node *n, const struct kv_read_txn *t, const 
 {
     if (kv_read_txn_applied(t) >= need->index)
         return true;
-    return need->newest != 0 && need->newest <= kv_read_txn_store_revision(t) && is_kept(n, need->oldest);
+    if (need->newest == 0) /* the read is of the current state */
+        return false;
+    if (need->newest > kv_read_txn_store_revision(t))
+        return false;
+    return is_kept(n, need->oldest);
 }
 
 static bool overlay_serves(struct node *n, const struct kv_overlay *o, const struct read_need *need)
@@ -119,19 +123,33 @@ static bool await_commit(struct node *n, raft_index index, const struct budget *
     return true;
 }
 
-/* Returns NULL after an error. If the read needs a commit, it returns NULL with the code OK. */
-static struct kv_read_txn *open_without_commit(struct long_read *l, const struct read_need *need,
-                                               struct service_result *r)
+enum opening {
+    OPENING_DONE,
+    OPENING_NEEDS_COMMIT,
+    OPENING_FAILED /* the error is in the service_result */
+};
+
+/* Sets *out only with OPENING_DONE. */
+static enum opening open_without_commit(struct long_read *l, const struct read_need *need, struct kv_read_txn **out,
+                                        struct service_result *r)
 {
     struct kv_read_txn *t = service_open_store(l->node, r);
 
     if (t == NULL)
-        return NULL;
-    if (shows_all_needed(l->node, t, need))
-        return t;
+        return OPENING_FAILED;
+    if (shows_all_needed(l->node, t, need)) {
+        *out = t;
+        return OPENING_DONE;
+    }
     kv_read_txn_close(t);
     l->overlay = new_overlay(l->node, need);
-    return l->overlay != NULL ? service_open_store(l->node, r) : NULL;
+    if (l->overlay == NULL)
+        return OPENING_NEEDS_COMMIT;
+    t = service_open_store(l->node, r);
+    if (t == NULL)
+        return OPENING_FAILED;
+    *out = t;
+    return OPENING_DONE;
 }
 
 static struct kv_read_txn *open_after_commit(struct long_read *l, raft_index index, struct service_result *r)
@@ -194,8 +212,7 @@ bool long_read_open(struct long_read *l, struct node *n, struct read_need need, 
     struct kv_read_txn *t = NULL;
 
     init_read(l, n, budget);
-    t = open_without_commit(l, &need, r);
-    if (t == NULL && r->code == SERVICE_OK)
+    if (open_without_commit(l, &need, &t, r) == OPENING_NEEDS_COMMIT)
         t = open_after_commit(l, need.index, r);
     return begin_read(l, t, need.index, r);
 }
@@ -205,7 +222,9 @@ static bool open_after_barrier(struct long_read *l, struct node *n, enum service
 {
     *l = (struct long_read){.node = n};
     service_scan_barrier(n, c, SERVICE_DEADLINE_MS, r);
-    return r->code == SERVICE_OK && long_read_open(l, n, (struct read_need){.index = 0}, NULL, r);
+    if (r->code != SERVICE_OK)
+        return false;
+    return long_read_open(l, n, (struct read_need){.index = 0}, NULL, r);
 }
 
 bool long_read_await(struct long_read *l, struct node *n, enum service_consistency c, uint64_t revision,
@@ -229,6 +248,7 @@ bool long_read_await_keys(struct long_read *l, struct node *n, enum service_cons
                           uint64_t revision, struct service_result *r)
 {
     struct read_need need = {.oldest = revision, .newest = revision, .spans = &keys, .span_count = 1};
+    struct kv_read_txn *t = NULL;
 
     init_read(l, n, NULL);
     service_barrier(n, c, SERVICE_DEADLINE_MS, r);
@@ -237,13 +257,11 @@ bool long_read_await_keys(struct long_read *l, struct node *n, enum service_cons
     need.index = r->stamp.index;
     if (revision > need.index) /* this member may merely be behind */
         return long_read_await(l, n, c, revision, r);
-    if (begin_read(l, open_without_commit(l, &need, r), need.index, r))
-        return true;
-    if (r->code != SERVICE_OK)
-        return false;
+    if (open_without_commit(l, &need, &t, r) != OPENING_NEEDS_COMMIT)
+        return begin_read(l, t, need.index, r);
     /* An earlier stale listing may have shown unpublished changes, which must not vanish again. */
     if (c == SERVICE_STALE)
-        (void)node_await_published(n, need.index, clock_now_ms() + SERVICE_DEFERRED_MS);
+        service_await_commit_briefly(n, need.index);
     /* A scan barrier, unlike await_commit, does not fail a stale read while the disk hangs, and
      * extends its deadline while the applier makes progress. */
     return long_read_await(l, n, c, revision, r);

@@ -328,18 +328,24 @@ static enum service_code begin_write(struct shared *s, struct service_call *c)
     return SERVICE_OK;
 }
 
+/* Whether a local read should wait for a store that is not ready. A new cluster's first member and
+ * a joining member both open their ports before they have applied anything. */
+static bool will_soon_be_ready(const struct shared *s)
+{
+    if (raft_is_leader(s->raft))
+        return true;
+    if (s->format_upgrade.format > s->store.published_format)
+        return true;
+    return raft_leader(s->raft) != 0 && !availability_has_published_join(s);
+}
+
 /* A stale or serializable read. */
 static enum service_code begin_local_read(struct shared *s, struct service_call *c)
 {
     const enum service_code code = availability_for(s, USE_LOCAL_READ);
 
-    if (code == SERVICE_NOT_READY) {
-        /* It waits only for a format upgrade that is at hand. A new cluster's first member leads,
-         * and opens its port, before it has applied anything. */
-        c->may_pause = raft_is_leader(s->raft) || s->format_upgrade.format > s->store.published_format;
-        if (raft_leader(s->raft) != 0 && !availability_has_published_join(s)) /* so does a joiner */
-            c->may_pause = true;
-    }
+    if (code == SERVICE_NOT_READY)
+        c->may_pause = will_soon_be_ready(s);
     if (code != SERVICE_OK)
         return code;
     if (c->consistency == SERVICE_STALE) {
@@ -672,7 +678,10 @@ static void begin_renewal_entry(struct node *n, struct service_call *c)
     struct shared *s = service_lock_with_space(n);
 
     e->cost = cost_sum(e->cost, cost_of_renewal(c));
-    c->code = countdowns_may_log_renewal(s, c->request.term) ? service_may_propose(s, USE_WRITE) : SERVICE_NO_QUORUM;
+    if (countdowns_may_log_renewal(s, c->request.term))
+        c->code = service_may_propose(s, USE_WRITE);
+    else
+        c->code = SERVICE_NO_QUORUM;
     if (c->code == SERVICE_OK && !space_allows(s, e->cost))
         c->code = SERVICE_NO_SPACE;
     time_from_now(c, TIME_QUEUE);
@@ -896,14 +905,15 @@ void service_barrier(struct node *n, enum service_consistency consistency, unsig
     run(n, &c, deadline_ms, NULL, r);
 }
 
-static void await_deferred_commit(struct node *n)
+void service_await_commit_briefly(struct node *n, raft_index index)
 {
     struct shared *s = node_lock(n);
-    const raft_index deferred = s->store.deferred, published = s->store.published;
+    const raft_index needed = MAX(index, s->store.deferred);
+    const raft_index published = s->store.published;
 
     node_unlock_unchanged(n, &s);
-    if (deferred > published)
-        (void)node_await_published(n, deferred, clock_now_ms() + SERVICE_DEFERRED_MS);
+    if (needed > published)
+        (void)node_await_published(n, needed, clock_now_ms() + SERVICE_DEFERRED_MS);
 }
 
 void service_scan_barrier(struct node *n, enum service_consistency consistency, unsigned deadline_ms,
@@ -912,7 +922,7 @@ void service_scan_barrier(struct node *n, enum service_consistency consistency, 
     struct service_call c = {.owner = NULL};
 
     if (consistency == SERVICE_STALE)
-        await_deferred_commit(n);
+        service_await_commit_briefly(n, 0);
     service_call_scan_barrier(&c, consistency);
     run(n, &c, deadline_ms, NULL, r);
 }

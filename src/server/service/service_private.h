@@ -46,6 +46,9 @@ void service_poll_for_space(struct node *n, struct cost cost, unsigned *tries);
 bool service_await_space(struct node *n, uint64_t size);
 /* Sets the stamp in *r, and the text for a code from the gate (state/availability.h). */
 void service_explain(struct node *n, struct service_result *r);
+/* Precedes a stale scan. Waits until the store has published any deferred commit, and also the
+ * entry `index`, which may be 0. It gives up without an error after SERVICE_DEFERRED_MS. */
+void service_await_commit_briefly(struct node *n, raft_index index);
 /* Opens a read transaction, if the gate permits local reads. Otherwise, or on an error, it returns
  * NULL, and sets the code and the text in *r. The service has no other way to open one, which
  * scripts/check/layers.sh enforces. */
