@@ -19,14 +19,18 @@ static int apply_batch(const struct log_apply *a, struct kv_position *position, 
         err = kv_store_commit(a->kv);
     if (err != 0)
         kv_store_explain(a->kv, err, why);
-    for (unsigned i = 0; err == 0 && a->report != NULL && i < count; i++)
-        a->report(a->context, entries[i], &results[i]);
-    while (count > 0)
-        entry_unref(entries[--count]);
+    if (err == 0 && a->report != NULL) {
+        for (unsigned i = 0; i < count; i++)
+            a->report(a->context, entries[i], &results[i]);
+    }
+    for (unsigned i = 0; i < count; i++)
+        entry_unref(entries[i]);
     if (err != 0)
         return err;
     err = kv_store_position(a->kv, position);
-    return err == 0 ? 0 : why_set(why, err, "the store cannot be read: %s", err_text(err));
+    if (err != 0)
+        return why_set(why, err, "the store cannot be read: %s", err_text(err));
+    return 0;
 }
 
 int log_apply(const struct log_apply *a, struct kv_position *position, struct why *why)

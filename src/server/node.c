@@ -303,12 +303,14 @@ void node_await_own_leadership(struct node *n, unsigned timeout_ms)
     node_unlock(n, &s);
 }
 
-/* Records a fence, and the end of a bootstrap. After a failure the next call tries again. */
+/* Saves that this member is fenced, or that its cluster has formed. After a failure the next call
+ * tries again. */
 static void update_identity(struct node *n)
 {
     const enum identity_standing saved = identity_standing(datadir_identity(n->datadir));
     struct shared *s = node_lock(n);
-    const bool is_usable = s->lifecycle.failure == 0 && !s->lifecycle.removed, is_fenced = s->split_brain.is_fenced;
+    const bool is_usable = s->lifecycle.failure == 0 && !s->lifecycle.removed;
+    const bool is_fenced = s->split_brain.is_fenced;
     struct why why = {""};
     int err = 0;
 
@@ -323,9 +325,11 @@ static void update_identity(struct node *n)
         node_unlock(n, &s);
     else
         node_unlock_unchanged(n, &s);
-    if (is_usable && is_fenced && saved != STANDING_FENCED)
+    if (!is_usable)
+        return;
+    if (is_fenced && saved != STANDING_FENCED)
         err = datadir_record_fence(n->datadir, &why);
-    else if (is_usable && !is_forming && saved == STANDING_FORMING)
+    else if (!is_forming && saved == STANDING_FORMING)
         err = datadir_record_formed(n->datadir, &why);
     if (err != 0)
         log_limited(LOG_LEVEL_WARN, "failed writes of the identity", "the identity cannot be saved: error=\"%s\"",
@@ -513,7 +517,9 @@ unsigned node_bootstrap_size(const struct options *o, const struct identity *sel
 {
     const unsigned listed = (unsigned)o->cluster_size;
 
-    return o->etcd.forms_with_majority && !self->has_seen_cluster ? listed / 2 + 1 : listed;
+    if (o->etcd.forms_with_majority && !self->has_seen_cluster)
+        return listed / 2 + 1;
+    return listed;
 }
 
 int node_bootstrap(const struct options *o, const char *absent, struct datadir *d, struct why *why)
@@ -535,7 +541,8 @@ int node_bootstrap(const struct options *o, const char *absent, struct datadir *
     log_store_close(log);
     if (err != 0)
         return why_set(why, err, "the first entry of the log cannot be written: %s", err_text(err));
-    return datadir_record_bootstrap(d, o->forming != NULL ? node_bootstrap_size(o, datadir_identity(d)) : 0, why);
+    const unsigned size = o->forming != NULL ? node_bootstrap_size(o, datadir_identity(d)) : 0;
+    return datadir_record_bootstrap(d, size, why);
 }
 
 int node_joined(struct node *n, uint64_t cluster, raft_index index, struct why *why)

@@ -126,16 +126,21 @@ static int apply_deferred(struct log_store *log, struct kv_store *kv, struct kv_
 {
     struct log_state state;
 
-    if (kv_store_position(kv, position) != 0 || log_store_state(log, &state) != 0)
+    /* `restore` reads both again, and reports any error. */
+    if (kv_store_position(kv, position) != 0)
+        return 0;
+    if (log_store_state(log, &state) != 0)
         return 0;
     if (position->quarantined || !log_holds(&state, position->applied))
         return 0;
     const struct log_apply deferred = {.log = log, .kv = kv, .last = log_store_applied(log, position->applied.index)};
     if (deferred.last > state.last)
         return refuse_stores(&state, (struct raft_pos){.index = deferred.last}, why);
-    if (deferred.last > position->applied.index + COMMIT_DEFERRED_BYTES / COMMIT_PAGE_BYTES)
+    const uint64_t max_deferred_entries = COMMIT_DEFERRED_BYTES / COMMIT_PAGE_BYTES;
+    if (deferred.last > position->applied.index + max_deferred_entries)
         return 0;
-    return log_apply(&deferred, position, why) == ERR_IO ? ERR_IO : 0;
+    const int err = log_apply(&deferred, position, why);
+    return err == ERR_IO ? err : 0;
 }
 
 static int restore(struct shared *s, struct log_store *log, struct kv_store *kv, struct kv_position *position,

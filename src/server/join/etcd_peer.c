@@ -80,15 +80,17 @@ static bool has_url(const json_t *urls, const char *address)
         char text[ADDRESS_MAX];
         struct address a;
 
-        if (url != NULL && address_parse_url(url, 0, &a) == 0 &&
-            address_texts_match(address_format(&a, text, sizeof text), address))
+        if (url == NULL || address_parse_url(url, 0, &a) != 0)
+            continue;
+        if (address_texts_match(address_format(&a, text, sizeof text), address))
             return true;
     }
     return false;
 }
 
-/* etcd sends no expectation, so one is derived from its member list. That has no times, but an
- * added member has no name until it starts, and one that has started predates this server. */
+/* etcd does not describe the member that it expects, so this function looks the member up in etcd's
+ * member list. The list has no creation times. However, a member has a name only once it has
+ * started, so a named member is older than this server, and an unnamed one counts as newer. */
 static void derive_expectation(struct address etcd, const struct options *o, struct foreign_call *call)
 {
     json_auto_t *members =
@@ -102,8 +104,10 @@ static void derive_expectation(struct address etcd, const struct options *o, str
         if (has_url(json_object_get(member, "clientURLs"), o->client))
             memcpy(e->client, o->client, sizeof e->client);
         if (has_url(json_object_get(member, "peerURLs"), o->peer)) {
+            const bool has_started = json_string_length(json_object_get(member, "name")) > 0;
+
             memcpy(e->peer, o->peer, sizeof e->peer);
-            e->created_ns = json_string_length(json_object_get(member, "name")) > 0 ? 0 : UINT64_MAX;
+            e->created_ns = has_started ? 0 : UINT64_MAX;
         }
     }
 }

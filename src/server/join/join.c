@@ -93,7 +93,9 @@ static json_t *call(struct http_call *c, json_t *request, int *status, struct wh
 
 static enum join_port port_of_targets(const struct join_request *j)
 {
-    return j->mode == JOIN_INVITED || options_list_peer_ports(j->options) ? JOIN_PEER_PORT : JOIN_ANY_PORT;
+    if (j->mode == JOIN_INVITED || options_list_peer_ports(j->options))
+        return JOIN_PEER_PORT;
+    return JOIN_ANY_PORT;
 }
 
 static bool waits(const struct join_request *j)
@@ -101,16 +103,23 @@ static bool waits(const struct join_request *j)
     return j->options->profile == PROFILE_RAFTEXAMPLE;
 }
 
+static json_t *true_or_omitted(bool value)
+{
+    return value ? json_true() : NULL;
+}
+
 static json_t *request_to_join(const struct join_request *j)
 {
     /* as text, because the field also takes names */
     json_t *replaces = j->replaces != 0 ? json_sprintf("%llu", (unsigned long long)j->replaces) : NULL;
+    const struct options *o = j->options;
+    const char *role = j->learner ? "learner" : NULL;
+    const bool takes_id = j->mode != JOIN_INVITED;
     json_t *request =
         json_pack("{s:s, s:I, s:s, s:s, s:s, s:s*, s:o*, s:o*, s:o*, s:i, s:o*}", "name", j->name, "id",
-                  (json_int_t)j->id, "client", j->options->client, "peer", j->options->peer, "profile",
-                  profile_name(j->options->profile), "role", j->learner ? "learner" : NULL, "waits",
-                  waits(j) ? json_true() : NULL, "rejoin", j->options->rejoin ? json_true() : NULL, "replaces",
-                  replaces, "protocol", PROTOCOL_VERSION_MAX, "takes_id", j->mode == JOIN_INVITED ? NULL : json_true());
+                  (json_int_t)j->id, "client", o->client, "peer", o->peer, "profile", profile_name(o->profile), "role",
+                  role, "waits", true_or_omitted(waits(j)), "rejoin", true_or_omitted(o->rejoin), "replaces", replaces,
+                  "protocol", PROTOCOL_VERSION_MAX, "takes_id", true_or_omitted(takes_id));
 
     CHECK(request != NULL);
     return request;
@@ -254,7 +263,7 @@ int join_next_target(struct view *rest, struct address *out)
     return text_copy(text, sizeof text, text_cut(rest, ',')) == 0 ? address_parse_url(text, 0, out) : ERR_INVALID;
 }
 
-/* Pauses until then. True: the server is to stop. */
+/* Pauses until the given time. Returns true, possibly earlier, if the server must stop. */
 static bool pause_or_stop(raft_time until)
 {
     while (!thread_stop_is_requested()) {
@@ -265,27 +274,38 @@ static bool pause_or_stop(raft_time until)
     return true;
 }
 
-/* A server that waits for its place logs each new reason, and nothing else above DEBUG. */
+/* Logs that the server waits to be added, once. A rejoining server logs each new reason instead.
+ * *told is the previous reason, and is empty at first. */
 static void log_wait(const struct join_request *j, const struct why *reason, struct why *told)
 {
-    const bool begins_to_wait = !j->options->rejoin && told->text[0] == '\0';
-
-    if (j->options->rejoin && strcmp(reason->text, told->text) != 0)
-        log_info("waiting to rejoin the cluster: reason=\"%s\"", reason->text);
-    if (begins_to_wait && !waits(j))
-        log_warn("waiting to be added to the cluster: reason=\"%s\"", reason->text);
-    else if (begins_to_wait)
-        log_info("waiting to be added to the cluster: name=%s peer=%s", j->name, j->options->peer);
+    if (j->options->rejoin) {
+        if (strcmp(reason->text, told->text) != 0)
+            log_info("waiting to rejoin the cluster: reason=\"%s\"", reason->text);
+    } else if (told->text[0] == '\0') {
+        if (waits(j))
+            log_info("waiting to be added to the cluster: name=%s peer=%s", j->name, j->options->peer);
+        else
+            log_warn("waiting to be added to the cluster: reason=\"%s\"", reason->text);
+    }
     *told = *reason;
+}
+
+static raft_time max_backoff_ms(const struct join_request *j)
+{
+    const bool claims = j->mode == JOIN_CLAIM || j->mode == JOIN_CLAIM_OR_ADD;
+
+    if (claims || waits(j))
+        return JOIN_BACKOFF_WAITING_MS;
+    return JOIN_BACKOFF_MAX_MS;
 }
 
 int join_run(const struct join_request *j, struct identity *out, struct why *why)
 {
-    const raft_time backoff_max = waits(j) || j->mode == JOIN_CLAIM || j->mode == JOIN_CLAIM_OR_ADD
-                                      ? JOIN_BACKOFF_WAITING_MS
-                                      : JOIN_BACKOFF_MAX_MS;
-    struct why last = {""}, told = {""};
-    raft_time until = clock_now_ms() + j->options->join_timeout_ms, backoff = JOIN_BACKOFF_FIRST_MS;
+    const raft_time backoff_max = max_backoff_ms(j);
+    raft_time backoff = JOIN_BACKOFF_FIRST_MS;
+    raft_time until = clock_now_ms() + j->options->join_timeout_ms;
+    struct why last = {""}; /* the error to report at the timeout */
+    struct why told = {""}; /* why the server waits; if set, attempts are logged at DEBUG */
     struct view rest = {NULL, 0};
     struct address target;
     char at[ADDRESS_MAX];
@@ -517,6 +537,15 @@ static void ask_one(const struct join_request *j, struct address target, struct 
             one->name, address_format(&target, at, sizeof at));
 }
 
+static void add_absent(struct join_poll *poll, const struct address *target)
+{
+    const size_t used = strlen(poll->absent);
+    char at[ADDRESS_MAX];
+
+    snprintf(poll->absent + used, sizeof poll->absent - used, "%s%s", used > 0 ? "," : "",
+             address_format(target, at, sizeof at));
+}
+
 /* Asks each target once. Returns whether every server that responded is ready to form the cluster,
  * and describes one that is not, or else one that is absent, in *missing. */
 static bool poll_once(const struct join_request *j, struct join_poll *out, struct why *missing)
@@ -528,21 +557,23 @@ static bool poll_once(const struct join_request *j, struct join_poll *out, struc
     roll_add(&roll, j->id, j->options->peer);
     why_set(missing, 0, "the first member of the list has not bootstrapped it");
     for (struct view rest = view_of_text(j->targets); rest.size > 0 && !out->is_taken;) {
-        const size_t used = strlen(out->absent);
         struct join_self one = {.free = false};
         struct why response = *missing;
         struct address target;
-        char at[ADDRESS_MAX];
 
         if (join_next_target(&rest, &target) == 0)
             ask_one(j, target, &roll, &one, &response);
-        if (one.is_silent)
-            snprintf(out->absent + used, sizeof out->absent - used, "%s%s", used > 0 ? "," : "",
-                     address_format(&target, at, sizeof at));
-        if (!one.free && (all_agree || !one.is_silent))
-            *missing = response;
-        all_agree = all_agree && (one.free || one.is_silent);
         out->is_taken = one.cluster != 0;
+        if (one.is_silent)
+            add_absent(out, &target);
+        if (one.free)
+            continue;
+        if (!one.is_silent) {
+            all_agree = false;
+            *missing = response;
+        } else if (all_agree) {
+            *missing = response;
+        }
     }
     out->present = roll.count;
     return all_agree;
@@ -558,15 +589,24 @@ int join_poll_others(const struct join_request *j, unsigned quorum, struct join_
     const struct options *o = j->options;
     const raft_time until = clock_now_ms() + o->join_timeout_ms;
     struct why missing = {""}, told = {""}, rule;
-    raft_time due = RAFT_NEVER;
+    raft_time due = RAFT_NEVER; /* when the wait for the absent servers ends */
 
     why_set(&rule, 0, "%u of the %u listed members must be running, including %.*s", quorum, (unsigned)o->cluster_size,
             (int)strcspn(o->cluster, ","), o->cluster);
     do {
-        const bool has_quorum = poll_once(j, out, &missing) && out->present >= quorum && o->id == 1;
+        const bool all_agree = poll_once(j, out, &missing);
+        const bool is_first = o->id == 1;
+        const bool may_bootstrap = is_first && all_agree && out->present >= quorum;
 
-        due = has_quorum ? MIN(due, clock_now_ms() + JOIN_ABSENT_MS) : RAFT_NEVER;
-        if (out->is_taken || (has_quorum && out->absent[0] == '\0') || clock_now_ms() >= due)
+        if (out->is_taken)
+            return 0;
+        if (may_bootstrap && out->absent[0] == '\0')
+            return 0;
+        if (!may_bootstrap)
+            due = RAFT_NEVER;
+        else if (due == RAFT_NEVER)
+            due = clock_now_ms() + JOIN_ABSENT_MS;
+        if (clock_now_ms() >= due)
             return 0;
         if (strcmp(missing.text, told.text) != 0)
             log_info("waiting for all members to form the cluster: missing=\"%s\" minimum=\"%s\"", missing.text,

@@ -80,10 +80,11 @@ static struct takeover_log decode_log(const json_t *log)
 
 static unsigned decode_ids(const json_t *array, raft_id ids[RAFT_MEMBERS_MAX])
 {
-    unsigned count = 0;
+    const size_t size = json_array_size(array);
+    const unsigned count = size < RAFT_MEMBERS_MAX ? (unsigned)size : RAFT_MEMBERS_MAX;
 
-    for (; count < json_array_size(array) && count < RAFT_MEMBERS_MAX; count++)
-        ids[count] = number_of(json_array_get(array, count));
+    for (unsigned i = 0; i < count; i++)
+        ids[i] = number_of(json_array_get(array, i));
     return count;
 }
 

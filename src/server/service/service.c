@@ -70,8 +70,9 @@ bool service_permissions_are_outdated(const struct shared *s, uint64_t version)
 
 enum service_code service_may_propose(const struct shared *s, enum service_use use)
 {
-    if (service_permissions_are_outdated(s, service_vouched_version()) &&
-        availability_for(s, USE_PROPOSAL) == SERVICE_OK)
+    const bool is_outdated = service_permissions_are_outdated(s, service_vouched_version());
+
+    if (is_outdated && availability_for(s, USE_PROPOSAL) == SERVICE_OK)
         return SERVICE_LOST;
     return availability_for(s, use);
 }

@@ -40,10 +40,10 @@ bool service_auth_may_lag(struct node *n)
 {
     struct shared *s = node_lock(n);
     const bool can_ask = raft_leader(s->raft) != 0 && !integrity_is_quarantined(s);
-    const bool may_lag = can_ask && !(raft_is_leader(s->raft) && availability_has_applied_own_term(s));
+    const bool is_up_to_date = raft_is_leader(s->raft) && availability_has_applied_own_term(s);
 
     node_unlock_unchanged(n, &s);
-    return may_lag;
+    return can_ask && !is_up_to_date;
 }
 
 void service_auth_vouch_for_thread(uint64_t version)

@@ -17,8 +17,10 @@
 /* This runs every second, so it opens no read transaction. */
 static void add_forecasts(struct node *n, const char *quota_remedy, struct conditions *out)
 {
-    const uint64_t available = dir_free(n->options.datadir), disk = dir_disk_size(n->options.datadir);
-    const uint64_t used = kv_store_used(n->kv), max = kv_store_max_size(n->kv);
+    const uint64_t available = dir_free(n->options.datadir);
+    const uint64_t disk = dir_disk_size(n->options.datadir);
+    const uint64_t used = kv_store_used(n->kv);
+    const uint64_t max = kv_store_max_size(n->kv);
 
     if (condition_holds(out, CONDITION_NO_SPACE) || condition_holds(out, CONDITION_LITTLE_SPACE))
         return;

@@ -119,11 +119,12 @@ static enum service_code await_configuration(struct attempt *a)
 /* Refuses a server that could not read the cluster's entries. */
 static enum service_code check_format(const struct shared *s, struct reconfig *c)
 {
-    const unsigned taken = format_upgrade_format_of_protocol(c->request->protocol), present = s->format_upgrade.format;
+    const unsigned readable = format_upgrade_format_of_protocol(c->request->protocol);
+    const unsigned present = s->format_upgrade.format;
 
-    if (c->request->protocol == 0 || taken >= KV_STORE_FORMAT)
+    if (c->request->protocol == 0 || readable >= KV_STORE_FORMAT)
         return SERVICE_OK;
-    if (taken < present)
+    if (readable < present)
         return reconfig_refuse(
             c->r, SERVICE_CONFLICT,
             "this cluster has store format %u, which needs \"protocol\":%u: upgrade the joining server", present,

@@ -26,7 +26,8 @@ static const char *role_text(const struct shared *s, const struct raft_status *s
 
 void service_status(struct node *n, struct service_status *out)
 {
-    const uint64_t available = dir_free(n->options.datadir), disk = dir_disk_size(n->options.datadir);
+    const uint64_t available = dir_free(n->options.datadir);
+    const uint64_t disk = dir_disk_size(n->options.datadir);
     struct kv_stats stats = {0};
     struct raft_status status;
     struct shared *s = NULL;

@@ -9,7 +9,8 @@ static unsigned quorum(const struct members *all)
     unsigned future_voters = 0;
 
     for (const struct member *m = all->list; m < all->list + all->count; m++)
-        future_voters += !m->stays_learner;
+        if (!m->stays_learner)
+            future_voters++;
     return future_voters / 2 + 1;
 }
 
@@ -34,7 +35,8 @@ static unsigned count_joined(const struct members *all)
     unsigned joined = all->removed_count;
 
     for (const struct member *m = all->list; m < all->list + all->count; m++)
-        joined += !member_is_expected(m);
+        if (!member_is_expected(m))
+            joined++;
     return joined;
 }
 
@@ -42,14 +44,22 @@ bool bootstrap_lacks_members(const struct shared *s)
 {
     const struct members *all = &s->membership.latest;
 
-    return bootstrap_is_forming(s) && (count_joined(all) < s->self.bootstrap_size || count_copies(s) < quorum(all));
+    if (!bootstrap_is_forming(s))
+        return false;
+    if (count_joined(all) < s->self.bootstrap_size)
+        return true;
+    return count_copies(s) < quorum(all);
 }
 
 bool bootstrap_is_complete(const struct shared *s)
 {
     const struct members *all = &s->membership.latest;
 
-    return !bootstrap_is_forming(s) || (!bootstrap_lacks_members(s) && member_voters(all) >= quorum(all));
+    if (!bootstrap_is_forming(s))
+        return true;
+    if (bootstrap_lacks_members(s))
+        return false;
+    return member_voters(all) >= quorum(all);
 }
 
 /* Only a takeover and a replacement list a member by name before it has started. A replacement

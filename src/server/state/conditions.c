@@ -51,7 +51,9 @@ static const uint64_t *options_of(const struct shared *s, const struct member *m
 {
     const struct peer *p = peer_find(s, m->id);
 
-    return p != NULL && p->about.store_format != 0 ? p->about.options : NULL;
+    if (p == NULL || p->about.store_format == 0)
+        return NULL;
+    return p->about.options;
 }
 
 const char *conditions_quota_remedy(const struct shared *s)
@@ -79,6 +81,8 @@ static void add_follower_space(const struct shared *s, struct conditions *out)
     const bool is_disk_full = b.is_exhausted || b.lacks_ballast;
     const bool is_quota = b.is_at_limit && !is_disk_full;
     const bool has_none = is_disk_full || b.for_set == 0;
+    const char *place = is_quota ? advice("within the -max-db-size") : "on the disk";
+    const char *remedy = is_quota ? conditions_quota_remedy(s) : "free space on that disk";
 
     if (snapshot_rejected_size(s) != 0)
         conditions_raise(out, CONDITION_NO_SPACE,
@@ -89,8 +93,7 @@ static void add_follower_space(const struct shared *s, struct conditions *out)
         conditions_raise(
             out, has_none ? CONDITION_NO_SPACE : CONDITION_LITTLE_SPACE,
             "%s space is left %s of this member; %s (the cluster accepts writes while a majority has space)",
-            has_none ? "no" : "little", is_quota ? advice("within the -max-db-size") : "on the disk",
-            is_quota ? conditions_quota_remedy(s) : "free space on that disk");
+            has_none ? "no" : "little", place, remedy);
 }
 
 static void add_leader_space(const struct shared *s, struct conditions *out)
@@ -224,7 +227,7 @@ static void add_foreign_seed(const struct shared *s, struct conditions *out)
                      foreign->address, (unsigned long long)foreign->cluster);
 }
 
-/* The seeker rests while all is well, but a leader keeps connecting to each member. */
+/* The seeker pauses while the cluster is healthy, but a leader keeps connecting to each member. */
 static void add_displaced(const struct shared *s, struct conditions *out)
 {
     for (const struct peer *p = s->peers; p < s->peers + RAFT_MEMBERS_MAX; p++) {

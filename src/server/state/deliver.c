@@ -151,10 +151,10 @@ static void keep_taken(struct shared *s, struct incoming *in, const struct raft_
         peers_assign(s);
 }
 
-/* A configuration that arrives (an old one, as new members get them) or is truncated may bring
- * back an address that the sender has left. The sender told its address in its hello, and does so
- * only once a link. A late message on a link from before its move changes nothing: its last hello
- * counts. */
+/* Records that the sender is alive, and restores its address if necessary. A new member receives
+ * old configurations, and a truncation of the log reinstates one. Either can bring back a previous
+ * address of the sender, which announces its address only in the hello of each link. Only its
+ * latest hello counts, so a late message on a link from before its move changes nothing. */
 static void note_sender(struct shared *s, raft_time now, const struct hello *h)
 {
     struct peer *p = peer_slot(s, h->from);
@@ -217,9 +217,10 @@ static bool has_joined_other_copy(const struct shared *s, const struct hello *h)
     return shared_is_only_voter(s) && membership_find(&s->membership, h->from) == NULL;
 }
 
-/* A leader or candidate has caught up, so its cluster expects the other copy at this address. This
- * one has then lost entries, and would lead a second cluster with the same ID. Any other sender may
- * have the address from an old configuration, as if it joins a copy that was moved for staging. */
+/* A leader or candidate has a recent configuration, so its cluster expects the other copy at this
+ * address. This copy has then lost entries, and would lead a second cluster with the same ID. Any
+ * other sender may have taken the address from an old configuration, for example while it joins a
+ * copy that was moved to a staging machine. */
 static bool expects_this_address(const struct raft_message *m)
 {
     return m->type == RAFT_REQUEST_VOTE || m->type == RAFT_APPEND_ENTRIES || m->type == RAFT_SNAPSHOT;

@@ -99,7 +99,11 @@ bool format_upgrade_may_be_in_log(const struct shared *s)
 
 raft_time format_upgrade_due(const struct shared *s)
 {
-    if (s->format_upgrade.format >= KV_STORE_FORMAT || !raft_is_leader(s->raft) || format_upgrade_may_be_in_log(s))
+    if (s->format_upgrade.format >= KV_STORE_FORMAT)
+        return RAFT_NEVER;
+    if (!raft_is_leader(s->raft))
+        return RAFT_NEVER;
+    if (format_upgrade_may_be_in_log(s))
         return RAFT_NEVER;
     return s->format_upgrade.poll_at;
 }

@@ -69,7 +69,8 @@ void peer_record_about(struct shared *s, raft_id id, const struct about *about)
             (unsigned long long)id);
 }
 
-/* A hello precedes the description, so it must not undo an update in between. */
+/* A member's hello arrives before its description. Until then the member is assumed to have this
+ * member's setting, so that the hello does not undo an update of its address. */
 bool peer_keeps_address(const struct shared *s, raft_id id)
 {
     const struct peer *p = peer_find(s, id);
@@ -78,7 +79,9 @@ bool peer_keeps_address(const struct shared *s, raft_id id)
     /* A configuration from before this member joined may have an address that is no longer used. */
     if (s->membership.latest_index < s->self.joined)
         return false;
-    return about->version[0] != '\0' ? about->keeps_peer : s->self.etcd.follows_member_update;
+    if (about->version[0] == '\0') /* the member has not described itself yet */
+        return s->self.etcd.follows_member_update;
+    return about->keeps_peer;
 }
 
 void peer_record_received(struct shared *s, raft_id id, size_t bytes)

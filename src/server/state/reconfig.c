@@ -55,7 +55,11 @@ static bool is_unheard(const struct shared *s, raft_time now, raft_id id)
 {
     struct raft_progress progress;
 
-    return id != s->self.id && raft_progress(s->raft, now, id, &progress) && progress.heard == 0;
+    if (id == s->self.id)
+        return false;
+    if (!raft_progress(s->raft, now, id, &progress))
+        return false;
+    return progress.heard == 0;
 }
 
 static enum service_code check_unused(const struct shared *s, const struct member *wants, const struct member *other,
@@ -81,9 +85,10 @@ static enum service_code check_unused(const struct shared *s, const struct membe
 static enum service_code check_reachable(const struct shared *s, const struct member *wants, const struct member *other,
                                          struct service_result *r)
 {
-    const char *wanted =
-        !s->self.etcd.uses_only_peer_urls && member_is_local(wants->client) ? wants->client : wants->peer;
+    const char *wanted = wants->peer;
 
+    if (!s->self.etcd.uses_only_peer_urls && member_is_local(wants->client))
+        wanted = wants->client;
     if (member_is_local(wanted) && !member_is_local(other->peer))
         return reconfig_refuse(r, SERVICE_CONFLICT,
                                "%s is an address that only its own machine can reach, and member %s is elsewhere (%s): "
@@ -137,9 +142,13 @@ static struct member *place_for(struct members *next, const struct service_recon
     struct member *namesake = members_by_name(next, c->name);
     struct member *place = member_at(next, c->peer);
 
-    if (namesake != NULL || c->kind != RECONFIG_ADD || c->waits)
+    if (namesake != NULL)
         return namesake;
-    return place != NULL && member_is_expected(place) ? place : NULL;
+    if (c->kind != RECONFIG_ADD || c->waits)
+        return NULL;
+    if (place == NULL || !member_is_expected(place))
+        return NULL;
+    return place;
 }
 
 /* Returns whether `old` has stopped: it is inactive, or the new server has its peer address. */
@@ -279,9 +288,11 @@ static enum service_code plan_vacate(const struct shared *s, raft_time now, stru
         return reconfig_refuse(c->r, SERVICE_NOT_FOUND, "the member to replace was not found by name or id");
     if (member_is_expected(old))
         return SERVICE_OK; /* a repeated request */
-    if (now < c->patience && (reconfig_is_active(s, now, old->id) || is_unheard(s, now, old->id)))
+    const bool is_active = reconfig_is_active(s, now, old->id);
+    const bool may_be_running = is_active || is_unheard(s, now, old->id);
+    if (may_be_running && now < c->patience)
         return SERVICE_BUSY;
-    if (reconfig_is_active(s, now, old->id))
+    if (is_active)
         return reconfig_refuse(c->r, SERVICE_CONFLICT,
                                "member %s is running: stop it first, or name the address of another server", old->name);
     members_vacate(&c->next, old, c->request->id, c->wall_ns);

@@ -441,15 +441,22 @@ static bool is_proposed_write(const struct request *r)
 
 bool request_awaits_applier(const struct shared *s, const struct request *r)
 {
-    return is_proposed_write(r) && r->index <= raft_commit_index(s->raft) &&
-           availability_for(s, USE_OVERTIME) == SERVICE_OK;
+    if (!is_proposed_write(r))
+        return false;
+    if (r->index > raft_commit_index(s->raft))
+        return false;
+    return availability_for(s, USE_OVERTIME) == SERVICE_OK;
 }
 
-/* A leader without a majority steps down. */
 bool request_is_in_transit(const struct shared *s, const struct request *r, raft_time now)
 {
-    return is_proposed_write(r) && now < r->arrives_by && raft_is_leader(s->raft) &&
-           availability_for(s, USE_OVERTIME) == SERVICE_OK;
+    if (!is_proposed_write(r))
+        return false;
+    if (now >= r->arrives_by)
+        return false;
+    if (!raft_is_leader(s->raft)) /* a leader that has lost its majority steps down */
+        return false;
+    return availability_for(s, USE_OVERTIME) == SERVICE_OK;
 }
 
 void request_abandon(struct shared *s, struct request *r)

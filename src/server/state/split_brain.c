@@ -54,7 +54,9 @@ bool split_brain_is_provisional(const struct shared *s)
 {
     if (seeds_is_restored_alone(s))
         return !s->self.is_imported || is_young(s);
-    if (s->self.joined != 1 || (s->membership.latest.count != 1 && s->self.bootstrap_size == 0))
+    if (s->self.joined != 1) /* another member has created the cluster */
+        return false;
+    if (s->membership.latest.count != 1 && s->self.bootstrap_size == 0)
         return false;
     /* A member that has moved did not begin at the address that is being called. */
     if (s->membership.latest_index != 1 || s->address.moved)
@@ -94,14 +96,20 @@ static enum evidence weigh(const struct shared *s, const struct foreign_call *ca
     const uint32_t token = s->split_brain.cluster_token;
     const bool is_from_0_6 = e->name[0] != '\0' && e->peer[0] == '\0';
     const bool has_client = address_texts_match(e->client, s->self.client);
+    /* Release 0.6.0 sends only the client address. */
+    const bool has_address = is_from_0_6 ? has_client : address_texts_match(e->peer, s->self.peer);
 
     /* Only a first start needs the token, so either side may have dropped the flag. */
     if (token != 0 && e->cluster_token != 0 && token != e->cluster_token)
         return EVIDENCE_NONE;
-    if (is_from_0_6 ? has_client : address_texts_match(e->peer, s->self.peer))
+    if (has_address)
         return e->created_ns < created_ns(s) ? EVIDENCE_STRONG : EVIDENCE_WEAK;
     /* After MemberUpdate, the flags of a wiped member may still have its earlier peer address. */
-    return has_client || is_from_0_6 || call->is_vague ? EVIDENCE_WEAK : EVIDENCE_NONE;
+    if (has_client)
+        return EVIDENCE_WEAK;
+    if (is_from_0_6 || call->is_vague)
+        return EVIDENCE_WEAK;
+    return EVIDENCE_NONE;
 }
 
 static bool must_yield(const struct shared *s, const struct foreign_call *call)
@@ -121,7 +129,9 @@ static bool must_yield(const struct shared *s, const struct foreign_call *call)
         return false;
     if (s->self.is_imported) /* etcd had one member, so a calling etcd had been removed */
         return is_strong && !call->is_etcd;
-    return is_strong || (listening != LISTENING_NO && is_young(s));
+    if (is_strong)
+        return true;
+    return listening != LISTENING_NO && is_young(s);
 }
 
 static bool has_yielded(const struct shared *s)

@@ -134,10 +134,15 @@ static raft_time trim_due(const struct shared *s)
 
 static raft_time applier_due(const struct shared *s, unsigned which)
 {
-    raft_time commit = MIN(commit_due(s), trim_due(s)), apply = apply_due(s);
-
     (void)which;
-    return s->store.deciding ? RAFT_NEVER : MIN(MIN(commit, apply), commit_deferral_due(s));
+    if (s->store.deciding)
+        return RAFT_NEVER;
+    const raft_time commit = commit_due(s);
+    const raft_time deferral = commit_deferral_due(s);
+    const raft_time trim = trim_due(s);
+    const raft_time apply = apply_due(s);
+
+    return MIN(MIN(commit, deferral), MIN(trim, apply));
 }
 
 static void applier_take(struct shared *s, raft_time now, void *job)
@@ -590,7 +595,9 @@ static raft_time next_trim(raft_time now, const struct applier_job *j)
         return now + COMMIT_TRIM_PAUSE_MS;
     if (j->space.queued == 0)
         return RAFT_NEVER;
-    return now + (j->step == APPLIER_TRIM && j->queue_can_shrink ? COMMIT_TRIM_PAUSE_MS : COMMIT_DRAIN_MS);
+    if (j->step == APPLIER_TRIM && j->queue_can_shrink)
+        return now + COMMIT_TRIM_PAUSE_MS;
+    return now + COMMIT_DRAIN_MS;
 }
 
 static void applier_done(struct shared *s, raft_time now, void *job)

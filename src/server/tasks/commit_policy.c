@@ -24,7 +24,7 @@ bool commit_is_full(const struct shared *s)
     /* The changed pages never take more memory than the whole store. */
     if (MIN(commit_size(s), s->store.bytes) >= COMMIT_BYTES)
         return true;
-    /* It has a limit of its own, since an earlier commit would write the same keys more often. */
+    /* The history has its own limit, since earlier commits would write the same keys more often. */
     if (s->store.unpublished_history >= COMMIT_HISTORY_BYTES)
         return true;
     return commit_size(s) >= commit_pace_limit(&s->store.pace);
@@ -41,18 +41,21 @@ static bool commit_is_awaited(const struct shared *s)
     /* Directly after an apply, read_needs may belong to a read that the next unlock finishes. */
     const bool is_unserved = s->requests.read_is_scan || s->requests.read_needs > s->store.readable;
 
-    if ((is_unserved && is_unpublished(s, s->requests.read_needs)) || is_unpublished(s, s->store.wanted))
+    if (is_unserved && is_unpublished(s, s->requests.read_needs))
+        return true;
+    if (is_unpublished(s, s->store.wanted))
         return true;
     if (deliver_awaits_commit(s))
         return true;
     return s->countdowns.search_at > s->store.published;
 }
 
-/* No read sees an entry that changes many keys before its commit. */
 static bool is_small(const struct shared *s)
 {
-    return commit_size(s) + s->store.unpublished_history < COMMIT_DEFERRED_BYTES &&
-           s->store.readable >= s->store.applied;
+    if (commit_size(s) + s->store.unpublished_history >= COMMIT_DEFERRED_BYTES)
+        return false;
+    /* An entry that changes many keys is not readable before its commit. */
+    return s->store.readable >= s->store.applied;
 }
 
 static bool changes_more_than_keys(const struct shared *s)
@@ -85,11 +88,17 @@ static bool changes_lease_permissions(const struct shared *s)
 
 static bool may_defer(const struct shared *s)
 {
-    if (!is_small(s) || changes_more_than_keys(s) || changes_lease_permissions(s) || delays_cleanup(s))
+    if (!is_small(s))
+        return false;
+    if (changes_more_than_keys(s) || changes_lease_permissions(s))
+        return false;
+    if (delays_cleanup(s))
         return false;
     if (shared_expects_scan(s) || s->countdowns.search_at != 0)
         return false;
-    return !integrity_is_quarantined(s) && snapshot_min_index(s) <= s->store.published;
+    if (integrity_is_quarantined(s))
+        return false;
+    return snapshot_min_index(s) <= s->store.published;
 }
 
 /* Returns the time of a prompt commit, for the entries that were applied from `since` on. */
