@@ -24,8 +24,6 @@ libetcd_files_a_SOURCES = \
 	src/etcd_files/import_auth.h \
 	src/etcd_files/import_history.c \
 	src/etcd_files/import_history.h \
-	src/etcd_files/import_stream.c \
-	src/etcd_files/import_stream.h \
 	src/etcd_files/limits.h \
 	src/etcd_files/redo.c \
 	src/etcd_files/redo.h \

@@ -14,9 +14,9 @@
 #include "etcd_files/bbolt.h"
 #include "etcd_files/buckets.h"
 #include "etcd_files/import_history.h"
-#include "etcd_files/import_stream.h"
 #include "etcd_files/limits.h"
 #include "etcd_files/sorter.h"
+#include "store/disk/dump_file.h"
 #include "store/disk/file.h"
 #include "store/disk/limits.h"
 #include "wire/entry.h"
@@ -503,13 +503,51 @@ static void finish_history(struct import *i, struct metadata *m)
     (void)sorter_works(i, import_history_finish(i->history, bounds, m));
 }
 
+/* Refuses a stream that has brought far more than the pages that its meta pages count. */
+static int check_stream_length(const struct dump_file *copy, struct why *why)
+{
+    const uint64_t size = dump_file_size(copy);
+    struct bbolt file;
+
+    if (size <= IMPORT_UNUSED_BYTES)
+        return 0;
+    if (!bbolt_init(&file, dump_file_descriptor(copy), UINT64_MAX))
+        return why_set(why, file.err, "%s", file.why.text);
+    if ((size - IMPORT_UNUSED_BYTES) / 2 > file.pages * file.page_size)
+        return why_set(why, ERR_CORRUPT,
+                       "the input continues far beyond the %" PRIu64
+                       " bytes of its pages: send only the snapshot, or specify its file",
+                       file.pages * file.page_size);
+    return 0;
+}
+
+/* Copies the rest of `stream` to a temporary file without a name. A snapshot's pages are in no
+ * particular order, so the import needs random access. `scratch` is the path with which `copy` was
+ * set up, and is used only in error messages. */
+static int copy_stream(struct reader *stream, struct dump_file *copy, const char *scratch, struct why *why)
+{
+    int err = dump_file_create_nameless(copy);
+
+    while (err == 0 && reader_has(stream, 1)) {
+        (void)reader_has(stream, IMPORT_COPY_BYTES); /* the last piece is shorter */
+        err = dump_file_write(copy, dump_file_size(copy), reader_take(stream, stream->rest.size));
+        if (err == 0 && stream->err == 0)
+            stream->err = check_stream_length(copy, &stream->why);
+    }
+    if (err != 0)
+        return why_set(why, err, "it cannot be copied to a temporary file in %.200s: %s", path_parent(scratch).text,
+                       strerror(err == ERR_NO_SPACE ? ENOSPC : errno));
+    *why = stream->why;
+    return stream->err;
+}
+
 static bool open_file(struct import *i)
 {
     struct import_options *o = &i->options;
 
     if (o->stream != NULL) {
         i->copy = dump_file_new(o->scratch);
-        i->file.err = import_stream_copy(o->stream, i->copy, o->scratch, &i->file.why);
+        i->file.err = copy_stream(o->stream, i->copy, o->scratch, &i->file.why);
         o->fd = dump_file_descriptor(i->copy);
         o->size = dump_file_size(i->copy);
     }
