@@ -100,7 +100,6 @@ libstore_a_SOURCES = \
 	src/store/lmdb/env.c \
 	src/store/lmdb/env.h \
 	src/store/lmdb/env_check.c \
-	src/store/lmdb/env_map.c \
 	src/store/lmdb/env_open.c \
 	src/store/lmdb/env_pages.c \
 	src/store/lmdb/env_private.h \

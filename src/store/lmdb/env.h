@@ -23,7 +23,7 @@
  *                    and only for an insertion before the last row. The unnamed database never has
  *                    such a page, and the log only appends.
  *   MDB_TXN_FULL     env_spill.c limits the number of dirty pages in memory.
- *   MDB_MAP_FULL     The map is many times the store's size limit (kv_store.c, env_map.c).
+ *   MDB_MAP_FULL     The map is many times the store's size limit (kv_store.c, env_open.c).
  *   MDB_BAD_VALSIZE  key_table.c splits long keys, no key is empty, and values are far below 4 GB.
  *   MDB_CURSOR_FULL  It needs a tree of 32 levels, which has at least two thousand million leaves.
  *   MDB_READERS_FULL, MDB_DBS_FULL  Both limits are set to what raftd needs at open.
@@ -64,7 +64,7 @@ struct env_options {
     const char *kind;        /* 8 characters: the kind of content, written into the environment */
     uint64_t format;         /* the format of a new environment */
     uint64_t oldest, newest; /* the formats that this version reads */
-    uint64_t map_size;       /* bytes of address space, where that is plentiful (env_map.c) */
+    uint64_t map_size;       /* bytes of address space, where that is plentiful (env_open.c) */
     /* The map takes at most the free address space divided by this; 0: no such limit. */
     unsigned address_part;
     /* Regardless of the above, the map covers this many bytes, unless the disk is smaller. */

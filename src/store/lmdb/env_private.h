@@ -74,10 +74,4 @@ int env_split_commit(struct env *e, MDB_txn *txn);
  * transaction, which can be discarded if a page split fails. */
 void env_split_never_repeat(struct env *e);
 
-/* The size of a memory map in bytes, and the size to fall back to if that cannot be reserved. */
-struct env_map {
-    uint64_t wanted, least;
-};
-struct env_map env_map_for(const char *path, const struct env_options *o);
-
 #endif

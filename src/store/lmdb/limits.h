@@ -75,7 +75,7 @@ _Static_assert(ENV_AHEAD_MAX >= ENV_AHEAD_MIN && ENV_AHEAD_MAX % ENV_AHEAD_MIN =
  * is that large, so a larger size must be corrupt, and no memory is allocated for it. */
 #define ENV_SALVAGE_VALUE_MAX_BYTES (128u << 20)
 
-/* A memory map leaves at least its size divided by this of the address space free (env_map.c). */
+/* A memory map leaves at least its size divided by this of the address space free (env_open.c). */
 #define ENV_MAP_SPARE_PART 16
 
 #endif
