@@ -117,10 +117,10 @@ libstore_a_SOURCES = \
 	src/store/lmdb/limits.h \
 	src/store/lmdb/page.h \
 	src/store/log/limits.h \
+	src/store/log/log_applied.c \
+	src/store/log/log_applied.h \
 	src/store/log/log_journal.c \
 	src/store/log/log_journal.h \
-	src/store/log/log_note.c \
-	src/store/log/log_note.h \
 	src/store/log/log_row.h \
 	src/store/log/log_state.c \
 	src/store/log/log_state.h \

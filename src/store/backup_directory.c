@@ -381,7 +381,7 @@ size_t backup_directory_free_space(const struct backup_directory *f, const struc
     return count - own->count;
 }
 
-/* ---- the note for -backup-command ---- */
+/* ---- the serial number up to which -backup-command has uploaded the files ---- */
 
 uint64_t backup_directory_sent(const struct backup_directory *f)
 {

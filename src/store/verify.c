@@ -13,8 +13,8 @@
 #include "store/kv/kv_private.h"
 #include "store/limits.h"
 #include "store/lmdb/env.h"
+#include "store/log/log_applied.h"
 #include "store/log/log_journal.h"
-#include "store/log/log_note.h"
 #include "store/log/log_row.h"
 #include "store/log/log_state.h"
 #include "store/log/log_store.h"
@@ -299,11 +299,11 @@ static void inspect_store(struct walk *w, struct verify_store *out)
 void verify_store(const char *path, struct verify *v, struct verify_store *out)
 {
     struct walk *w = xcalloc(1, sizeof *w);
-    struct kv_quarantine note;
-    const int err = kv_quarantine_read(path, &note);
+    struct kv_quarantine marker;
+    const int err = kv_quarantine_read(path, &marker);
 
-    if (err != 0 || note.there)
-        verify_error(v, "it is quarantined: %s", err != 0 ? err_text(err) : note.reason);
+    if (err != 0 || marker.there)
+        verify_error(v, "it is quarantined: %s", err != 0 ? err_text(err) : marker.reason);
     w->v = v;
     if (open_env(w, path, kv_env_options)) {
         w->kv.env = w->env;
@@ -475,7 +475,7 @@ void verify_log(const char *path, const struct verify_store *store, struct verif
                      log_term(s, s->last));
     check_store_position(v, s, store);
     *out = (struct verify_log){.is_valid = true, .hard = s->hard, .base = s->base, .last = s->last};
-    out->applied = log_note_index(path, journal.salt, journal.note, s, store->applied.index);
+    out->applied = log_applied_index(path, journal.salt, journal.applied, s, store->applied.index);
     if (out->applied > s->last)
         verify_error(v, "it ends at entry %" PRIu64 ", but entry %" PRIu64 " was applied: it is outdated or corrupt",
                      s->last, out->applied);

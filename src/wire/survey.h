@@ -1,5 +1,5 @@
-/* survey.h -- the frames of a "survey", in which one member asks the others for reports on their
- * recent client activity, and receives the responses. */
+/* survey.h -- the frames of an activity survey, in which one member asks the others for reports on
+ * their recent client activity, and receives the responses. */
 #ifndef WIRE_SURVEY_H
 #define WIRE_SURVEY_H
 

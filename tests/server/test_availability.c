@@ -55,9 +55,9 @@ enum fact {
 #define REDIRECT  SERVICE_NOT_LEADER
 #define STOPPING  SERVICE_STOPPING
 
-static const enum service_use columns[] = {USE_PROPOSAL,   USE_WRITE,      USE_MEMBERSHIP, USE_READ,
-                                           USE_LOCAL_READ, USE_WATCH,      USE_BACKUP,     USE_READYZ,
-                                           USE_LEADER,     USE_CONNECTION, USE_OVERTIME};
+static const enum service_use columns[] = {
+    USE_PROPOSAL, USE_WRITE,  USE_MEMBERSHIP, USE_READ,       USE_LOCAL_READ,        USE_WATCH,
+    USE_BACKUP,   USE_READYZ, USE_LEADER,     USE_CONNECTION, USE_DEADLINE_EXTENSION};
 #define COLUMNS (sizeof columns / sizeof columns[0])
 _Static_assert(COLUMNS == SERVICE_USES, "each use has a column");
 

@@ -138,9 +138,9 @@ START_TEST(only_a_cluster_with_writes_pauses_between_chunks)
     commit_a_write();
     ck_assert(next(&offset, &size));
     ck_assert(!next(&offset, &size));
-    ck_assert_uint_eq(peer(3)->out.pauses_until, m.now + SNAPSHOT_REST_PERIOD_MS);
+    ck_assert_uint_eq(peer(3)->out.pauses_until, m.now + SNAPSHOT_PAUSE_PERIOD_MS);
 
-    peer(3)->out.pauses_until = ++m.now; /* as after SNAPSHOT_REST_PERIOD_MS without a write */
+    peer(3)->out.pauses_until = ++m.now; /* as after SNAPSHOT_PAUSE_PERIOD_MS without a write */
     ck_assert(next(&offset, &size));
     ck_assert(next(&offset, &size));
     ck_assert_uint_eq(offset, 3000);

@@ -8,7 +8,7 @@
 #include "store/kv/limits.h"
 #include "store_test.h"
 
-enum { PIECES = KV_DUMP_REST_PIECES + 8 };
+enum { PIECES = KV_DUMP_PAUSE_PIECES + 8 };
 
 static unsigned steps_left, sleeps;
 
@@ -79,7 +79,7 @@ START_TEST(the_pauses_end_when_the_applier_is_idle)
     }
     ck_assert_uint_eq(sleeps_of_snapshot(s, 0), 0);
     ck_assert_uint_eq(sleeps_of_snapshot(s, PIECES), PIECES);
-    ck_assert_uint_eq(sleeps_of_snapshot(s, 1), KV_DUMP_REST_PIECES);
+    ck_assert_uint_eq(sleeps_of_snapshot(s, 1), KV_DUMP_PAUSE_PIECES);
     ck_assert_uint_eq(sleeps_of_backup(s, 0), 0);
     ck_assert_uint_eq(sleeps_of_backup(s, PIECES), PIECES);
     kv_store_close(s);

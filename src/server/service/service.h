@@ -325,17 +325,17 @@ bool service_read_catch_up(struct node *n, const atomic_bool *is_cancelled, stru
 
 /* The activities that a member's state can forbid (state/availability.c). */
 enum service_use {
-    USE_PROPOSAL,   /* continuing a write that has begun, or transferring leadership */
-    USE_WRITE,      /* beginning a write, or renewing a TTL */
-    USE_MEMBERSHIP, /* changing the members */
-    USE_READ,       /* a linearizable read */
-    USE_LOCAL_READ, /* a stale or serializable read */
-    USE_WATCH,      /* following a leader, without which watches end */
-    USE_BACKUP,     /* a scheduled backup, which must not displace a better one */
-    USE_READYZ,     /* GET /readyz */
-    USE_LEADER,     /* GET /leader, by which load balancers route writes */
-    USE_CONNECTION, /* keeping gRPC clients, which may know a better server */
-    USE_OVERTIME,   /* letting a proposed write exceed its deadline */
+    USE_PROPOSAL,           /* continuing a write that has begun, or transferring leadership */
+    USE_WRITE,              /* beginning a write, or renewing a TTL */
+    USE_MEMBERSHIP,         /* changing the members */
+    USE_READ,               /* a linearizable read */
+    USE_LOCAL_READ,         /* a stale or serializable read */
+    USE_WATCH,              /* following a leader, without which watches end */
+    USE_BACKUP,             /* a scheduled backup, which must not displace a better one */
+    USE_READYZ,             /* GET /readyz */
+    USE_LEADER,             /* GET /leader, by which load balancers route writes */
+    USE_CONNECTION,         /* keeping gRPC clients, which may know a better server */
+    USE_DEADLINE_EXTENSION, /* letting a proposed write exceed its deadline */
     SERVICE_USES
 };
 

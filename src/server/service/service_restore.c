@@ -115,7 +115,7 @@ static bool receive(struct upload *u, struct reader *in, struct service_result *
 
             err = dump_file_append(u->file, &u->part, &u->node->leaving);
             /* Lines cost much processor time, which the other threads need, too. */
-            kv_dump_rest(began, in->in_lines ? &u->node->leaving : NULL);
+            kv_dump_pause(began, in->in_lines ? &u->node->leaving : NULL);
         }
     }
     dump_encode_end(&e);

@@ -1,6 +1,6 @@
-/* service_survey.h -- performs surveys, which query all members for their recent client activity
- * over the peer connections. The service returns the responses to its caller without interpreting
- * them. */
+/* service_survey.h -- performs activity surveys, which query all members for their recent client
+ * activity over the peer connections. The service returns the responses to its caller without
+ * interpreting them. */
 #ifndef SERVER_SERVICE_SERVICE_SURVEY_H
 #define SERVER_SERVICE_SERVICE_SURVEY_H
 

@@ -242,7 +242,7 @@ static const struct reason reasons[] = {
                  [USE_MEMBERSHIP] = SERVICE_STOPPING,
                  [USE_READ] = SERVICE_STOPPING,
                  [USE_READYZ] = SERVICE_NOT_READY,
-                 [USE_OVERTIME] = SERVICE_NOT_READY}},
+                 [USE_DEADLINE_EXTENSION] = SERVICE_NOT_READY}},
 
     {.holds = is_stopping,
      .message = "stopping",
@@ -252,7 +252,7 @@ static const struct reason reasons[] = {
                  [USE_READ] = SERVICE_STOPPING,
                  [USE_BACKUP] = SERVICE_NOT_READY,
                  [USE_READYZ] = SERVICE_NOT_READY,
-                 [USE_OVERTIME] = SERVICE_NOT_READY}},
+                 [USE_DEADLINE_EXTENSION] = SERVICE_NOT_READY}},
 
     {.holds = awaits_takeover,
      .explain = explain_takeover,
@@ -268,7 +268,7 @@ static const struct reason reasons[] = {
                  [USE_BACKUP] = SERVICE_NOT_READY,
                  [USE_READYZ] = SERVICE_NOT_READY,
                  [USE_CONNECTION] = SERVICE_NOT_READY,
-                 [USE_OVERTIME] = SERVICE_NOT_READY}},
+                 [USE_DEADLINE_EXTENSION] = SERVICE_NOT_READY}},
 
     {.holds = integrity_needs_salvage,
      .message = "the only voter's store is quarantined",
@@ -300,7 +300,7 @@ static const struct reason reasons[] = {
                  [USE_WATCH] = SERVICE_NOT_READY,
                  [USE_BACKUP] = SERVICE_NOT_READY,
                  [USE_READYZ] = SERVICE_NOT_READY,
-                 [USE_OVERTIME] = SERVICE_NOT_READY}},
+                 [USE_DEADLINE_EXTENSION] = SERVICE_NOT_READY}},
 
     {.holds = pauses_proposals,
      .message = "the leader pauses",
@@ -377,12 +377,12 @@ static const struct reason reasons[] = {
      .explain = explain_stall,
      .forbids = {[USE_WATCH] = SERVICE_NOT_READY,
                  [USE_READYZ] = SERVICE_NOT_READY,
-                 [USE_OVERTIME] = SERVICE_NOT_READY}},
+                 [USE_DEADLINE_EXTENSION] = SERVICE_NOT_READY}},
 
     {.holds = has_exhausted_space,
      .message = "no space on the disk or in the store",
      .forbids = {[USE_READYZ] = SERVICE_NOT_READY,
-                 [USE_OVERTIME] = SERVICE_NOT_READY}},
+                 [USE_DEADLINE_EXTENSION] = SERVICE_NOT_READY}},
 
     {.holds_at = retention_waits_for_space,
      .message = "no space on the disk: it is waiting for space, and does not count towards fault tolerance",

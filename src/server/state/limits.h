@@ -200,9 +200,9 @@ _Static_assert(SPACE_SETS_RESERVED >= 2, "the history is gone before a member is
 #define SNAPSHOT_CHUNK_ROUND_TRIPS 4
 /* After sending a chunk of a snapshot, the leader pauses for this multiple of the time that the
  * sending took, plus 1 ms. */
-#define SNAPSHOT_REST_FACTOR 2u
+#define SNAPSHOT_PAUSE_FACTOR 2u
 /* Time after the last committed entry for which the leader makes those pauses. */
-#define SNAPSHOT_REST_PERIOD_MS 1000u
+#define SNAPSHOT_PAUSE_PERIOD_MS 1000u
 /* After a chunk could not be sent, the leader pauses, and then asks the peer how many bytes of the
  * snapshot the peer has. The pause is the timeout for a chunk's response, divided by this
  * number. */

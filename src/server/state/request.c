@@ -445,7 +445,7 @@ bool request_awaits_applier(const struct shared *s, const struct request *r)
         return false;
     if (r->index > raft_commit_index(s->raft))
         return false;
-    return availability_for(s, USE_OVERTIME) == SERVICE_OK;
+    return availability_for(s, USE_DEADLINE_EXTENSION) == SERVICE_OK;
 }
 
 bool request_is_in_transit(const struct shared *s, const struct request *r, raft_time now)
@@ -456,7 +456,7 @@ bool request_is_in_transit(const struct shared *s, const struct request *r, raft
         return false;
     if (!raft_is_leader(s->raft)) /* a leader that has lost its majority steps down */
         return false;
-    return availability_for(s, USE_OVERTIME) == SERVICE_OK;
+    return availability_for(s, USE_DEADLINE_EXTENSION) == SERVICE_OK;
 }
 
 void request_abandon(struct shared *s, struct request *r)

@@ -36,10 +36,10 @@ static struct history_bound least_of(struct history_bound a, struct history_boun
     return b.bytes < a.bytes ? b : a;
 }
 
-/* ---- the standing of one member ---- */
+/* ---- the space of one member ---- */
 
 /* Keys and values take the same disk. */
-static uint64_t ceiling_now(const struct shared *s, const struct standing *st)
+static uint64_t ceiling_now(const struct shared *s, const struct space_state *st)
 {
     if (s->store.bytes <= st->ceiling_data)
         return plus(st->ceiling, st->ceiling_data - s->store.bytes);
@@ -47,7 +47,7 @@ static uint64_t ceiling_now(const struct shared *s, const struct standing *st)
 }
 
 /* A disk that fills reports less and less, so the best figure is kept for as long as a wait. */
-static void record_space(const struct shared *s, raft_time now, struct standing *st, uint64_t capacity)
+static void record_space(const struct shared *s, raft_time now, struct space_state *st, uint64_t capacity)
 {
     const uint64_t ceiling = plus(s->store.metadata.kept.bytes, capacity);
 
@@ -60,7 +60,7 @@ static void record_space(const struct shared *s, raft_time now, struct standing 
 }
 
 /* Dropped rows add to the capacity, so a member needs less to go than it lacks. */
-static void fit_allowance(struct standing *st, raft_time now, uint64_t kept, uint64_t capacity)
+static void fit_allowance(struct space_state *st, raft_time now, uint64_t kept, uint64_t capacity)
 {
     if (now < st->step_at) {
         st->allowance = MAX(st->allowance, capacity);
@@ -71,7 +71,7 @@ static void fit_allowance(struct standing *st, raft_time now, uint64_t kept, uin
 }
 
 static void review_member(struct shared *s, raft_time now, raft_id id, const struct space_report *report,
-                          struct standing *st)
+                          struct space_state *st)
 {
     struct retention *r = &s->retention;
     const uint64_t kept = s->store.metadata.kept.bytes;
@@ -202,9 +202,9 @@ static void note_term(struct shared *s, raft_time now)
         return;
     r->led_in = led_in;
     r->led_since = now;
-    r->standing = (struct standing){.short_since = 0};
+    r->own_state = (struct space_state){.short_since = 0};
     for (struct peer *p = s->peers; p < s->peers + RAFT_MEMBERS_MAX; p++)
-        p->space.standing = r->standing;
+        p->space.state = r->own_state;
 }
 
 void retention_review_reports(struct shared *s, raft_time now)
@@ -217,10 +217,10 @@ void retention_review_reports(struct shared *s, raft_time now)
     r->allowance = unbounded;
     r->ceiling = unbounded;
     r->revision_max = UINT64_MAX;
-    review_member(s, now, s->self.id, &r->own, &r->standing);
+    review_member(s, now, s->self.id, &r->own, &r->own_state);
     for (struct peer *p = s->peers; p < s->peers + RAFT_MEMBERS_MAX; p++)
         if (p->id != 0 && !p->non_member && now < p->space.counts_until)
-            review_member(s, now, p->id, &p->space.theirs, &p->space.standing);
+            review_member(s, now, p->id, &p->space.theirs, &p->space.state);
     review_majority(s, now);
 }
 
@@ -320,7 +320,7 @@ bool retention_is_short_alone(const struct shared *s)
 raft_time retention_wait_left(const struct shared *s, raft_time now, raft_id id)
 {
     const struct peer *p = peer_find(s, id);
-    const struct standing *st = p != NULL ? &p->space.standing : &s->retention.standing;
+    const struct space_state *st = p != NULL ? &p->space.state : &s->retention.own_state;
 
     if (st->short_since == 0 || now < st->heeded_until || (p != NULL && now >= p->space.counts_until))
         return 0;

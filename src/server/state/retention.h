@@ -22,9 +22,9 @@
  * and then waits for free space. The history is trimmed for such a member in only two cases:
  * - The member has been short of space for RETENTION_WAIT_MS.
  * - The history exceeds the member's "ceiling". The ceiling is the largest history that the member
- *   recently had space for, before it became short (struct standing). In this case the history is
- *   trimmed immediately, because a later compaction could come too late. The member applies the log
- *   in order, so it would be stuck at the first entry that does not fit on its disk, and would
+ *   recently had space for, before it became short (struct space_state). In this case the history
+ *   is trimmed immediately, because a later compaction could come too late. The member applies the
+ *   log in order, so it would be stuck at the first entry that does not fit on its disk, and would
  *   never reach the compaction entry. */
 #ifndef SERVER_STATE_RETENTION_H
 #define SERVER_STATE_RETENTION_H
@@ -42,7 +42,7 @@ struct shared;
 
 /* The leader's record of the free space of one member, which may be the leader itself. The record
  * is reset in each term. */
-struct standing {
+struct space_state {
     raft_time short_since; /* when the member became short of space; 0 if it is not short */
     /* The member's ceiling, in bytes: the highest recent value of the history's size plus the
      * member's capacity. It is updated only while the member is not short of space, and is 0 if the
@@ -75,7 +75,7 @@ struct peer_space {
     struct space_report ours;   /* the last report to the peer, stored by its sender task */
     raft_term reported_in;      /* the term in which `ours` was sent */
     raft_time repeat_at;        /* when the next report is due even if nothing has changed */
-    struct standing standing;
+    struct space_state state;
 };
 
 struct retention {
@@ -90,7 +90,7 @@ struct retention {
     /* retention_review_reports computes the fields of this group. */
     raft_term led_in; /* the term in which this member leads, or 0 if it is not the leader */
     raft_time led_since;
-    struct standing standing; /* the leader's record of its own free space */
+    struct space_state own_state; /* the leader's record of its own free space */
     /* The capacity and growth of the best majority that includes the leader, ignoring the leader's
      * own values. With five voters, these are the second highest values among the four
      * followers. */
@@ -99,7 +99,7 @@ struct retention {
      * voters, these are the third highest values among the four followers. */
     struct space_report without_self;
     raft_id poorest; /* the follower whose capacity is the value in with_self.capacity */
-    /* The lowest standing.allowance that is in force for any member. */
+    /* The lowest space_state.allowance that is in force for any member. */
     struct history_bound allowance;
     /* The lowest ceiling of any member, adjusted to the current size of the keys and values, which
      * share the disk with the history. If that size has grown since a ceiling was recorded, the
@@ -179,9 +179,10 @@ void retention_next_report(struct shared *s, raft_time now, uint64_t wall_ms, st
 
 /* ---- the leader's limits on the history ---- */
 
-/* Returns the lower of two limits: the capacity that a majority of the voters have, and the lowest
- * standing.allowance that is in force. The result is 0 bytes while a request to discard the whole
- * history is pending (retention_is_displaced). */
+/* Returns the size of the history for which the cluster has space. That is the capacity of a
+ * majority of the voters, or less while a member that is short of space has a lower allowance
+ * (struct space_state). The result is 0 bytes while a write waits for the whole history to be
+ * discarded (retention_is_displaced). */
 struct history_bound retention_capacity(const struct shared *s);
 /* Returns whether the history is larger than retention_size or retention_capacity. */
 bool retention_is_exceeded(const struct shared *s);

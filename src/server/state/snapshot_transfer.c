@@ -82,7 +82,7 @@ bool snapshot_has_come(const struct shared *s)
 {
     if (s->snapshot.incoming.state != SNAPSHOT_COMPLETE || shared_is_ending(s))
         return false;
-    /* Loading removes the note of a quarantine, so the scrubber must have written it before. */
+    /* Loading removes the quarantine marker, so the scrubber must have written it before. */
     return !s->integrity.quarantined || s->integrity.is_recorded;
 }
 
@@ -214,12 +214,12 @@ static raft_time pause_after_chunk(const struct shared *s, raft_time now, raft_t
     const raft_index commit = raft_status(s->raft).commit;
 
     if (commit != t->commit)
-        t->pauses_until = now + SNAPSHOT_REST_PERIOD_MS;
+        t->pauses_until = now + SNAPSHOT_PAUSE_PERIOD_MS;
     t->commit = commit;
     if (now >= t->pauses_until)
         return 0;
     /* With a limit: this member may have been held up, not the link. */
-    return 1 + MIN(SNAPSHOT_REST_FACTOR * took, s->snapshot.response_ms);
+    return 1 + MIN(SNAPSHOT_PAUSE_FACTOR * took, s->snapshot.response_ms);
 }
 
 void snapshot_sent(struct shared *s, raft_time now, raft_time took, struct peer *p, const struct chunk *c, size_t size,

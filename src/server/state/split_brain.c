@@ -185,7 +185,7 @@ bool split_brain_is_contested(const struct shared *s, raft_time now)
 #define FENCED "this server started without data in place of "
 #define MANUAL "see raftd-recovery(7), SPLIT-BRAIN PROTECTION"
 
-static void explain_fence(const struct shared *s, struct why *out)
+static void explain_fenced(const struct shared *s, struct why *out)
 {
     const struct foreign_call *c = &s->split_brain.cause;
 
@@ -239,7 +239,7 @@ struct why split_brain_explain(const struct shared *s)
 
     CHECK(split_brain_check_keys(s) != SERVICE_OK);
     if (s->split_brain.is_fenced)
-        explain_fence(s, &why);
+        explain_fenced(s, &why);
     else
         explain_restore(s, &why);
     return why;

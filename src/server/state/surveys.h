@@ -1,5 +1,5 @@
-/* surveys.h -- the state of surveys. In a survey, one member asks all members for their recent
- * client activity, for GET /activity.
+/* surveys.h -- the state of activity surveys. In such a survey, one member asks all members for
+ * their recent client activity, for GET /activity.
  *
  *   worker thread        peer connection              event loop of each member, including this one
  *   surveys_begin  --->  FRAME_SURVEY           --->  surveys_take_questions

@@ -145,7 +145,7 @@ static int list(struct backup_task_job *j)
     return 0;
 }
 
-/* An empty backup below the note's number may have been skipped (backup_queue_update). */
+/* An empty backup below the saved serial number may have been skipped (backup_queue_update). */
 static void find_newest_upload(struct backup_task_job *j)
 {
     for (size_t i = 0; i < j->own.count; i++) {
@@ -220,7 +220,7 @@ static bool needs_backup(const struct backup_task_job *j)
 
     if (newest == NULL)
         return true;
-    /* An old directory was copied back, and its note would pass this backup off as uploaded. */
+    /* An old directory was copied back, and its saved number would mark this backup as uploaded. */
     if (j->command.program != NULL && newest->serial < j->queue.sent)
         return true;
     return !backup_directory_is_current(&j->directory, newest, j->c.kv, auth_mode_of_options(j->c.options));

@@ -121,7 +121,7 @@ _Static_assert(SEND_HEAD_BYTES_MAX + SEND_BYTES_MAX + ENTRY_PAYLOAD_MAX <= FRAME
                "a frame holds the largest append");
 _Static_assert(SEND_HEAD_BYTES_MAX + SNAPSHOT_CHUNK_BYTES_MAX <= FRAME_PAYLOAD_MAX, "a frame holds the largest chunk");
 _Static_assert(SEND_HEAD_BYTES_MAX + SURVEY_RESPONSE_MAX_BYTES <= FRAME_PAYLOAD_MAX,
-               "a frame holds the largest response to a survey");
+               "a frame holds the largest response to an activity survey");
 _Static_assert(SEND_BYTES_MAX < SEND_WHOLE_ENTRY_MAX, "an entry that goes in pieces is alone in its append");
 _Static_assert(SEND_BYTES_MAX < RAFT_WINDOW_BYTES_MAX, "several appends can be in flight to a peer");
 _Static_assert(SENDER_POLL_MS <= RAFT_COMMIT_DELAY_MS, "no commit has to wake the sender to shorten its sleep");

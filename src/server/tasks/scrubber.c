@@ -1,6 +1,6 @@
 /* scrubber.c -- the task that verifies the pages, records and history of the store, slowly and
- * repeatedly, to find corruption by the disk. It also notes on the disk that the store is
- * quarantined (integrity.h).
+ * repeatedly, to find corruption by the disk. It also writes the marker of a quarantined store
+ * (integrity.h).
  *
  * It verifies SCRUB_RECORDS records every scrub_ms: a store of ten million keys takes some three
  * hours, at no noticeable load. */
@@ -14,7 +14,7 @@
 #include "store/kv/kv_store.h"
 
 enum scrubber_step {
-    SCRUBBER_NOTE, /* notes on the disk that the store is quarantined */
+    SCRUBBER_MARK, /* writes the quarantine marker */
     SCRUBBER_SCRUB /* verifies a few records */
 };
 
@@ -64,7 +64,7 @@ static void scrubber_take(struct shared *s, raft_time now, void *job)
 
     (void)now;
     memcpy(j->reason, g->reason, sizeof j->reason);
-    j->step = g->quarantined ? SCRUBBER_NOTE : SCRUBBER_SCRUB;
+    j->step = g->quarantined ? SCRUBBER_MARK : SCRUBBER_SCRUB;
 }
 
 static int scrub_part(struct scrubber_job *j, unsigned *looked)
@@ -105,7 +105,7 @@ static void scrubber_work(void *job)
     struct scrubber_job *j = job;
 
     switch (j->step) {
-    case SCRUBBER_NOTE:
+    case SCRUBBER_MARK:
         j->err = kv_store_quarantine(j->c.kv, j->reason);
         break;
     case SCRUBBER_SCRUB:
@@ -168,7 +168,7 @@ static void scrubber_done(struct shared *s, raft_time now, void *job)
     struct scrubber_job *j = job;
 
     switch (j->step) {
-    case SCRUBBER_NOTE:
+    case SCRUBBER_MARK:
         g->is_recorded = true;
         begin_pass(j); /* for the store that replaces this one */
         if (j->err != 0)

@@ -14,12 +14,12 @@
 #include "store/kv/kv_private.h"
 #include "store/kv/limits.h"
 
-void kv_dump_rest(uint64_t began, const atomic_bool *cancel)
+void kv_dump_pause(uint64_t began, const atomic_bool *cancel)
 {
-    uint64_t rest = KV_DUMP_REST_FACTOR * (clock_now_ms() - began);
+    const uint64_t pause_ms = KV_DUMP_PAUSE_FACTOR * (clock_now_ms() - began);
 
-    if (rest > 0 && cancel != NULL)
-        nanosleep(&(struct timespec){.tv_nsec = (long)MIN(rest, KV_DUMP_REST_MS) * 1000000L}, NULL);
+    if (pause_ms > 0 && cancel != NULL)
+        nanosleep(&(struct timespec){.tv_nsec = (long)MIN(pause_ms, KV_DUMP_PAUSE_MS) * 1000000L}, NULL);
 }
 
 /* ---- to a file ---- */
@@ -31,33 +31,33 @@ struct dumping {
     uint64_t piece_began; /* ms */
     const struct kv_store *store;
     uint64_t steps; /* its kv_store_steps after the previous piece */
-    int rests_left;
+    int pauses_left;
 };
 
 /* The pauses protect the latency of writes. While none are applied, they would only triple the
  * time, and the cluster may well be waiting for a snapshot to get a majority. */
-static bool takes_rest(struct dumping *d)
+static bool needs_pause(struct dumping *d)
 {
     const uint64_t steps = kv_store_steps(d->store);
 
     if (steps != d->steps)
-        d->rests_left = KV_DUMP_REST_PIECES;
-    else if (d->rests_left > 0)
-        d->rests_left--;
+        d->pauses_left = KV_DUMP_PAUSE_PIECES;
+    else if (d->pauses_left > 0)
+        d->pauses_left--;
     d->steps = steps;
-    return d->rests_left > 0;
+    return d->pauses_left > 0;
 }
 
 static int write_full_piece(struct dumping *d)
 {
     if (d->encoder.out->size < DUMP_FILE_PIECE)
         return 0;
-    const bool rests = takes_rest(d);
-    dump_file_set_pace(d->file, rests ? DUMP_FILE_WAITS : DUMP_FILE_OVERLAPS);
+    const bool pauses = needs_pause(d);
+    dump_file_set_pace(d->file, pauses ? DUMP_FILE_WAITS : DUMP_FILE_OVERLAPS);
 
     const int err = dump_file_append(d->file, d->encoder.out, d->cancel);
-    if (err == 0 && rests)
-        kv_dump_rest(d->piece_began, d->cancel);
+    if (err == 0 && pauses)
+        kv_dump_pause(d->piece_began, d->cancel);
     d->piece_began = clock_now_ms();
     return err;
 }
@@ -381,7 +381,7 @@ static int load_all(struct loading *l)
         if (err == 0)
             err = write_out(l, pieces);
         if (err == 0 && shares_disk(l))
-            kv_dump_rest(began, l->cancel);
+            kv_dump_pause(began, l->cancel);
     }
     return err;
 }

@@ -1,8 +1,8 @@
-/* kv_quarantine.c -- the note on disk that a store is quarantined, and the scrub that finds corrupt
+/* kv_quarantine.c -- the file that marks a store as quarantined, and the scrub that finds corrupt
  * pages and records.
  *
- * The note is the file PATH.doubt: a line "doubted" or "unreadable", and a line with the reason.
- * With an unreadable store LMDB may fail in any way (guard.h writes the same note), so it is not
+ * The marker is the file PATH.doubt: a line "doubted" or "unreadable", and a line with the reason.
+ * With an unreadable store LMDB may fail in any way (guard.h writes the same marker), so it is not
  * opened again, but moved to PATH.damaged and replaced by an empty one. Both are removed when a
  * snapshot was loaded. */
 #include <stdatomic.h>
@@ -18,12 +18,12 @@
 #define UNREADABLE  "unreadable"
 #define QUARANTINED "doubted"
 #define ASIDE       ".damaged"
-#define NOTE_MAX    (KV_REASON_MAX + 32) /* bytes of both lines */
+#define MARKER_MAX  (KV_REASON_MAX + 32) /* bytes of both lines */
 
 /* A crash in between leaves an empty file, which also means quarantined. */
-static int write_note(const char *path, const char *kind, const char *reason)
+static int write_marker(const char *path, const char *kind, const char *reason)
 {
-    char text[NOTE_MAX];
+    char text[MARKER_MAX];
     int size = snprintf(text, sizeof text, "%s\n%.*s\n", kind, KV_REASON_MAX, reason);
     int err = file_save(path_add(path, KV_QUARANTINE_SUFFIX).text, text, (size_t)size);
 
@@ -32,12 +32,12 @@ static int write_note(const char *path, const char *kind, const char *reason)
 
 int kv_quarantine_read(const char *path, struct kv_quarantine *out)
 {
-    char text[NOTE_MAX] = "", *rest = text;
+    char text[MARKER_MAX] = "", *rest = text;
     const int size = file_load(path_add(path, KV_QUARANTINE_SUFFIX).text, text, sizeof text - 1);
     const char *kind = strsep(&rest, "\n");
     const char *reason = strsep(&rest, "\n");
 
-    /* A note that the disk cannot read counts like an empty one. */
+    /* A marker that the disk cannot read counts like an empty one. */
     out->there = size >= 0 || (size == ERR_IO && access(path_add(path, KV_QUARANTINE_SUFFIX).text, F_OK) == 0);
     out->unreadable = reason != NULL && strcmp(kind, UNREADABLE) == 0;
     snprintf(out->reason, sizeof out->reason, "%s",
@@ -50,12 +50,12 @@ int kv_quarantine_read(const char *path, struct kv_quarantine *out)
 int kv_store_quarantine(struct kv_store *s, const char *reason)
 {
     atomic_store(&s->quarantined, true);
-    return write_note(s->env->path, QUARANTINED, reason);
+    return write_marker(s->env->path, QUARANTINED, reason);
 }
 
 int kv_store_quarantine_closed(const char *path, const char *reason)
 {
-    return write_note(path, QUARANTINED, reason);
+    return write_marker(path, QUARANTINED, reason);
 }
 
 bool kv_store_is_quarantined_closed(const char *path)
@@ -86,7 +86,7 @@ int kv_store_end_quarantine(struct kv_store *s)
 int kv_store_set_aside(const char *path, const char *reason, struct why *why)
 {
     const struct path aside = path_add(path, ASIDE);
-    int err = write_note(path, UNREADABLE, reason);
+    int err = write_marker(path, UNREADABLE, reason);
 
     if (err == 0 && access(path, F_OK) == 0) {
         err = env_remove(aside.text); /* from an earlier time */
@@ -96,7 +96,7 @@ int kv_store_set_aside(const char *path, const char *reason, struct why *why)
             err = dir_sync_parent(path);
     }
     if (err == 0)
-        err = write_note(path, QUARANTINED, reason);
+        err = write_marker(path, QUARANTINED, reason);
     return err == 0 ? 0 : why_set(why, err, "%s is corrupt, and cannot be renamed: %s", path, err_text(err));
 }
 
@@ -111,16 +111,16 @@ struct path kv_quarantine_original(const char *path)
 int kv_store_take_back(const char *path, struct why *why)
 {
     const struct path aside = path_add(path, ASIDE);
-    struct kv_quarantine note;
-    int err = kv_quarantine_read(path, &note);
+    struct kv_quarantine marker;
+    int err = kv_quarantine_read(path, &marker);
 
-    if (err == 0 && note.there && access(aside.text, F_OK) == 0) {
+    if (err == 0 && marker.there && access(aside.text, F_OK) == 0) {
         err = env_remove(path); /* the empty one that took its place */
         if (err == 0)
             err = file_result(rename(aside.text, path));
     }
-    if (err == 0 && note.there)
-        err = write_note(path, QUARANTINED, note.reason);
+    if (err == 0 && marker.there)
+        err = write_marker(path, QUARANTINED, marker.reason);
     return err == 0 ? 0 : why_set(why, err, "%s cannot be moved back: %s", aside.text, err_text(err));
 }
 

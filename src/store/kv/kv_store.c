@@ -96,15 +96,15 @@ static int load(struct kv_store *s)
 static int open_env(struct kv_store *s, const char *path, unsigned readers, struct why *why)
 {
     struct env_options options = kv_env_options;
-    struct kv_quarantine note;
-    int err = kv_quarantine_read(path, &note);
+    struct kv_quarantine marker;
+    int err = kv_quarantine_read(path, &marker);
 
     if (err != 0)
         return why_set(why, err, "%s" KV_QUARANTINE_SUFFIX " cannot be read: %s", path, err_text(err));
-    if (note.unreadable)
-        return why_set(why, ERR_CORRUPT, "%s is corrupt: %s", path, note.reason);
+    if (marker.unreadable)
+        return why_set(why, ERR_CORRUPT, "%s is corrupt: %s", path, marker.reason);
     s->quarantine_path = path_add(path, KV_QUARANTINE_SUFFIX);
-    atomic_store(&s->quarantined, note.there);
+    atomic_store(&s->quarantined, marker.there);
     options.headroom = s->reserve;
     options.address_part = KV_ADDRESS_PART;
     options.quota = s->max_size == KV_NO_QUOTA ? 0 : s->max_size;
@@ -162,7 +162,7 @@ void kv_store_close(struct kv_store *s)
 
 int kv_store_position(struct kv_store *s, struct kv_position *out)
 {
-    struct kv_quarantine note = {.there = false};
+    struct kv_quarantine marker = {.there = false};
     struct kv_position position;
     struct env_reader *r;
     int err = env_read_begin(s->env, &r);
@@ -173,8 +173,8 @@ int kv_store_position(struct kv_store *s, struct kv_position *out)
     env_read_end(s->env, r);
     position.quarantined = atomic_load(&s->quarantined);
     if (err == 0 && position.quarantined)
-        err = kv_quarantine_read(s->env->path, &note);
-    snprintf(position.quarantine_reason, sizeof position.quarantine_reason, "%s", note.reason);
+        err = kv_quarantine_read(s->env->path, &marker);
+    snprintf(position.quarantine_reason, sizeof position.quarantine_reason, "%s", marker.reason);
     if (err == 0)
         *out = position;
     return err;

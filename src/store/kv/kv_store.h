@@ -208,9 +208,9 @@ int kv_store_bump(struct kv_store *s, const struct entry *e, uint64_t *hash);
 
 /* Pauses between two pieces of a snapshot or backup, to leave the disk and the processor to other
  * work. `began` is the clock_now_ms time at which the last piece began. The pause is twice as long
- * as that piece took, but at most KV_DUMP_REST_MS. Pass NULL for `cancel` if there is no other
+ * as that piece took, but at most KV_DUMP_PAUSE_MS. Pass NULL for `cancel` if there is no other
  * work; the function then does not pause. */
-void kv_dump_rest(uint64_t began, const atomic_bool *cancel);
+void kv_dump_pause(uint64_t began, const atomic_bool *cancel);
 
 /* ---- quarantine (kv_quarantine.c): a store that differs from others, or is corrupt ---- */
 

@@ -86,15 +86,15 @@ _Static_assert(KV_DISK_RESERVE < KV_DISK_NEAR_BYTES, "every set checks the disk 
 #define KV_EMPTY_COMMIT_MIN (16u << 20)
 /* Ratio of sleeping time to writing time for a snapshot or backup. The writing thread sleeps after
  * each piece, to leave the disk to the log. */
-#define KV_DUMP_REST_FACTOR 2u
+#define KV_DUMP_PAUSE_FACTOR 2u
 /* Maximum duration of one sleep between two pieces of a snapshot or backup, in milliseconds. */
-#define KV_DUMP_REST_MS 200u
+#define KV_DUMP_PAUSE_MS 200u
 /* Pieces after the applier's last step for which the writer still sleeps: about a second. */
-#define KV_DUMP_REST_PIECES 64
+#define KV_DUMP_PAUSE_PIECES 64
 /* Pieces of a snapshot that are loaded between two syncs. One sync after 7 GB took 2 s. */
 #define KV_LOAD_SYNC_PIECES 256u
 
-_Static_assert(KV_DUMP_REST_MS < 1000, "it is given as tv_nsec");
+_Static_assert(KV_DUMP_PAUSE_MS < 1000, "it is given as tv_nsec");
 
 /* ---- the update queue, and its merge into the table of keys (queue/queue.h) ---- */
 
@@ -156,7 +156,7 @@ _Static_assert(KV_QUEUE_VALUE_MAX + 2 * RECORD_KEY_MAX < (KV_PIECE_PAGES_MAX - 1
  * writes, but LMDB reuses those pages only two commits later. */
 #define KV_MERGE_RESERVED_COMMITS 8u
 /* Maximum size of the unchanged records between two updates that are rewritten with them. */
-#define KV_MERGE_GAP_BYTES (16u << 10)
+#define KV_MERGE_UNCHANGED_BYTES (16u << 10)
 /* Number of consecutive keys without an update after which a sweep ends. */
 #define KV_MERGE_SEARCH_KEYS 256u
 /* Maximum weight of the obsolete records that a commit drops, as a multiple of the weight that it

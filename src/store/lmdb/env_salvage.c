@@ -124,7 +124,7 @@ static bool has_free_value(const struct env_salvage *s, const struct page *p, si
     return is_free(s, number_at(node_key(p, offset).data + n.key_size));
 }
 
-static void survey_row(struct env_salvage *s, unsigned tree, const struct page *p, size_t offset)
+static void inspect_row(struct env_salvage *s, unsigned tree, const struct page *p, size_t offset)
 {
     s->rows[tree]++;
     if (has_free_value(s, p, offset))
@@ -133,7 +133,7 @@ static void survey_row(struct env_salvage *s, unsigned tree, const struct page *
         note_free_pages(s, p, offset);
 }
 
-static void survey_page(struct env_salvage *s, unsigned tree, uint64_t number, unsigned level)
+static void inspect_page(struct env_salvage *s, unsigned tree, uint64_t number, unsigned level)
 {
     struct page *p = level < DEPTH_MAX ? read_page(s, number) : NULL;
 
@@ -151,17 +151,17 @@ static void survey_page(struct env_salvage *s, unsigned tree, uint64_t number, u
         if (!has_node(s, p, i))
             continue;
         if (p->type == PAGE_BRANCH)
-            survey_page(s, tree, node_child(node_at(p, p->offsets[i])), level + 1);
+            inspect_page(s, tree, node_child(node_at(p, p->offsets[i])), level + 1);
         else
-            survey_row(s, tree, p, p->offsets[i]);
+            inspect_row(s, tree, p, p->offsets[i]);
     }
     free(p);
 }
 
-static void survey_tree(struct env_salvage *s, unsigned tree)
+static void inspect_tree(struct env_salvage *s, unsigned tree)
 {
     if (s->trees[tree].root != NO_ROOT)
-        survey_page(s, tree, s->trees[tree].root, 0);
+        inspect_page(s, tree, s->trees[tree].root, 0);
     if (s->rows[tree] != s->trees[tree].rows)
         s->incomplete |= TREE_BIT(tree);
 }
@@ -189,7 +189,7 @@ static int read_trees(struct env_salvage *s)
     return 0;
 }
 
-static int survey(struct env_salvage *s)
+static int inspect_file(struct env_salvage *s)
 {
     struct stat st;
     int err = 0;
@@ -203,10 +203,10 @@ static int survey(struct env_salvage *s)
     if (err != 0)
         return err;
     s->owners = xcalloc(s->file_pages, sizeof *s->owners);
-    survey_tree(s, FREE_LIST_TREE);
-    survey_tree(s, UNNAMED_TREE);
+    inspect_tree(s, FREE_LIST_TREE);
+    inspect_tree(s, UNNAMED_TREE);
     for (unsigned i = 0; i < s->tables; i++)
-        survey_tree(s, i);
+        inspect_tree(s, i);
     return 0;
 }
 
@@ -219,7 +219,7 @@ int env_salvage_open(struct env *e, struct env_reader *r, struct env_salvage **o
     while (s->tables < e->options.table_count && e->options.tables[s->tables].since <= e->format)
         s->tables++;
     if (library_page_header() == LMDB_0_9_PAGE_HEADER)
-        err = survey(s);
+        err = inspect_file(s);
     if (err == 0)
         *out = s;
     else

@@ -60,10 +60,11 @@ static uint32_t record_size(uint64_t bytes)
     return (sectors_of(bytes) * SECTOR + BLOCK - 1) / BLOCK * BLOCK;
 }
 
-/* Returns the note's offset in the content of a record with so many bytes of entries, or 0. */
-static uint32_t note_offset(uint32_t bytes)
+/* Returns the offset of the applied position in the content of a record with so many bytes of
+ * entries, or 0 if it does not fit. */
+static uint32_t applied_offset(uint32_t bytes)
 {
-    const uint32_t offset = record_size(bytes) / SECTOR * SECTOR_PAYLOAD - (uint32_t)sizeof(struct log_note);
+    const uint32_t offset = record_size(bytes) / SECTOR * SECTOR_PAYLOAD - (uint32_t)sizeof(struct log_applied_bytes);
 
     return offset >= HEADER_SIZE + bytes ? offset : 0;
 }
@@ -250,8 +251,11 @@ static int replay_half(struct replay *r, uint64_t generation, struct why *why)
         j->generation = generation;
         j->sequence = r->h.sequence + 1;
         j->end = at;
-        if (note_offset(r->h.size) != 0)
-            memcpy(&j->note, r->file + half_offset(generation) + at - CHECKSUM_SIZE - sizeof j->note, sizeof j->note);
+        if (applied_offset(r->h.size) != 0) {
+            const uint8_t *content_end = r->file + half_offset(generation) + at - CHECKSUM_SIZE;
+
+            memcpy(&j->applied, content_end - sizeof j->applied, sizeof j->applied);
+        }
     }
     if (err == 0 && (found == FOUND_CORRUPTION || newer_record_follows(r, generation, at)))
         err = ERR_CORRUPT;
@@ -350,8 +354,8 @@ static uint32_t build_record(struct log_journal *j, const struct log_write *w, s
     size = record_size(h.size);
     /* at least up to the last sector */
     memset(j->block + HEADER_SIZE + h.size, 0, size - HEADER_SIZE - h.size);
-    if (note_offset(h.size) != 0)
-        memcpy(j->block + note_offset(h.size), &j->note, sizeof j->note);
+    if (applied_offset(h.size) != 0)
+        memcpy(j->block + applied_offset(h.size), &j->applied, sizeof j->applied);
     walk_header(&c, &h);
     CHECK(codec_finish(&c) == 0);
     codec_put_u64(j->block, record_checksum(j->block, h.size));

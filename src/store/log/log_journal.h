@@ -21,7 +21,7 @@
  *     80  u32  number of entries; they replace all log entries from that index on
  *     84  u32  bytes of all entries
  *     88  the entries, as in entry.h
- *         padding to the end of the block, which ends with a note (log_note.h) if that fits
+ *         padding to the block's end, ending with the applied position (log_applied.h) if it fits
  *
  * In the file, every 504 bytes of a record are followed by their checksum, seeded with the salt.
  * Together they fill a sector of 512 bytes, which a disk writes atomically. Even after a crash,
@@ -39,10 +39,10 @@
 #ifndef STORE_LOG_LOG_JOURNAL_H
 #define STORE_LOG_LOG_JOURNAL_H
 
-#include "store/log/log_note.h"
+#include "store/log/log_applied.h"
 #include "store/log/log_store.h"
 
-/* The state of the journal. Only log_journal.c modifies it, except for `note`. */
+/* The state of the journal. Only log_journal.c modifies it, except for `applied`. */
 struct log_journal {
     uint64_t salt;
     uint64_t generation, sequence; /* the numbers that the next record will carry */
@@ -54,7 +54,8 @@ struct log_journal {
      * failed write. To prevent that, the caller must either append the next write to the same
      * generation, which overwrites the failed one, or checkpoint the generation. */
     bool unsure;
-    struct log_note note; /* for the next record; after a replay, the last one that was found */
+    /* The applied position for the next record. After a replay, the last one that was found. */
+    struct log_applied_bytes applied;
     int fd;
     uint8_t *block; /* an aligned buffer that holds a whole record for writing; NULL: not open */
 };

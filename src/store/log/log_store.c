@@ -11,8 +11,8 @@
 #include "store/disk/whole_write.h"
 #include "store/lmdb/env.h"
 #include "store/log/limits.h"
+#include "store/log/log_applied.h"
 #include "store/log/log_journal.h"
-#include "store/log/log_note.h"
 #include "store/log/log_state.h"
 #include "store/log/log_table.h"
 #include "wire/command.h"
@@ -44,8 +44,8 @@ struct log_store {
     pthread_mutex_t memory_lock; /* a leaf: guards what follows */
     /* by number % 2; a closed one changes only under table_lock */
     struct generation generations[2];
-    struct log_use table_use; /* a copy of table.use */
-    struct log_note applied;  /* of log_store_record_applied */
+    struct log_use table_use;         /* a copy of table.use */
+    struct log_applied_bytes applied; /* of log_store_record_applied */
 };
 
 /* ---- writes that LMDB does not have yet ---- */
@@ -419,7 +419,7 @@ static int append_to_journal(struct log_store *s, const struct log_write *w, str
     int err = 0;
 
     pthread_mutex_lock(&s->memory_lock);
-    s->journal.note = s->applied;
+    s->journal.applied = s->applied;
     pthread_mutex_unlock(&s->memory_lock);
     whole_write_ballast = s->table.env->ballast;
     err = log_journal_append(&s->journal, w, base);
@@ -534,17 +534,17 @@ int log_store_write(struct log_store *s, const struct log_write *w)
 
 void log_store_record_applied(struct log_store *s, struct log_applied applied)
 {
-    const struct log_note note = log_note_of(s->journal.salt, applied);
+    const struct log_applied_bytes encoded = log_applied_encode(s->journal.salt, applied);
 
     pthread_mutex_lock(&s->memory_lock);
-    s->applied = note;
+    s->applied = encoded;
     pthread_mutex_unlock(&s->memory_lock);
-    log_note_save(s->table.env->path, note);
+    log_applied_save(s->table.env->path, encoded);
 }
 
 raft_index log_store_applied(const struct log_store *s, raft_index published)
 {
-    return log_note_index(s->table.env->path, s->journal.salt, s->journal.note, &s->state, published);
+    return log_applied_index(s->table.env->path, s->journal.salt, s->journal.applied, &s->state, published);
 }
 
 /* ---- reading ---- */

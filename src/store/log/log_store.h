@@ -185,7 +185,7 @@ struct log_applied {
     raft_index published; /* the last one that the store has committed */
 };
 /* Records how far the log was applied, so that a start can repeat that without a quorum. The record
- * may get lost (log_note.h). Only the applier may call it. */
+ * may get lost (log_applied.h). Only the applier may call it. */
 void log_store_record_applied(struct log_store *s, struct log_applied applied);
 /* Returns the last entry that is recorded as applied, or 0. `published` is the store's position. A
  * result beyond the log's end proves that the log has lost entries. Call it before any write. */

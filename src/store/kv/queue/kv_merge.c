@@ -96,7 +96,7 @@ static bool is_close(const struct slice *slice, const MDB_val *value)
 {
     if (slice->address == 0)
         return false;
-    return (uintptr_t)value->mv_data - slice->address <= 2 * KV_MERGE_GAP_BYTES;
+    return (uintptr_t)value->mv_data - slice->address <= 2 * KV_MERGE_UNCHANGED_BYTES;
 }
 
 static bool may_include_unchanged(const struct slice *slice, const struct key_state *k)
@@ -105,7 +105,7 @@ static bool may_include_unchanged(const struct slice *slice, const struct key_st
 
     if (slice->address == 0)
         return false;
-    if (slice->unchanged_bytes > KV_MERGE_GAP_BYTES)
+    if (slice->unchanged_bytes > KV_MERGE_UNCHANGED_BYTES)
         return false;
     /* A record with a corrupt key would overwrite another one, so it must verify. */
     return kv_record_split(k->key, &k->row, &r) == 0;
