@@ -69,7 +69,7 @@ static int replace_old_copy(struct run *r, struct why *why)
 
 static bool is_blank(const struct run *r)
 {
-    return identity_standing(datadir_identity(r->datadir)) == STANDING_BLANK;
+    return identity_state(datadir_identity(r->datadir)) == IDENTITY_BLANK;
 }
 
 static int bootstrap(struct run *r, struct why *why)
@@ -368,7 +368,7 @@ static int await_founders(struct run *r, struct why *why)
         const bool could_bootstrap_with_majority = r->options->id == 1 && needed < listed;
 
         if (could_bootstrap_with_majority)
-            return datadir_record_sighting(r->datadir, why);
+            return datadir_record_seen_cluster(r->datadir, why);
         return 0;
     }
     if (r->poll.present < listed)

@@ -307,7 +307,7 @@ void node_await_own_leadership(struct node *n, unsigned timeout_ms)
  * tries again. */
 static void update_identity(struct node *n)
 {
-    const enum identity_standing saved = identity_standing(datadir_identity(n->datadir));
+    const enum identity_state saved = identity_state(datadir_identity(n->datadir));
     struct shared *s = node_lock(n);
     const bool is_usable = s->lifecycle.failure == 0 && !s->lifecycle.removed;
     const bool is_fenced = s->split_brain.is_fenced;
@@ -321,15 +321,15 @@ static void update_identity(struct node *n)
         s->self.is_taking_over = false;
     }
     const bool is_forming = bootstrap_is_forming(s);
-    if (saved == STANDING_FORMING)
+    if (saved == IDENTITY_FORMING)
         node_unlock(n, &s);
     else
         node_unlock_unchanged(n, &s);
     if (!is_usable)
         return;
-    if (is_fenced && saved != STANDING_FENCED)
+    if (is_fenced && saved != IDENTITY_FENCED)
         err = datadir_record_fence(n->datadir, &why);
-    else if (!is_forming && saved == STANDING_FORMING)
+    else if (!is_forming && saved == IDENTITY_FORMING)
         err = datadir_record_formed(n->datadir, &why);
     if (err != 0)
         log_limited(LOG_LEVEL_WARN, "failed writes of the identity", "the identity cannot be saved: error=\"%s\"",

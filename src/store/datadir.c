@@ -70,8 +70,8 @@ bool datadir_is_name_of_file_system(const char *name)
 
 bool datadir_owns_name(const char *name)
 {
-    static const char *const prefixes[] = {"kv.",           "log.",        "scratch.", "recover-",
-                                           "etcd-checksum", "etcd-forced", "etcd-peer"};
+    static const char *const prefixes[] = {"kv.",           "log.",        "scratch.",  "recover-",
+                                           "etcd-checksum", "etcd-forced", "etcd-peer", "etcd-reset"};
 
     for (unsigned i = 0; i < DATADIR_PATHS; i++)
         if (strcmp(name, file_names[i]) == 0)
@@ -482,11 +482,11 @@ int datadir_check_files(struct datadir *d, bool store_is_replaced, struct why *w
     return 0;
 }
 
-int datadir_record_sighting(struct datadir *d, struct why *why)
+int datadir_record_seen_cluster(struct datadir *d, struct why *why)
 {
     struct identity next = d->identity;
 
-    CHECK(identity_standing(&next) == STANDING_BLANK);
+    CHECK(identity_state(&next) == IDENTITY_BLANK);
     next.has_seen_cluster = true;
     const int err = datadir_check_files(d, false, why); /* an operator may have put the data back */
     return err != 0 ? err : datadir_save(d, &next, why);

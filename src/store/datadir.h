@@ -16,6 +16,7 @@
  *       etcd-checksum   checksum of the imported etcd files (cmd/as_etcd/etcd_takeover.c)
  *       etcd-forced     the last start had --force-new-cluster (cmd/as_etcd/as_etcd.c)
  *       etcd-peer       the advertised and the recorded peer address (cmd/as_etcd/peer_file.h)
+ *       etcd-reset      this directory replaces a missing one (cmd/as_etcd/member_dir.h)
  *       scratch.etcd-marker  ties this data to etcd's directory (see DATADIR_MARKER_ID)
  *       recover-TIME/   copy of what raftd recover changed; never removed by raftd
  *
@@ -82,15 +83,15 @@ struct identity {
  *
  * datadir_wipe leads back to BLANK. A restore or an import creates a directory as MEMBER, or as
  * FORMING if other members of etcd's cluster have yet to receive the data. */
-enum identity_standing {
-    STANDING_BLANK,
-    STANDING_FORMING,
-    STANDING_MEMBER,
-    STANDING_FENCED,
-    STANDING_REMOVED,
-    STANDING_OLD_COPY
+enum identity_state {
+    IDENTITY_BLANK,
+    IDENTITY_FORMING,
+    IDENTITY_MEMBER,
+    IDENTITY_FENCED,
+    IDENTITY_REMOVED,
+    IDENTITY_OLD_COPY
 };
-enum identity_standing identity_standing(const struct identity *i);
+enum identity_state identity_state(const struct identity *i);
 
 struct datadir;
 
@@ -151,8 +152,8 @@ int datadir_check_files(struct datadir *d, bool store_is_replaced, struct why *w
 /* Replaces the identity atomically and durably: a crash leaves the old one or the new one. A
  * change that only sets `removed` creates no file, and succeeds if the identity was deleted. */
 int datadir_save(struct datadir *d, const struct identity *identity, struct why *why);
-int datadir_record_sighting(struct datadir *d, struct why *why); /* sets `has_seen_cluster` */
-/* The transitions of enum identity_standing. Each is one atomic datadir_save. */
+int datadir_record_seen_cluster(struct datadir *d, struct why *why); /* sets `has_seen_cluster` */
+/* The transitions of enum identity_state. Each is one atomic datadir_save. */
 int datadir_record_bootstrap(struct datadir *d, unsigned quorum, struct why *why);
 /* Takes `cluster`, `id`, `joined` and `has_etcd_data` from `given`. */
 int datadir_record_join(struct datadir *d, const struct identity *given, struct why *why);

@@ -192,17 +192,17 @@ int datadir_save(struct datadir *d, const struct identity *identity, struct why 
 
 /* ---- states ---- */
 
-enum identity_standing identity_standing(const struct identity *i)
+enum identity_state identity_state(const struct identity *i)
 {
     if (i->removed)
-        return i->is_old_copy ? STANDING_OLD_COPY : STANDING_REMOVED;
+        return i->is_old_copy ? IDENTITY_OLD_COPY : IDENTITY_REMOVED;
     if (i->joined == 0)
-        return STANDING_BLANK;
+        return IDENTITY_BLANK;
     if (i->is_fenced)
-        return STANDING_FENCED;
+        return IDENTITY_FENCED;
     if (i->bootstrap_size != 0 || i->is_taking_over)
-        return STANDING_FORMING;
-    return STANDING_MEMBER;
+        return IDENTITY_FORMING;
+    return IDENTITY_MEMBER;
 }
 
 /* Asserts the valid combinations of every state but BLANK. */
@@ -225,7 +225,7 @@ int datadir_record_bootstrap(struct datadir *d, unsigned quorum, struct why *why
 {
     struct identity next = d->identity;
 
-    CHECK(identity_standing(&next) == STANDING_BLANK);
+    CHECK(identity_state(&next) == IDENTITY_BLANK);
     next.has_seen_cluster = false;
     next.cluster = clock_random_id();
     next.joined = 1;
@@ -237,7 +237,7 @@ int datadir_record_join(struct datadir *d, const struct identity *given, struct 
 {
     struct identity next = d->identity;
 
-    CHECK(identity_standing(&next) == STANDING_BLANK);
+    CHECK(identity_state(&next) == IDENTITY_BLANK);
     next.has_seen_cluster = false;
     next.cluster = given->cluster;
     next.id = given->id;

@@ -103,7 +103,7 @@ START_TEST(each_action_of_an_operator_has_its_result)
     for (size_t i = 0; i < sizeof choices / sizeof choices[0]; i++) {
         const bool has_data = start_choose_data(&choices[i].directory).source != SOURCE_NONE;
         const struct start_member member = {.has_identity = has_data,
-                                            .standing = has_data ? STANDING_MEMBER : STANDING_BLANK};
+                                            .state = has_data ? IDENTITY_MEMBER : IDENTITY_BLANK};
         const struct start_plan p =
             start_plan_for(&choices[i].directory, &member, (struct start_request){.is_etcd = true});
         char result[100];
@@ -141,7 +141,7 @@ static bool next_input(unsigned *counter)
         const unsigned choice = take_digit(&n, sizeof choices / sizeof choices[0]);
 
         d = choices[choice].directory;
-        m.standing = take_digit(&n, STANDING_OLD_COPY + 1);
+        m.state = take_digit(&n, IDENTITY_OLD_COPY + 1);
         r.peers = take_digit(&n, PEERS_JOIN + 1);
         for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++)
             *flags[i] = take_digit(&n, 2);
@@ -151,7 +151,7 @@ static bool next_input(unsigned *counter)
             continue;
         if (!r.is_etcd && (choice != 0 || r.has_force_flag))
             continue;
-        if (!m.has_identity && m.standing != STANDING_BLANK)
+        if (!m.has_identity && m.state != IDENTITY_BLANK)
             continue;
         if (r.is_etcd && m.has_identity && start_choose_data(&d).source == SOURCE_NONE)
             continue;
@@ -168,21 +168,21 @@ struct row {
 
 static bool is_forced(void)
 {
-    return r.has_force_flag && m.standing != STANDING_BLANK && !m.was_forced && !m.is_restored_alone &&
+    return r.has_force_flag && m.state != IDENTITY_BLANK && !m.was_forced && !m.is_restored_alone &&
            start_choose_data(&d).source != SOURCE_SET_ASIDE;
 }
 
 static struct row row_at(unsigned i)
 {
-    const enum identity_standing s = is_forced() ? STANDING_MEMBER : m.standing;
-    const bool is_member = s == STANDING_FORMING || s == STANDING_MEMBER || (s == STANDING_FENCED && !m.has_no_writes);
+    const enum identity_state s = is_forced() ? IDENTITY_MEMBER : m.state;
+    const bool is_member = s == IDENTITY_FORMING || s == IDENTITY_MEMBER || (s == IDENTITY_FENCED && !m.has_no_writes);
     const bool has_db = d.has_etcd_database, joins = r.peers == PEERS_JOIN;
     const struct row rows[ROWS] = {
-        {"older copy Ta no Fl rejoin Ta refuses", s == STANDING_OLD_COPY && (!r.has_rejoin || r.peers == PEERS_NONE),
+        {"older copy Ta no Fl rejoin Ta refuses", s == IDENTITY_OLD_COPY && (!r.has_rejoin || r.peers == PEERS_NONE),
          START_REFUSE_OLD_COPY},
         {"removed member Ta only Fl join Ta joins as a new member",
-         s == STANDING_REMOVED && joins && !r.has_rejoin && !r.is_etcd, START_JOIN},
-        {"removed member Ta any Ta refuses", s == STANDING_REMOVED, START_REFUSE_REMOVED},
+         s == IDENTITY_REMOVED && joins && !r.has_rejoin && !r.is_etcd, START_JOIN},
+        {"removed member Ta any Ta refuses", s == IDENTITY_REMOVED, START_REFUSE_REMOVED},
         {"restored member Ta weaker authentication Ta refuses", is_member && m.lacks_auth, START_REFUSE_NO_AUTH},
         {"member Ta any Ta resumes", is_member, START_RESUME},
         {"only etcd's data Ta any Ta takes over", has_db && !m.has_identity, START_TAKE_OVER},
@@ -244,10 +244,9 @@ START_TEST(no_plan_loses_data)
 {
     for (unsigned n = 0; next_input(&n);) {
         const struct start_plan p = start_plan_for(&d, &m, r);
-        const bool is_expelled = m.standing == STANDING_REMOVED || m.standing == STANDING_OLD_COPY;
+        const bool is_expelled = m.state == IDENTITY_REMOVED || m.state == IDENTITY_OLD_COPY;
 
-        if (start_erases(p.action) && m.standing != STANDING_BLANK &&
-            !(m.standing == STANDING_FENCED && m.has_no_writes))
+        if (start_erases(p.action) && m.state != IDENTITY_BLANK && !(m.state == IDENTITY_FENCED && m.has_no_writes))
             ck_assert(is_expelled && !p.forces && r.peers != PEERS_NONE && p.action != START_BOOTSTRAP);
     }
 }

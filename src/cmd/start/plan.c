@@ -79,7 +79,7 @@ static bool member_is_empty(const struct start_directory *d)
 
 static bool obeys_force_flag(const struct start_member *m, struct start_choice choice)
 {
-    if (m->standing == STANDING_BLANK)
+    if (m->state == IDENTITY_BLANK)
         return false;
     if (m->was_forced)
         return false;
@@ -121,17 +121,17 @@ enum start_action start_action_for(const struct start_directory *d, const struct
     const enum start_action if_blank = action_for_blank(d, m, r);
     const bool can_rejoin = r.has_rejoin && r.peers != PEERS_NONE;
 
-    switch (m->standing) {
-    case STANDING_BLANK:
+    switch (m->state) {
+    case IDENTITY_BLANK:
         return if_blank;
-    case STANDING_OLD_COPY:
+    case IDENTITY_OLD_COPY:
         return can_rejoin ? if_blank : START_REFUSE_OLD_COPY;
-    case STANDING_REMOVED:
+    case IDENTITY_REMOVED:
         return if_blank == START_JOIN ? START_JOIN : START_REFUSE_REMOVED;
-    case STANDING_FENCED:
+    case IDENTITY_FENCED:
         return m->has_no_writes ? if_blank : action_for_member(m);
-    case STANDING_FORMING:
-    case STANDING_MEMBER:
+    case IDENTITY_FORMING:
+    case IDENTITY_MEMBER:
         break;
     }
     return action_for_member(m);

@@ -90,7 +90,7 @@ struct start_choice {
 /* The facts for steps 2 and 3, about the data that step 1 has chosen. */
 struct start_member {
     bool has_identity;
-    enum identity_standing standing;
+    enum identity_state state;
     bool was_forced; /* true if it was last started with the flag, or has been set aside since */
     bool is_restored_alone;
     bool has_no_writes; /* true if it is fenced, and its log shows that no client has written */

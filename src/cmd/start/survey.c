@@ -42,7 +42,7 @@ static bool is_fenced_without_writes(const struct datadir *d)
     struct log_store *log = NULL;
     struct why ignored = {""};
 
-    if (identity_standing(datadir_identity(d)) != STANDING_FENCED)
+    if (identity_state(datadir_identity(d)) != IDENTITY_FENCED)
         return false;
     if (log_store_open_read_only(datadir_path(d, DATADIR_LOG), LOG_MAX_SIZE, &log, &ignored) != 0)
         return false;
@@ -56,7 +56,7 @@ static void read_member(struct start_survey *s, const struct datadir *d)
 {
     s->identity = *datadir_identity(d);
     s->member.has_identity = true;
-    s->member.standing = identity_standing(&s->identity);
+    s->member.state = identity_state(&s->identity);
     s->member.has_no_writes = is_fenced_without_writes(d);
 }
 
@@ -73,7 +73,7 @@ static void read_source(struct start_survey *s, const struct options *o)
         return;
     if (err != 0) {
         s->member.has_identity = true;
-        s->member.standing = STANDING_MEMBER;
+        s->member.state = IDENTITY_MEMBER;
         return;
     }
     read_member(s, d);
@@ -100,7 +100,7 @@ static bool expects_data(const struct start_survey *s, const struct options *o)
 void start_survey_read(struct start_survey *s, const struct options *o)
 {
     memset(s, 0, sizeof *s);
-    s->member.standing = STANDING_BLANK;
+    s->member.state = IDENTITY_BLANK;
     if (o->etcd_dir == NULL) {
         s->dir.source = path_add(o->datadir, "");
         read_source(s, o);
