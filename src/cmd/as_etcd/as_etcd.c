@@ -11,6 +11,7 @@
 #include "base/logger.h"
 #include "base/text.h"
 #include "cmd/as_etcd/etcd_takeover.h"
+#include "cmd/as_etcd/peer_file.h"
 #include "cmd/offline/recover.h"
 #include "cmd/options/env_file.h"
 #include "cmd/options/options.h"
@@ -188,6 +189,15 @@ static int record_force_flag(const struct options *o, struct why *why)
     return err;
 }
 
+static int force_new_cluster(struct options *o, struct why *why)
+{
+    const int err = recover_force_new_cluster(o->datadir, why);
+
+    if (!peer_file_exists(o->datadir)) /* it has been removed since the options were translated */
+        o->is_flag_peer_new = true;
+    return err;
+}
+
 static int prepare_directory(struct as_etcd *e, struct options *o, struct why *why)
 {
     const struct member_dir *dir = &e->survey.dir;
@@ -207,7 +217,7 @@ static int prepare_directory(struct as_etcd *e, struct options *o, struct why *w
     if (err == 0 && plan.misses_data && !start_joins(plan.action))
         member_dir_record_reset(dir);
     if (err == 0 && plan.forces)
-        err = recover_force_new_cluster(o->datadir, why);
+        err = force_new_cluster(o, why);
     if (err == 0)
         err = record_force_flag(o, why);
     return err;

@@ -35,6 +35,21 @@ int peer_file_save(const char *datadir, const struct options *o, const char *rec
     return file_explain(why, file_replace(path.text, text, strlen(text)), "write", path.text);
 }
 
+int peer_file_remove(const char *datadir, struct why *why)
+{
+    const struct path path = path_add(datadir, PEER_FILE);
+    int err = file_remove(path.text);
+
+    if (err == 0)
+        err = dir_sync(datadir);
+    return file_explain(why, err, "remove", path.text);
+}
+
+bool peer_file_exists(const char *datadir)
+{
+    return dir_contains(datadir, PEER_FILE);
+}
+
 /* A NULL host means that an error in the flags has been collected. */
 static enum socket_reach reach_of_listener(const char *host, uint64_t port, const struct address *a)
 {

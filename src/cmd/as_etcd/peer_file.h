@@ -20,6 +20,10 @@ bool peer_file_load(const char *datadir, struct peer_file *out);
 /* Saves o->flag_peer and `recorded`, unless the file already has them. */
 int peer_file_save(const char *datadir, const struct options *o, const char *recorded, struct why *why);
 
+/* Removes the file durably, if there is one. */
+int peer_file_remove(const char *datadir, struct why *why);
+bool peer_file_exists(const char *datadir);
+
 /* Returns whether a connection to `peer` would arrive at one of the member's peer listeners. */
 enum socket_reach peer_file_reach(const struct options *o, const char *peer);
 

@@ -20,6 +20,7 @@
 #include "base/logger.h"
 #include "base/text.h"
 #include "cmd/as_etcd/member_dir.h"
+#include "cmd/as_etcd/peer_file.h"
 #include "cmd/limits.h"
 #include "cmd/offline/new_cluster.h"
 #include "cmd/offline/salvage.h"
@@ -508,6 +509,7 @@ static int force_new_cluster(struct recovery *r, raft_index above, struct why *w
     if (r->position.applied.index < r->state.base.index)
         return why_set(why, ERR_INVALID, "the store is missing, and the log cannot rebuild it: recover another member");
     const raft_term term = MAX(r->state.hard.term, log_term(&r->state, r->state.last)) + 1;
+    const bool has_addresses = members_by_id(&r->members, datadir_identity(r->datadir)->id) != NULL;
     keep_only_self(r, datadir_identity(r->datadir));
     r->was_fenced = datadir_identity(r->datadir)->is_fenced;
     r->has_store_copy = true;
@@ -520,6 +522,9 @@ static int force_new_cluster(struct recovery *r, raft_index above, struct why *w
         err = r->salvages ? salvage_store(r, copy, why) : datadir_keep_store(r->datadir, copy, &r->has_store_copy, why);
     if (err == 0 && r->before != 0)
         err = skipped_entries_save(r->log, r->before, r->state.last, copy, why);
+    /* A start as etcd would take the placeholder of a removed member for its updated peer URL. */
+    if (err == 0 && !has_addresses)
+        err = peer_file_remove(path_parent(datadir_path(r->datadir, DATADIR_IDENTITY)).text, why);
     if (err != 0)
         return err;
     err = datadir_record_recovery(r->datadir, new_cluster_first_index(last, above), why);

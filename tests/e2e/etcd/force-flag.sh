@@ -108,7 +108,27 @@ kill9 2
 as_etcd 2 $force
 await 2
 equals "raftd recover works on --data-dir while the flag is set" "1 forced" "$(member_count 2) $(value_at 2 a)"
+
+# ---- a removed member, which its own configuration lacks ----
+
+has_own_peer_url() { at 3 member list | grep -qF "$(peer 3),"; }
+
+add 2 3
+eventually "the third member gets a vote" 20 has_voters "$(port 2)" 2
+eventually "the third member is removed" 20 at 2 member remove "$(id_of 2 3)"
+eventually "the removed member stops" 20 ended 3
 stop 2
+cp -a m3 removed
+as_etcd 3 $force
+await 3
+eventually "a removed member that is forced has the peer URL of its flags" 20 has_own_peer_url
+wipe 3
+mv removed m3
+"$raftd" recover -force-new-cluster m3 >/dev/null
+as_etcd 3
+await 3
+eventually "a removed member that is recovered has the peer URL of its flags" 20 has_own_peer_url
+stop 3
 
 # ---- a kill or a full disk at each step ----
 
