@@ -136,8 +136,9 @@ static void report_missing_data(struct run *r)
 
     if (dir_contains(r->options->datadir, MEMBER_DIR_RESET))
         why_set(&message, 0,
-                "raftd-data was missing at a start, so this member was reset to %s; to undo that, stop it and put the "
-                "previous raftd-data back; to accept it, delete raftd-data" MEMBER_DIR_RESET " in --data-dir",
+                "raftd-data was missing at a start, so this member was reset to %s; to undo that and all later "
+                "writes, stop it and replace raftd-data by the previous one or a restored backup; to accept it, check "
+                "the authentication and delete raftd-data" MEMBER_DIR_RESET "; " MARKER_MANUAL,
                 start_survey_describe_substitute(r->survey));
     warn_once(r, CONDITION_DATA_WAS_MISSING, message.text);
 }

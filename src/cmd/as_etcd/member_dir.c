@@ -174,7 +174,7 @@ int member_dir_refuse(const struct member_dir *m, enum start_action refusal, str
     if (refusal == START_REFUSE_MISSING_DATA)
         why_set(&cause, 0,
                 "%.100s/member has raftd's marker, but its data in raftd-data is missing: mount or restore that "
-                "directory, or delete %.100s%s",
+                "directory, or delete %.100s%s; if its cluster still runs, add the member again with a new --data-dir",
                 top, top, to_reset);
     else if (refusal == START_REFUSE_FOREIGN_MARKER)
         why_set(&cause, 0, "the marker in member belongs to other data: delete %.60s%s", top, to_reset);

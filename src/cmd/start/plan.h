@@ -34,8 +34,10 @@
  * Data without an ID, as from release 0.5.0 or raftd restore, is served whatever `member` has. A
  * refused start moves nothing. If the data is set aside or there is none, the member is reset: it
  * continues as blank, without its keys and users. It therefore imports etcd's database if `member`
- * has one, however old that is. The conditions data_set_aside and data_was_missing report a reset.
- * The second needs a marker, and does not apply to a member that joins a cluster.
+ * has one, however old that is. If that database lists other members, it first waits for them
+ * (cmd/as_etcd/takeover_rules.h), and serves nothing if they have already taken over with it. The
+ * conditions data_set_aside and data_was_missing report a reset. The second needs a marker, and
+ * does not apply to a member that joins a cluster.
  *
  * STEP 2: --force-new-cluster makes the chosen data the only member of a new cluster, even if it is
  * fenced, removed or an old copy. The flag is ignored if the data is blank, was last started with

@@ -157,8 +157,8 @@ struct start_plan start_survey_replan(struct start_survey *s, const struct datad
 const char *start_survey_describe_substitute(const struct start_survey *s)
 {
     if (s->is_imported)
-        return "etcd's old files, which lack all writes since the first import";
-    return "an empty store, without users";
+        return "etcd's old keys and users, which may need no authentication";
+    return "an empty store, without users or authentication";
 }
 
 static int refuse_removed(const struct options *o, const struct identity *i, struct why *why)

@@ -24,7 +24,7 @@ struct start_plan start_survey_plan(const struct start_survey *s, const struct o
 /* Reads the member again, from a directory on which steps 1 and 2 have been carried out, and
  * returns the rest of the plan. */
 struct start_plan start_survey_replan(struct start_survey *s, const struct datadir *d, const struct options *o);
-/* Returns the keys with which a member begins after its raftd-data was missing, as a phrase. */
+/* Describes the data with which a member begins after its raftd-data was missing. */
 const char *start_survey_describe_substitute(const struct start_survey *s);
 /* Describes the plan's action in *text. Returns an error if it is a refusal. */
 int start_survey_explain(const struct start_survey *s, const struct options *o, struct start_plan p, struct why *text);

@@ -75,8 +75,9 @@ matches "the check announces the reset of a member without raftd-data" \
     'raftd-data: this directory is missing.*empty store, without users.*status 0' "$(dry_run)"
 serve
 equals "moving raftd-data away resets the member" "" "$(value_at 1 a)"
-matches "the status shows that raftd-data was missing" 'reset to an empty store.*data_was_missing' "$(ctl 1 status)"
+matches "the status shows that raftd-data was missing" 'reset to an empty store.*The member directory.*data_was_missing' "$(ctl 1 status)"
 kill9 1
+matches "the check recalls the reset" 'was missing at an earlier start.*status 0' "$(dry_run)"
 serve
 check "the condition data_was_missing survives a restart" reports_condition 1 data_was_missing
 rm m1/raftd-data/etcd-reset
@@ -177,10 +178,10 @@ stop 1
 etcd_refuses "a directory that raftd took over"
 cp -a m1 taken
 mv m1/raftd-data away
-matches "the check announces a second import" "missing.*resets the member to etcd's old files.*status 0" "$(dry_run)"
+matches "the check announces a second import" "missing.*resets the member to etcd's old keys.*status 0" "$(dry_run)"
 serve
 equals "a single member without raftd-data imports etcd's files again" etcd "$(value_at 1 a)"
-matches "the status shows the second import" "reset to etcd's old files.*data_was_missing" "$(ctl 1 status)"
+matches "the status shows the second import" "reset to etcd's old keys.*data_was_missing" "$(ctl 1 status)"
 stop 1
 rm -r m1/raftd-data && mv away m1/raftd-data
 serve
