@@ -85,7 +85,6 @@ EXTRA_DIST += \
 	.shellcheckrc \
 	scripts/alerts/test-outages.yml \
 	scripts/alerts/test.yml \
-	scripts/arm64.sh \
 	scripts/bench/archive.sh \
 	scripts/bench/etcd-clusters.sh \
 	scripts/bench/etcd-tables.awk \
@@ -96,6 +95,7 @@ EXTRA_DIST += \
 	scripts/bench/scale.sh \
 	scripts/bench/start.sh \
 	scripts/bench/users.sh \
+	scripts/build/make-relocatable.sh \
 	scripts/check/comments.sh \
 	scripts/check/cppcheck.cfg \
 	scripts/check/eslint.json \
@@ -116,36 +116,36 @@ EXTRA_DIST += \
 	scripts/clients/python/raftd_client/py.typed \
 	scripts/cluster.sh \
 	scripts/containers \
-	scripts/crash-loop.sh \
 	scripts/debian \
-	scripts/fuzz.sh \
-	scripts/lib.sh \
+	scripts/lib/arm64.sh \
+	scripts/lib/common.sh \
+	scripts/lib/members.sh \
+	scripts/lib/one-test.sh \
+	scripts/lib/packages-of.sh \
+	scripts/lib/platform.sh \
+	scripts/lib/released.sh \
+	scripts/lib/releases.sh \
+	scripts/lib/results.sh \
+	scripts/lib/tests-of.sh \
 	scripts/lint.sh \
-	scripts/make-relocatable.sh \
-	scripts/members.sh \
-	scripts/one-test.sh \
 	scripts/package.sh \
-	scripts/packages-of.sh \
-	scripts/platform.sh \
-	scripts/power-hunt.sh \
 	scripts/quickstart \
-	scripts/released.sh \
-	scripts/releases.sh \
-	scripts/results.sh \
-	scripts/soak.sh \
+	scripts/soak/crash-loop.sh \
+	scripts/soak/fuzz.sh \
+	scripts/soak/power-hunt.sh \
+	scripts/soak/soak.sh \
+	scripts/soak/valgrind.sh \
+	scripts/soak/walkthroughs.sh \
 	scripts/test \
-	scripts/tests-of.sh \
-	scripts/valgrind.sh \
-	scripts/walkthroughs.sh \
 	src/README \
 	src/STYLE
 
 # For editors. clangd finds it in build/. A new source file changes the Makefile.
 noinst_DATA = compile_commands.json
 CLEANFILES += compile_commands.json
-EXTRA_DIST += scripts/compile-commands.sh
-compile_commands.json: Makefile $(srcdir)/scripts/compile-commands.sh
-	$(AM_V_GEN)$(srcdir)/scripts/compile-commands.sh '$(abs_top_srcdir)' $(COMPILE) -I$(top_srcdir)/tests \
+EXTRA_DIST += scripts/build/compile-commands.sh
+compile_commands.json: Makefile $(srcdir)/scripts/build/compile-commands.sh
+	$(AM_V_GEN)$(srcdir)/scripts/build/compile-commands.sh '$(abs_top_srcdir)' $(COMPILE) -I$(top_srcdir)/tests \
 		$(CURL_CFLAGS) $(FUSE_CFLAGS) >$@.new && mv $@.new $@
 
 lint:

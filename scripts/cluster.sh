@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A cluster for development, with the raftd in build/ (builds and installs nothing).
 set -eu
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/lib/common.sh"
 
 usage="usage: cluster.sh start [N] [OPTION...]   start members 1 to N (3), each with these options of raftd
        cluster.sh stop [N]                stop member N, or all, in an orderly way
@@ -13,7 +13,7 @@ environment: RAFTD_CLUSTER_DIR, RAFTD_CLUSTER_PORT (4001), RAFTD_BUILD (build)"
 home=${RAFTD_CLUSTER_DIR:-${TMPDIR:-/tmp}/raftd-cluster-$(id -u)}
 first_port=${RAFTD_CLUSTER_PORT:-4001}
 raftd=$build/raftd
-. "$top/scripts/members.sh"
+. "$top/scripts/lib/members.sh"
 
 show_one() {
     local pid port rss

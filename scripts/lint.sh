@@ -11,8 +11,8 @@
 #   scripts/lint.sh recent        "fast" for the files of the last 150 commits, if they have changed
 #                                 since the last release; for CI, whose clone equals its upstream
 set -eu
-. "$(dirname "$0")/lib.sh"
-. "$top/scripts/releases.sh"
+. "$(dirname "$0")/lib/common.sh"
+. "$top/scripts/lib/releases.sh"
 cd "$top"
 
 directories=(src tests scripts man .ci)

@@ -6,7 +6,7 @@
 # The same commit and the same versions of the build dependencies give the same bytes, regardless of
 # the directory, user, umask, locale and time.
 set -eu
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/lib/common.sh"
 
 usage="usage: package.sh    build the source and binary tarballs, the Debian, pip and npm packages, and their checksums
 environment: RAFTD_BUILD (build), RAFTD_NO_INSTALL=1, DEB_BUILD_OPTIONS"
@@ -81,7 +81,7 @@ build_binary_tarball() {
     for package in "$work"/raftd{,-client}_*.deb; do
         dpkg-deb -x "$package" "$work/installed"
     done
-    "$top/scripts/make-relocatable.sh" "$work/$binary_name" "$work/installed/usr"
+    "$top/scripts/build/make-relocatable.sh" "$work/$binary_name" "$work/installed/usr"
     archive "$binary_name" "$binary_name.tar.gz"
 }
 

@@ -35,7 +35,7 @@ check-some: all
 
 # make check-run RUN=NAME: the tests that tests/RUNS gives to that run.
 check-run:
-	@some=$$($(srcdir)/scripts/tests-of.sh '$(RUN)') && $(MAKE) $(AM_MAKEFLAGS) check-some SOME="$$(echo $$some)"
+	@some=$$($(srcdir)/scripts/lib/tests-of.sh '$(RUN)') && $(MAKE) $(AM_MAKEFLAGS) check-some SOME="$$(echo $$some)"
 .PHONY: check-run
 
 include tests/base/Makefile.inc

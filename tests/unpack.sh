@@ -9,7 +9,7 @@
 #
 # The tests look in TEST_PROGRAMS, or else in programs below their build directory.
 set -eu
-. "$(dirname "$0")/../scripts/lib.sh"
+. "$(dirname "$0")/../scripts/lib/common.sh"
 
 [ $# -gt 0 ] || die "usage: unpack.sh DIRECTORY [PACKAGE...]"
 mkdir -p "$1/unpacked"

@@ -2,7 +2,7 @@
  * race conditions.
  *
  * Only a build with --enable-yields (and so that with the thread sanitizer) includes it, before
- * each source file. YIELD_SEED is the seed; it is 1 in make check, and scripts/soak.sh draws
+ * each source file. YIELD_SEED is the seed; it is 1 in make check, and scripts/soak/soak.sh draws
  * others. The same seed gives each thread the same yields, but not the same run: scheduling is
  * still random. */
 #ifndef BASE_YIELD_H

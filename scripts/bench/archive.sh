@@ -7,13 +7,13 @@
 #
 # The defaults are 8 rounds, and 1000000 keys of 1000 bytes with as many changes.
 set -eu
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../lib/common.sh"
 
 rounds=${1:-8} keys=${2:-1000000}
 seconds=3
 all=$(mktemp -d "${RAFTD_BENCH_DIR:-${TMPDIR:-/tmp}}/raftd-archive.XXXXXX")
 home=$all/small raftd=$build/raftd first_port=${RAFTD_BENCH_PORT:-4181}
-. "$top/scripts/members.sh"
+. "$top/scripts/lib/members.sh"
 export RAFTCTL_SERVERS=localhost:$first_port RAFTCTL_TIMEOUT=10m
 observer=
 

@@ -1,5 +1,5 @@
 # etcd-clusters.sh -- three members of raftd and three of etcd or of another raftd, started with
-# the same flags. SYSTEM is raftd, etcd or other. Sourced after lib.sh by etcd.sh, which sets
+# the same flags. SYSTEM is raftd, etcd or other. Sourced after common.sh by etcd.sh, which sets
 # programs (by SYSTEM), other (the second SYSTEM), disk, scratch and scheme.
 # shellcheck shell=bash
 # shellcheck disable=SC2154 # set by etcd.sh

@@ -19,7 +19,7 @@
 #                     built: first run `make bench-tools` in the build directory ($RAFTD_BUILD).
 #   -list             print the stores and their lines
 set -eu
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../lib/common.sh"
 
 usage() {
     sed -n '2,/^set/{/^#/s/^# \{0,1\}//p}' "$0"

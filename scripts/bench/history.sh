@@ -5,7 +5,7 @@
 #
 #   scripts/bench/history.sh OLD-RAFTD [ROUNDS [SECONDS]]     (6 rounds, 3 s each measurement)
 set -eu
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../lib/common.sh"
 
 [ -x "${1:-}" ] || die "usage: bench/history.sh OLD-RAFTD [ROUNDS [SECONDS]]"
 rounds=${2:-6} seconds=${3:-3}
@@ -13,7 +13,7 @@ keys=10000
 all=$(mktemp -d "${RAFTD_BENCH_DIR:-${TMPDIR:-/tmp}}/raftd-history.XXXXXX")
 declare -A programs=([old]=$1 [new]=$build/raftd)
 declare -A ports=([old]=${RAFTD_BENCH_PORT:-4161} [new]=$((${RAFTD_BENCH_PORT:-4161} + 10)))
-. "$top/scripts/members.sh"
+. "$top/scripts/lib/members.sh"
 
 # use old|new: the cluster that the following commands mean. Its first member leads.
 use() {

@@ -10,7 +10,7 @@
 # -rounds (1), -seconds of each measurement (10), -connections ("1 8 64 256"): requests at a time,
 # each on a connection of its own, -json: the medians as JSON, too.
 set -eu
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../lib/common.sh"
 
 usage() {
     sed -n '2,/^set/{/^#/s/^# \{0,1\}//p}' "$0"
@@ -36,7 +36,7 @@ first_port=${RAFTD_BENCH_PORT:-4101}
 keys=${RAFTD_BENCH_KEYS:-1000}
 home=$(mktemp -d "${RAFTD_BENCH_DIR:-${TMPDIR:-/tmp}}/raftd-bench.XXXXXX")
 raftd=$build/raftd
-. "$top/scripts/members.sh"
+. "$top/scripts/lib/members.sh"
 results=$home/results # system, what, connections, requests/s, p50 and p99 in ms, CPU s for 1000, errors
 bare='' zookeeper_pids=''
 

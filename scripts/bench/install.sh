@@ -6,7 +6,7 @@
 #
 #   scripts/bench/install.sh [MEGABYTES [ROUNDS]]     of the store (1024), of transfers (3)
 set -eu
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../lib/common.sh"
 
 megabytes=${1:-1024}
 rounds=${2:-3}
@@ -16,7 +16,7 @@ first_port=${RAFTD_BENCH_PORT:-4121}
 home=$(mktemp -d "${RAFTD_BENCH_DIR:-${TMPDIR:-/tmp}}/raftd-install.XXXXXX")
 raftd=$build/raftd
 patience=1200 # seconds for an install
-. "$top/scripts/members.sh"
+. "$top/scripts/lib/members.sh"
 # A short log, so that a member that was stopped for some seconds needs a snapshot.
 options=(-log-max-entries 5000 -log-max-size 16M)
 

@@ -10,7 +10,7 @@
 # 35 GB of disk space. -rounds (1), -seconds of each measurement (5), -keys in the store of "keys"
 # (10000000), -json: the medians as JSON, too.
 set -eu
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../lib/common.sh"
 
 usage() {
     sed -n '2,/^set/{/^#/s/^# \{0,1\}//p}' "$0"
@@ -36,7 +36,7 @@ done
 first_port=${RAFTD_BENCH_PORT:-4201}
 home=$(mktemp -d "${RAFTD_BENCH_DIR:-${TMPDIR:-/tmp}}/raftd-scale.XXXXXX")
 raftd=$build/raftd
-. "$top/scripts/members.sh"
+. "$top/scripts/lib/members.sh"
 results=$home/results # what, which (words joined by dashes), unit, number, p50 and p99 in ms (- if there are none)
 helpers=''
 

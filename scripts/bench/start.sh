@@ -4,7 +4,7 @@
 #
 #   scripts/bench/start.sh [KEYS...]     (1000000 10000000)
 set -eu
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../lib/common.sh"
 
 port=${RAFTD_BENCH_PORT:-4141}
 log_seconds=${RAFTD_BENCH_LOG_SECONDS:-15} # of writes before, to fill the log

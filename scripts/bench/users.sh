@@ -5,7 +5,7 @@
 #
 #   scripts/bench/users.sh [-rounds N] [-seconds N]        by default 7 rounds of 2 seconds
 set -eu
-. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/../lib/common.sh"
 
 usage() {
     sed -n '2,/^set/{/^#/s/^# \{0,1\}//p}' "$0"
@@ -28,7 +28,7 @@ done
 first_port=${RAFTD_BENCH_PORT:-4101}
 scratch=$(mktemp -d "${RAFTD_BENCH_DIR:-${TMPDIR:-/tmp}}/raftd-bench.XXXXXX")
 home=$scratch/members
-. "$top/scripts/members.sh"
+. "$top/scripts/lib/members.sh"
 
 kill_member() {
     end_member "$1" KILL

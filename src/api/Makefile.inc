@@ -91,7 +91,7 @@ CLEANFILES += openapi.json openapi_files.c
 EXTRA_DIST += src/api/openapi.json.in
 openapi.json: src/api/openapi.json.in Makefile
 	$(AM_V_GEN)sed 's/[@]PACKAGE_VERSION[@]/$(PACKAGE_VERSION)/' $(srcdir)/src/api/openapi.json.in >$@.new && mv $@.new $@
-openapi_files.c: openapi.json $(srcdir)/scripts/embed-page.sh
-	$(AM_V_GEN)$(srcdir)/scripts/embed-page.sh openapi_files openapi.json >$@.new && mv $@.new $@
+openapi_files.c: openapi.json $(srcdir)/scripts/build/embed-page.sh
+	$(AM_V_GEN)$(srcdir)/scripts/build/embed-page.sh openapi_files openapi.json >$@.new && mv $@.new $@
 
 EXTRA_DIST += src/api/README

@@ -1,4 +1,4 @@
-/* page_file.h -- files for browsers, which scripts/embed-page.sh compiles into the program. */
+/* page_file.h -- files for browsers, which scripts/build/embed-page.sh compiles into raftd. */
 #ifndef API_PAGE_FILE_H
 #define API_PAGE_FILE_H
 

@@ -38,5 +38,5 @@ lesson_files = \
 nodist_raftd_SOURCES = lesson_files.c
 CLEANFILES += lesson_files.c
 EXTRA_DIST += $(lesson_files) src/dev/README
-lesson_files.c: $(lesson_files) $(srcdir)/scripts/embed-page.sh
-	$(AM_V_GEN)(cd $(srcdir) && scripts/embed-page.sh lesson_files $(lesson_files)) >$@.new && mv $@.new $@
+lesson_files.c: $(lesson_files) $(srcdir)/scripts/build/embed-page.sh
+	$(AM_V_GEN)(cd $(srcdir) && scripts/build/embed-page.sh lesson_files $(lesson_files)) >$@.new && mv $@.new $@

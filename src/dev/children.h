@@ -1,6 +1,6 @@
 /* children.h -- the member processes of raftd dev, and their logs. These functions number the
- * members from 0: a is 0, b is 1, and so on. File names count from 1, as in scripts/members.sh:
- * member a has node.1, node.1.log and node.1.pid.
+ * members from 0: a is 0, b is 1, and so on. File names count from 1, as in
+ * scripts/lib/members.sh: member a has node.1, node.1.log and node.1.pid.
  *
  * Any thread may call these functions. A function that fails returns ERR_INVALID, and sets *why to
  * a message that is meant to be printed after the member's name. */

@@ -9,7 +9,7 @@ EXTRA_DIST += tests/e2e/lib.sh tests/e2e/etcd/README tests/e2e/etcd/alerts.yml t
 
 # make check-e2e [E2E_TESTS='TEST...'] [E2E_JOBS=N]
 E2E_JOBS = 1
-E2E_TESTS = $$($(srcdir)/scripts/tests-of.sh plain | grep -E '^tests/(e2e|nemesis)/')
+E2E_TESTS = $$($(srcdir)/scripts/lib/tests-of.sh plain | grep -E '^tests/(e2e|nemesis)/')
 check-e2e: e2e-tools
 	$(MAKE) $(AM_MAKEFLAGS) -j$(E2E_JOBS) check-some SOME="$$(echo $(E2E_TESTS))"
 e2e-tools: all tests/e2e/tools/attack$(EXEEXT) tests/e2e/tools/iofault.so$(EXEEXT) tests/e2e/tools/slow_link$(EXEEXT) \

@@ -9,8 +9,8 @@
 # shellcheck disable=SC2034 # variables are for the tests
 set -u
 [ -n "${TEST_SCRATCH:-}" ] || exec "$(dirname "${BASH_SOURCE[0]}")/../timed.sh" "$BASH" "$0" "$@"
-. "$(dirname "${BASH_SOURCE[0]}")/../../scripts/lib.sh"
-. "$top/scripts/releases.sh"
+. "$(dirname "${BASH_SOURCE[0]}")/../../scripts/lib/common.sh"
+. "$top/scripts/lib/releases.sh"
 
 build=${top_builddir:-$build}
 raftd=$build/raftd

@@ -1,5 +1,5 @@
 # The fuzz targets. Without --enable-fuzzers each one runs over its committed corpus; with it, it is
-# a libFuzzer program (scripts/fuzz.sh).
+# a libFuzzer program (scripts/soak/fuzz.sh).
 
 FUZZ_TARGETS =
 if FUZZERS

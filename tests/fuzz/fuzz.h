@@ -1,7 +1,7 @@
 /* fuzz.h -- the entry point of a fuzz target: arbitrary bytes as input, and CHECKs of what must
  * hold for all of them.
  *
- * scripts/fuzz.sh builds the targets with clang's libFuzzer and runs them. In all other builds
+ * scripts/soak/fuzz.sh builds the targets with clang's libFuzzer and runs them. In all other builds
  * run_corpus.c has their main, which runs each input of tests/fuzz/corpus/NAME and small variations
  * of it. That file has an input in each line, in hexadecimal, and comments after a #. An input that
  * found a fault is added to it together with the fix. */

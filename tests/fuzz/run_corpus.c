@@ -17,7 +17,7 @@ static unsigned long runs;
 static const uint8_t *running; /* the input that is tried */
 static size_t running_size;
 
-/* A check failed: says which input did it, as scripts/fuzz.sh repeat and a corpus take it. */
+/* A check failed: says which input did it, as scripts/soak/fuzz.sh repeat and a corpus take it. */
 static void print_input(int signal)
 {
     fprintf(stderr, "the input was: ");

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The nemesis runs of scripts/test: a few short ones with fixed plans, which together have every
 # group of faults except power cuts (tests/e2e/store/power-cut.sh), three at a time. Longer ones:
-# scripts/soak.sh. The test of their checkers comes first.
+# scripts/soak/soak.sh. The test of their checkers comes first.
 set -u
 build=${top_builddir:?}
 python=/usr/bin/python3

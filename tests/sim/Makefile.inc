@@ -117,7 +117,7 @@ check_PROGRAMS += tests/sim/test_story
 tests_sim_test_story_LDADD = $(sim_test_libs)
 
 dist_check_SCRIPTS += tests/sim/chaos.sh tests/sim/compilers.sh tests/sim/mutants.sh tests/sim/scripts.sh
-EXTRA_DIST += tests/sim/healthy.h tests/sim/README tests/sim/scripts scripts/sim-hunt.sh
+EXTRA_DIST += tests/sim/healthy.h tests/sim/README tests/sim/scripts scripts/soak/sim-hunt.sh
 
 # Every file that is compiled into raftsim, for tests/sim/compilers.sh.
 .PHONY: sim-limits sim-sources

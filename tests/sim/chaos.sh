@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The simulator with the seeds from 1 to 11000, the same in every run. SEEDS=N chooses another
-# number of them, FIRST=N another first one. scripts/sim-hunt.sh tries new ones.
+# number of them, FIRST=N another first one. scripts/soak/sim-hunt.sh tries new ones.
 set -eu
 cd "${top_builddir:-.}"
 

@@ -16,7 +16,7 @@ nobody=65534
 
 pack() {
     make -s -C "$build" install prefix=/usr DESTDIR="$dir/installed" >/dev/null &&
-        "$top/scripts/make-relocatable.sh" "$dir/packed" "$dir/installed/usr" &&
+        "$top/scripts/build/make-relocatable.sh" "$dir/packed" "$dir/installed/usr" &&
         tar -C "$dir" -cf "$tarball" packed
 }
 

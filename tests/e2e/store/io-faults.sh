@@ -5,8 +5,8 @@
 #
 # These are some thousands of combinations, so a run tries a sample: IOFAULT_RUNS=N tries N (30),
 # and SEED=N chooses others; IOFAULT_RUNS=all tries all, and with IOFAULT_PART=2/4 the second
-# quarter of them (scripts/power-hunt.sh faults runs all quarters at once); IOFAULT_ONLY="17 EIO"
-# tries one.
+# quarter of them (scripts/soak/power-hunt.sh faults runs all quarters at once);
+# IOFAULT_ONLY="17 EIO" tries one.
 . "$(dirname "$0")/../lib.sh"
 begin 20
 [ -z "$sanitized" ] || skip "faults of calls: a sanitizer's runtime and a preloaded library do not go together"

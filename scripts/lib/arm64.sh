@@ -1,6 +1,6 @@
-# arm64.sh -- cross-builds raftd for the part "arm64" of scripts/test. Source it after lib.sh.
+# arm64.sh -- cross-builds raftd for the part "arm64" of scripts/test. Source it after common.sh.
 # shellcheck shell=bash
-# shellcheck disable=SC2154 # variables of lib.sh
+# shellcheck disable=SC2154 # variables of common.sh
 
 arm64_tree=$build-arm64
 arm64_root=$arm64_tree/root

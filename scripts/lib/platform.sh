@@ -1,5 +1,5 @@
 # platform.sh -- ends a script on a system where raftd cannot run, and otherwise continues it in
-# bash. Any POSIX shell can source it: Alpine has no bash, and that of macOS cannot read lib.sh.
+# bash. Any POSIX shell can source it: Alpine has no bash, and that of macOS cannot read common.sh.
 # shellcheck shell=sh
 
 refuse_platform() {

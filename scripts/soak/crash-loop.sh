@@ -3,11 +3,11 @@
 # crash (one member, two, all). After each crash all acknowledged writes are looked for. Ends at the
 # first lost write, and keeps the directories.
 #
-#   scripts/crash-loop.sh [ROUNDS]     (50)
+#   scripts/soak/crash-loop.sh [ROUNDS]     (50)
 rounds=${1:-50}
 SEED=${SEED:-$SRANDOM}
 export RAFTD_TEST_KEEP=${RAFTD_TEST_KEEP:-failed} RAFTD_TEST_DEADLINE=${RAFTD_TEST_DEADLINE:-$((rounds + 15))m}
-. "$(dirname "$0")/../tests/e2e/lib.sh"
+. "$(dirname "$0")/../../tests/e2e/lib.sh"
 echo "# SEED=$SEED"
 begin "${RAFTD_CRASH_SLOT:-20}"
 

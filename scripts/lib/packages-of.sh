@@ -2,7 +2,7 @@
 # packages-of.sh install|unpack TEST: prints the packages that one test of tests/RUNS uses, beyond
 # the build dependencies: either those to install, or those for tests/unpack.sh.
 set -eu
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/common.sh"
 
 [ $# -eq 2 ] || die "usage: packages-of.sh install|unpack TEST"
 wanted=$1 test=$2

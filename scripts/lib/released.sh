@@ -2,7 +2,7 @@
 # manual and examples, run on the current programs. The tools of tests/e2e/tools are the current
 # ones too, because they depend on internal formats. tests/RELEASED lists the accepted failures.
 # shellcheck shell=bash
-# shellcheck disable=SC2154 # variables of lib.sh and releases.sh
+# shellcheck disable=SC2154 # variables of common.sh and releases.sh
 
 tested_release=${TEST_RELEASE:-$last_release}
 released_tree=released/$tested_release/tree # relative to the build directory
@@ -24,7 +24,9 @@ skip_unknown_fields() {
 }
 
 released_tests() {
-    "$build/$released_tree/scripts/tests-of.sh" plain | grep '^tests/e2e/' |
+    local tests_of=$build/$released_tree/scripts/lib/tests-of.sh
+    [ -e "$tests_of" ] || tests_of=$build/$released_tree/scripts/tests-of.sh # before 0.8.0
+    "$tests_of" plain | grep '^tests/e2e/' |
         grep -vxFf <(awk '$1 == "omitted" { print "tests/e2e/" $2 ".sh" }' "$top/tests/RELEASED") |
         sed "s,^,$released_tree/,"
 }

@@ -2,16 +2,16 @@
 # Runs the fuzz targets in tests/fuzz with clang's libFuzzer, the address and undefined behaviour
 # sanitizers, and all invariants checked.
 #
-#   scripts/fuzz.sh SECONDS [TARGET...]    each target (default: all) for so long, two at a time
-#   scripts/fuzz.sh corpus [TARGET...]     only the committed inputs, each of them once
-#   scripts/fuzz.sh repeat TARGET HEX      repeats one input, as printed by a failure
-#   scripts/fuzz.sh keep TARGET...         adds a minimal set of the new inputs to tests/fuzz/corpus
+#   scripts/soak/fuzz.sh SECONDS [TARGET...]    runs each target (default: all) for that time
+#   scripts/soak/fuzz.sh corpus [TARGET...]     runs each input of tests/fuzz/corpus once
+#   scripts/soak/fuzz.sh repeat TARGET HEX      repeats one input, as printed by a failure
+#   scripts/soak/fuzz.sh keep TARGET...         adds a minimal set of the new inputs to the corpus
 #
 # The inputs that a run finds stay in BUILD-fuzz/grown, and the next run continues from them, with
 # another seed each time. So a search is not a part of scripts/test, which runs "corpus".
-# FUZZ_JOBS is the number of targets that run at once.
+# FUZZ_JOBS is the number of targets that run at once (2).
 set -eu
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../lib/common.sh"
 
 tree=$build-fuzz
 corpus=$top/tests/fuzz/corpus
@@ -61,7 +61,7 @@ fuzz_one() {
     say "not ok $name: $log has all of this:"
     grep -vE '^(#[0-9]|INFO|NOTE|MS:)' "$log" | head -n 60
     for input in "$found"/*; do
-        [ ! -s "$input" ] || say "to repeat it: scripts/fuzz.sh repeat $name $(hex "$input")"
+        [ ! -s "$input" ] || say "to repeat it: scripts/soak/fuzz.sh repeat $name $(hex "$input")"
     done
     return 1
 }
@@ -116,7 +116,7 @@ keep() {
 
 case ${1:-} in
 repeat)
-    [ $# -eq 3 ] || die "usage: scripts/fuzz.sh repeat TARGET HEX"
+    [ $# -eq 3 ] || die "usage: scripts/soak/fuzz.sh repeat TARGET HEX"
     repeat "$2" "$3"
     ;;
 keep)
@@ -129,5 +129,5 @@ corpus | [1-9]*)
     [ $# -gt 0 ] || set -- "${all[@]}"
     fuzz_all "$seconds" "$@"
     ;;
-*) die "usage: scripts/fuzz.sh SECONDS [TARGET...] (one of: ${all[*]})" ;;
+*) die "usage: scripts/soak/fuzz.sh SECONDS [TARGET...] (one of: ${all[*]})" ;;
 esac

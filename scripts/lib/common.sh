@@ -1,12 +1,12 @@
-# lib.sh -- shared by the scripts and the end-to-end tests: installing, building, asking members.
+# common.sh -- shared by the scripts and the end-to-end tests: installing, building, asking members.
 # Sourced by bash, never run. It changes nothing until one of its functions is called.
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # variables are for those who source it
 
 # The top of the source tree and the build tree that the scripts use.
-top=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+top=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 build=${RAFTD_BUILD:-$top/build}
-[[ $OSTYPE == linux-gnu* ]] || . "$top/scripts/platform.sh"
+[[ $OSTYPE == linux-gnu* ]] || . "$top/scripts/lib/platform.sh"
 
 # DEPENDENCIES in src/README and tests/README explains the purpose of these Debian packages.
 packages_to_build="gcc libc6-dev make autoconf automake pkg-config libcivetweb-dev liblmdb-dev libxxhash-dev libssl-dev libjansson-dev libcurl4-openssl-dev libnghttp2-dev libcrypt-dev libyaml-dev check"

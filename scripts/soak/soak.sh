@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs all tests that find more the longer they run, in turn, for as long as you like.
 #
-#   scripts/soak.sh HOURS [PART...]     the default parts, or only those named
+#   scripts/soak/soak.sh HOURS [PART...]     the default parts, or only those named
 #
 # A part is a function soak_NAME below. It runs for some minutes, with other random choices each
 # time, and fails if it found a fault; its output then says how to repeat it, and that command
@@ -9,7 +9,7 @@
 # that still runs at the end of the time is stopped, and does not count. Only the nemesis finishes
 # its current run, because it evaluates the history at the end.
 set -eu
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../lib/common.sh"
 
 parts=(nemesis nemesis_busy nemesis_failpoints record sim power_cuts power_states io_faults flips flipped_members fuzz
     explore byzantine yields table)
@@ -61,28 +61,28 @@ soak_byzantine() {
 
 # Six minutes of new seeds in the simulator.
 soak_sim() {
-    "$top/scripts/sim-hunt.sh" 0.1 "$build"
+    "$top/scripts/soak/sim-hunt.sh" 0.1 "$build"
 }
 
-# Power cuts, crash states, failing calls and flipped bits (scripts/power-hunt.sh).
+# Power cuts, crash states, failing calls and flipped bits (scripts/soak/power-hunt.sh).
 soak_power_cuts() {
-    "$top/scripts/power-hunt.sh" cuts 100
+    "$top/scripts/soak/power-hunt.sh" cuts 100
 }
 
 soak_power_journals() {
-    "$top/scripts/power-hunt.sh" journals 20
+    "$top/scripts/soak/power-hunt.sh" journals 20
 }
 
 soak_power_states() {
-    "$top/scripts/power-hunt.sh" states 36000
+    "$top/scripts/soak/power-hunt.sh" states 36000
 }
 
 soak_io_faults() {
-    "$top/scripts/power-hunt.sh" faults 200
+    "$top/scripts/soak/power-hunt.sh" faults 200
 }
 
 soak_flips() {
-    "$top/scripts/power-hunt.sh" flips 10000
+    "$top/scripts/soak/power-hunt.sh" flips 10000
 }
 
 # The same in files of a real member (tests/e2e/store/integrity.sh).
@@ -92,7 +92,7 @@ soak_flipped_members() {
 
 # Each target for half a minute; the next time continues from the inputs found.
 soak_fuzz() {
-    "$top/scripts/fuzz.sh" 30
+    "$top/scripts/soak/fuzz.sh" 30
 }
 
 # All states within three terms, and new runs of three members within them (tests/raft/explore.c).

@@ -14,4 +14,4 @@ awk -v run="${1:?usage: $0 RUN}" '
             print "tests/RUNS has no test of the run " run >"/dev/stderr"
             exit 1
         }
-    }' "$(dirname "$0")/../tests/RUNS"
+    }' "$(dirname "$0")/../../tests/RUNS"

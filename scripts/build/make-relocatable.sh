@@ -5,7 +5,7 @@
 #   make-relocatable.sh DIRECTORY PREFIX
 # shellcheck disable=SC2016 # the dynamic linker expands $ORIGIN
 set -euo pipefail
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../lib/common.sh"
 
 [ $# -eq 2 ] || { echo "usage: make-relocatable.sh DIRECTORY PREFIX" >&2 && exit 64; }
 prefix=$(realpath "$2")

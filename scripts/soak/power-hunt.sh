@@ -3,14 +3,14 @@
 # choices each time. Ends at the first fault, and prints how to repeat it: SEED=N makes the same
 # choices again.
 #
-#   scripts/power-hunt.sh cuts [ROUNDS]       power cuts of real members under load; as root (500)
-#   scripts/power-hunt.sh journals [ROUNDS]   the same on ext4, xfs and btrfs (50); only on a
-#                                             disposable machine: see tests/README
-#   scripts/power-hunt.sh states [STATES]     states that a power cut may leave (100000)
-#   scripts/power-hunt.sh faults [RUNS]       failing calls on the files of a member (all)
-#   scripts/power-hunt.sh flips [FLIPS]       flipped bits in the files of a member (20000)
+#   scripts/soak/power-hunt.sh cuts [ROUNDS]       power cuts of members under load; as root (500)
+#   scripts/soak/power-hunt.sh journals [ROUNDS]   the same on ext4, xfs and btrfs (50); only on a
+#                                                  disposable machine: see tests/README
+#   scripts/soak/power-hunt.sh states [STATES]     states that a power cut may leave (100000)
+#   scripts/soak/power-hunt.sh faults [RUNS]       failing calls on the files of a member (all)
+#   scripts/soak/power-hunt.sh flips [FLIPS]       flipped bits in the files of a member (20000)
 set -eu
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../lib/common.sh"
 what=${1:-}
 SEED=${SEED:-$(new_seed)}
 export SEED top_srcdir=$top top_builddir=$build RAFTD_TEST_DEADLINE=${RAFTD_TEST_DEADLINE:-12h}

@@ -1,6 +1,6 @@
-# results.sh -- counts and reports the results of scripts/test, which sources it after lib.sh.
+# results.sh -- counts and reports the results of scripts/test, which sources it after common.sh.
 # shellcheck shell=bash
-# shellcheck disable=SC2154 # variables of lib.sh
+# shellcheck disable=SC2154 # variables of common.sh
 
 passed=0 failed=0
 skips=()              # a line for each test, or part of a test, that could not run here

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # Runs unit tests in valgrind, which finds reads of uninitialised memory, leaks, and data races.
 #
-#   scripts/valgrind.sh memcheck|helgrind|drd [TEST...]
+#   scripts/soak/valgrind.sh memcheck|helgrind|drd [TEST...]
 #
 # Without names it runs the tests of "memcheck" or of "helgrind" in tests/RUNS.
 set -eu
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../lib/common.sh"
 
 tool=${1:-}
 tree=$build-valgrind
@@ -13,10 +13,10 @@ options="--tool=$tool --quiet --error-exitcode=99 --fair-sched=yes --suppression
 case $tool in
 memcheck) run=memcheck options+=" --leak-check=full" ;;
 helgrind | drd) run=helgrind ;;
-*) die "usage: scripts/valgrind.sh memcheck|helgrind|drd [TEST...]" ;;
+*) die "usage: scripts/soak/valgrind.sh memcheck|helgrind|drd [TEST...]" ;;
 esac
 shift
-tests=${*:-$("$top/scripts/tests-of.sh" $run | xargs)}
+tests=${*:-$("$top/scripts/lib/tests-of.sh" $run | xargs)}
 
 command -v valgrind >/dev/null || die "valgrind is missing: apt-get install valgrind"
 build_tree "$tree" --disable-hardening CFLAGS="-g -O1" CPPFLAGS="-include $top/tests/valgrind.h"

@@ -1,6 +1,7 @@
-# releases.sh -- the released versions, which tests take from the git history. Source lib.sh first.
+# releases.sh -- the released versions, which tests take from the git history.
+# Source common.sh first.
 # shellcheck shell=bash
-# shellcheck disable=SC2034,SC2154 # variables for the tests, and of lib.sh
+# shellcheck disable=SC2034,SC2154 # variables for the tests, and of common.sh
 
 declare -A release_commits=([0.1.0]=7c6802a [0.2.0]=8ce99a3 [0.3.0]=7cc763d [0.4.0]=65c583c [0.5.0]=2d2934f
     [0.6.0]=a455b68 [0.7.0]=99f68e5)

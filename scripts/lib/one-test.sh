@@ -2,7 +2,7 @@
 # one-test.sh NAME [CASE]: builds and runs one test for scripts/test, and prints its output. It ends
 # with 0 if the test has passed, and with 77 if it was skipped.
 set -eu
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/common.sh"
 
 [ $# -eq 1 ] || [ $# -eq 2 ] || die "give one test, and at most one of its cases"
 name=${1#./} only_case=${2:-}
@@ -28,8 +28,8 @@ if [ -n "$only_case" ]; then
     export ONLY_CASE=$only_case
 fi
 
-mapfile -t to_install < <("$top/scripts/packages-of.sh" install "$test")
-mapfile -t to_unpack < <("$top/scripts/packages-of.sh" unpack "$test")
+mapfile -t to_install < <("$top/scripts/lib/packages-of.sh" install "$test")
+mapfile -t to_unpack < <("$top/scripts/lib/packages-of.sh" unpack "$test")
 # shellcheck disable=SC2086 # a list of words
 install_packages $packages_to_build "${to_install[@]}"
 export TEST_PROGRAMS=${TEST_PROGRAMS:-$build/programs}

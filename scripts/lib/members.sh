@@ -1,5 +1,5 @@
 # members.sh -- a cluster of members that keep running when the script ends: node.N, node.N.log,
-# node.N.pid in one directory. Sourced after lib.sh by quickstart, cluster.sh and the benchmarks,
+# node.N.pid in one directory. Sourced after common.sh by quickstart, cluster.sh and the benchmarks,
 # which set home, first_port and raftd.
 # shellcheck shell=bash
 # shellcheck disable=SC2154 # set by who sources it

@@ -3,14 +3,14 @@
 # failure with its replay line. Run it after a change to a rule of src/raft, src/server or src/wire:
 # the tests have only fixed seeds.
 #
-#   scripts/sim-hunt.sh HOURS [BUILD-DIRECTORY]
+#   scripts/soak/sim-hunt.sh HOURS [BUILD-DIRECTORY]
 set -eu
 
 if [ $# -lt 1 ]; then
     echo "usage: $0 HOURS [BUILD-DIRECTORY]" >&2
     exit 64
 fi
-build=${2:-$(dirname "$0")/../build}
+build=${2:-$(dirname "$0")/../../build}
 sim=$build/tests/sim/raftsim
 if [ ! -x "$sim" ]; then
     echo "$sim is not built: make -C $build check TESTS=" >&2

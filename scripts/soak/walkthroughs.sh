@@ -3,9 +3,9 @@
 # must work whatever ran before. Ends at the first failure, prints the order, and keeps that test's
 # output and directories.
 #
-#   scripts/walkthroughs.sh [ROUNDS] [SEED]     (10, and a seed that is made up and printed)
+#   scripts/soak/walkthroughs.sh [ROUNDS] [SEED]     (10, and a seed that is made up and printed)
 set -eu
-. "$(dirname "$0")/lib.sh"
+. "$(dirname "$0")/../lib/common.sh"
 rounds=${1:-10}
 seed=${2:-$(new_seed)}
 log=$(mktemp "${TMPDIR:-/tmp}/raftd-walkthroughs.XXXXXX")
