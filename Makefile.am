@@ -89,7 +89,6 @@ EXTRA_DIST += \
 	scripts/bench/etcd-clusters.sh \
 	scripts/bench/etcd-tables.awk \
 	scripts/bench/etcd.sh \
-	scripts/bench/history.sh \
 	scripts/bench/http.sh \
 	scripts/bench/install.sh \
 	scripts/bench/scale.sh \

@@ -92,14 +92,12 @@ tidy_files() {
 # clang_tidy CHECKS: with those of .clang-tidy, changed by CHECKS. It also reports the compiler
 # warnings that configure.ac enables, so that "scripts/test ci" needs no build with clang.
 clang_tidy() {
-    local unreadable='' warnings status=0
+    local warnings status=0
     has_14 clang-tidy || return 0
     mapfile -t warnings < <(sed -n '/^m4_foreach_w(.flag/,/RAFTD_TRY_FLAG/p' configure.ac | grep -oE -- '-W[a-z0-9=-]+')
     [ ${#warnings[@]} -gt 0 ] || die "the list of warnings in configure.ac is not found"
-    # This file needs a header that only bench/http.sh -zookeeper installs.
-    [ -e /usr/include/zookeeper/zookeeper.h ] || unreadable=tests/bench/zookeeper.c
     printf '%s\n' "${own_sources[@]}" | tidy_files "$1" "${warnings[@]}" -Wconversion || status=1
-    named '^tests/.*\.c$' | grep -vxF "$unreadable" | tidy_files "$1" "${warnings[@]}" || status=1
+    named '^tests/.*\.c$' | tidy_files "$1" "${warnings[@]}" || status=1
     return "$status"
 }
 

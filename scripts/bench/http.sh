@@ -1,11 +1,10 @@
 #!/usr/bin/env bash
 # Measures the HTTP API of three members on this machine with 1, 8, 64 and 256 requests at a time
 # (PUT, GET, and nine GETs for each PUT): requests a second, latency, CPU time, memory. civetweb
-# alone is the reference for the machine. -zookeeper also measures three members of that system,
-# from Debian's packages. Each round measures all in turn; the table has medians. tests/bench/README
-# has the method and the results.
+# alone is the reference for the machine. Each round measures all in turn; the table has medians.
+# tests/bench/README has the method and the results.
 #
-#   scripts/bench/http.sh [-zookeeper] [-rounds N] [-seconds N] [-connections "N ..."] [-json FILE]
+#   scripts/bench/http.sh [-rounds N] [-seconds N] [-connections "N ..."] [-json FILE]
 #
 # -rounds (1), -seconds of each measurement (10), -connections ("1 8 64 256"): requests at a time,
 # each on a connection of its own, -json: the medians as JSON, too.
@@ -17,10 +16,9 @@ usage() {
     exit "$1"
 }
 
-seconds=10 rounds=1 connections="1 8 64 256" json='' with_zookeeper=''
+seconds=10 rounds=1 connections="1 8 64 256" json=''
 while [ $# -gt 0 ]; do
     case $1 in
-    -zookeeper) with_zookeeper=1 ;;
     -seconds | -rounds | -connections | -json)
         [ $# -ge 2 ] || usage 64 >&2
         declare "${1#-}=$2"
@@ -38,24 +36,22 @@ home=$(mktemp -d "${RAFTD_BENCH_DIR:-${TMPDIR:-/tmp}}/raftd-bench.XXXXXX")
 raftd=$build/raftd
 . "$top/scripts/lib/members.sh"
 results=$home/results # system, what, connections, requests/s, p50 and p99 in ms, CPU s for 1000, errors
-bare='' zookeeper_pids=''
+bare=''
 
 clean_up() {
     kill_one() {
         end_member "$1" KILL
     }
     each_member kill_one
-    # shellcheck disable=SC2086 # a list of words
-    [ -z "$bare$zookeeper_pids" ] || kill -KILL $bare $zookeeper_pids 2>/dev/null || true
+    [ -z "$bare" ] || kill -KILL "$bare" 2>/dev/null || true
     rm -rf "$home"
 }
 trap clean_up EXIT
 
 # shellcheck disable=SC2086 # lists of words
-install_packages $packages_to_build $packages_to_run \
-    ${with_zookeeper:+libzookeeper-java default-jre-headless libzookeeper-st-dev}
+install_packages $packages_to_build $packages_to_run
 build_tree "$build"
-quietly "make in tests/bench" make -C "$build" tests/bench/bare tests/bench/load ${with_zookeeper:+tests/bench/zookeeper}
+quietly "make in tests/bench" make -C "$build" tests/bench/bare tests/bench/load
 
 # cpu_ms PID...: CPU time that these processes have used so far.
 cpu_ms() {
@@ -75,15 +71,14 @@ memory_of() {
         END { printf "%.1f MB of its own, %.1f MB with mapped files", own / 1024, all / 1024 }' "/proc/$1/status"
 }
 
-# load SYSTEM WHAT CONNECTIONS PORT: prints requests/s, p50, p99 and the longest latency in ms,
-# requests, errors.
+# load WHAT CONNECTIONS PORT: prints requests/s, p50, p99 and the longest latency in ms, requests,
+# errors.
 load() {
-    local program=load what=${2,,}
+    local what=${1,,}
     what=${what%%-*} # a GET at a follower is a GET
-    [ "$1" != zookeeper ] || program=zookeeper # it does not speak HTTP
     # As a batch process it does not take the processor from a server that has just answered:
     # clients elsewhere could not.
-    chrt -b 0 "$build/tests/bench/$program" "127.0.0.1:$4" "$3" "$seconds" "$what" "$keys"
+    chrt -b 0 "$build/tests/bench/load" "127.0.0.1:$3" "$2" "$seconds" "$what" "$keys"
 }
 
 # measure SYSTEM WHAT CONNECTIONS PORT PID...: a line into $results.
@@ -91,7 +86,7 @@ measure() {
     local system=$1 what=$2 count=$3 port=$4 before after out
     shift 4
     before=$(cpu_ms "$@")
-    out=$(load "$system" "$what" "$count" "$port")
+    out=$(load "$what" "$count" "$port")
     after=$(cpu_ms "$@")
     awk -v name="$system $what $count" -v cpu=$((after - before)) \
         '{ print name, $1, $2, $3, $5 ? cpu / $5 : 0, $6 }' <<<"$out" >>"$results"
@@ -139,47 +134,6 @@ medians() {
         END { if (n) put() }'
 }
 
-start_zookeeper() {
-    local n i port=$((first_port + 40)) java=(java -Xmx512m -cp /usr/share/java/zookeeper.jar)
-    for n in 1 2 3; do
-        mkdir "$home/zookeeper.$n"
-        echo "$n" >"$home/zookeeper.$n/myid"
-        cat >"$home/zookeeper.$n.cfg" <<END
-dataDir=$home/zookeeper.$n
-clientPortAddress=127.0.0.1
-clientPort=$((port + n))
-maxClientCnxns=0
-tickTime=2000
-initLimit=10
-syncLimit=5
-admin.enableServer=false
-4lw.commands.whitelist=srvr
-server.1=127.0.0.1:$((port + 11)):$((port + 21))
-server.2=127.0.0.1:$((port + 12)):$((port + 22))
-server.3=127.0.0.1:$((port + 13)):$((port + 23))
-END
-        "${java[@]}" org.apache.zookeeper.server.quorum.QuorumPeerMain "$home/zookeeper.$n.cfg" >"$home/zookeeper.$n.log" 2>&1 &
-        zookeeper_pids+=" $!"
-        disown
-    done
-    zookeeper_leads() {
-        zookeeper_port=$(for n in 1 2 3; do
-            curl -s -m 2 "telnet://127.0.0.1:$((port + n))" <<<srvr | sed -n 's/^Mode: leader.*/'$((port + n))'/p'
-        done)
-        [ -n "$zookeeper_port" ]
-    }
-    wait_for 30 zookeeper_leads || die "ZooKeeper has no leader: see $home/zookeeper.1.log"
-    for ((i = 1; i <= keys; i++)); do printf 'create /bench-%s %0256d\n' "$i" 0; done |
-        "${java[@]}" org.apache.zookeeper.ZooKeeperMain -server "127.0.0.1:$zookeeper_port" >"$home/zookeeper.log" 2>&1
-    # A JVM compiles what runs often: for the first 100000 writes or so it has a third to a half of
-    # its speed.
-    seconds=20 load zookeeper put 256 "$zookeeper_port" >/dev/null
-    seconds=5 load zookeeper get 256 "$zookeeper_port" >/dev/null
-}
-
-# raftd comes last: while ZooKeeper warms up, the machine is busy enough to make another member the
-# leader.
-[ -z "$with_zookeeper" ] || start_zookeeper
 start_members 3
 leader_port=$(leader_among "$(port_of 1)" "$(port_of 2)" "$(port_of 3)")
 pids="$(pid_of 1) $(pid_of 2) $(pid_of 3)"
@@ -198,17 +152,14 @@ for ((i = 1; i <= keys; i++)); do
 done | curl -K -
 leader_port=$(leader_among "$(port_of 1)" "$(port_of 2)" "$(port_of 3)")
 # Files that grow for the first time take longer to flush than those that are written again.
-seconds=5 load raftd put 64 "$leader_port" >/dev/null
-# shellcheck disable=SC2086 # lists of words
+seconds=5 load put 64 "$leader_port" >/dev/null
 for ((round = 1; round <= rounds; round++)); do
     for count in $connections; do
         measure_raftd PUT "$count"
-        [ -z "$with_zookeeper" ] || measure zookeeper PUT "$count" "$zookeeper_port" $zookeeper_pids
     done
     for count in $connections; do
         measure_raftd GET "$count"
         measure_raftd GET-at-follower "$count"
-        [ -z "$with_zookeeper" ] || measure zookeeper GET "$count" "$zookeeper_port" $zookeeper_pids
     done
     for count in $connections; do
         measure_raftd mixed "$count"
@@ -220,7 +171,6 @@ done
 printf '%-10s %-16s %7s %11s %9s %9s %11s %7s\n' "" "" "at once" requests/s "p50 ms" "p99 ms" "CPU s/1000" errors
 medians '%-10s %-16s %7d %11.0f %9.2f %9.2f %11.3f %7d'
 say "resident memory of the leader, after the load: $(memory_of "$leader_pid"); its data: $(du -sm "$home/node.$((leader_port - first_port + 1))" | cut -f 1) MB"
-for pid in $zookeeper_pids; do say "resident memory of a member of ZooKeeper: $(memory_of "$pid")"; done
 [ -z "$json" ] || {
     echo '['
     medians '{"system":"%s","request":"%s","connections":%d,"per_second":%.1f,"p50_ms":%.3f,"p99_ms":%.3f,"cpu_s_per_1000":%.4f,"errors":%d},' |

@@ -22,11 +22,6 @@ tests_bench_etcd_load_SOURCES = tests/bench/etcd_load.c tests/bench/grpc_client.
 	tests/bench/costs.c tests/bench/costs.h tests/bench/transport.c tests/bench/transport.h \
 	tests/bench/cloud_costs.c tests/bench/cloud_costs.h tests/bench/report.c tests/bench/report.h
 tests_bench_etcd_load_LDADD = libetcd.a libwire.a libbase.a $(NGHTTP2_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS)
-# Its library is there once scripts/bench/http.sh -zookeeper has installed it; configure does not
-# ask for it.
-EXTRA_PROGRAMS += tests/bench/zookeeper
-tests_bench_zookeeper_SOURCES = tests/bench/zookeeper.c tests/bench/report.c tests/bench/report.h
-tests_bench_zookeeper_LDADD = libbase.a $(XXHASH_LIBS) -lzookeeper_st
 EXTRA_PROGRAMS += tests/bench/make_dump
 tests_bench_make_dump_SOURCES = tests/bench/make_dump.c
 tests_bench_make_dump_LDADD = libwire.a libbase.a $(XXHASH_LIBS) $(CRYPTO_LIBS)
