@@ -35,17 +35,15 @@ tests/e2e/backups/faults.log tests/e2e/backups/hung-directory.log: tests/e2e/too
 tests/e2e/etcd/log-outputs.log tests/e2e/server/audit-file.log: tests/e2e/tools/iofault.so$(EXEEXT)
 tests/e2e/api/txn.log tests/e2e/backups/command.log tests/e2e/backups/schedule.log: tests/nemesis/clock.so$(EXEEXT)
 tests/e2e/backups/faults.log tests/e2e/backups/long-weekend.log: tests/nemesis/clock.so$(EXEEXT)
-tests/e2e/archive/moments.log: tests/nemesis/clock.so$(EXEEXT)
+tests/e2e/archive/moments.log tests/e2e/store/history-clock.log: tests/nemesis/clock.so$(EXEEXT)
 tests/e2e/backups/schedule.log: tests/e2e/tools/corrupt_store$(EXEEXT)
 
-# A wall clock that is wrong; likewise.
-EXTRA_PROGRAMS += tests/e2e/tools/wrong_clock.so
-tests_e2e_tools_wrong_clock_so_SOURCES = tests/e2e/tools/wrong_clock.c
-tests_e2e_tools_wrong_clock_so_CFLAGS = $(AM_CFLAGS) -fPIC
-tests_e2e_tools_wrong_clock_so_LDFLAGS = -shared
-tests/e2e/store/history-clock.log: tests/e2e/tools/wrong_clock.so$(EXEEXT)
+# The tests of release 0.7.0 load clock.so by this name (scripts/test released).
+CLEANFILES += tests/e2e/tools/wrong_clock.so$(EXEEXT)
+tests/e2e/tools/wrong_clock.so$(EXEEXT): tests/nemesis/clock.so$(EXEEXT)
+	$(AM_V_GEN)$(MKDIR_P) tests/e2e/tools && cp tests/nemesis/clock.so$(EXEEXT) $@
 
-# A key that LMDB cannot put; likewise.
+# A key that LMDB cannot put, to be preloaded.
 EXTRA_PROGRAMS += tests/e2e/tools/bad_key.so
 tests_e2e_tools_bad_key_so_SOURCES = tests/e2e/tools/bad_key.c
 tests_e2e_tools_bad_key_so_CFLAGS = $(AM_CFLAGS) -fPIC

@@ -6,6 +6,9 @@
  * when its own clock shows it. Without the file the clocks are right, unless CLOCK_RATE sets a
  * constant rate.
  *
+ * The file WRONG_CLOCK has further seconds for the wall clock. It is read at each call, so that a
+ * change takes effect at once.
+ *
  * A process keeps its rate until it reads the file again, which a paused one does late. So it tells
  * each rate on stderr, for the check that no key expires early. */
 #include <dlfcn.h>
@@ -17,6 +20,7 @@
 #include <semaphore.h>
 #include <stdarg.h>
 #include <stdatomic.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -91,20 +95,28 @@ static void tell(const struct era *e)
     (void)syscall(SYS_write, STDERR_FILENO, text, (size_t)size);
 }
 
+/* Reads the file that the variable names into `text`, which the caller has filled with zeros. */
+static bool read_file_of(const char *variable, char *text, size_t size)
+{
+    const char *path = getenv(variable);
+    const int fd = path != NULL ? (int)syscall(SYS_openat, AT_FDCWD, path, O_RDONLY | O_CLOEXEC, 0) : -1;
+
+    if (fd < 0)
+        return false;
+    const ssize_t count = read(fd, text, size - 1);
+    close(fd);
+    return count > 0;
+}
+
 static void look(int64_t now)
 {
-    const char *path = getenv("CLOCK_RULE");
     struct era *old = atomic_load(&current), *e = NULL;
     char text[64] = "";
     double rate = 1.0;
     long long seconds = 0;
-    int fd = path != NULL ? (int)syscall(SYS_openat, AT_FDCWD, path, O_RDONLY | O_CLOEXEC, 0) : -1;
 
-    if (fd >= 0) {
-        if (read(fd, text, sizeof text - 1) <= 0 || sscanf(text, "%lf %lld", &rate, &seconds) != 2)
-            rate = 1.0;
-        close(fd);
-    }
+    if (!read_file_of("CLOCK_RULE", text, sizeof text) || sscanf(text, "%lf %lld", &rate, &seconds) != 2)
+        rate = 1.0;
     if ((old != &first && rate >= old->rate && rate <= old->rate && seconds * SECOND == old->wall_offset) ||
         (e = malloc(sizeof *e)) == NULL)
         return;
@@ -120,6 +132,15 @@ static const struct era *era_now(int64_t now)
     if (now >= due && atomic_compare_exchange_strong(&next_look, &due, now + LOOK_NS))
         look(now);
     return atomic_load(&current);
+}
+
+static int64_t wall_error(const struct era *e)
+{
+    char text[32] = "";
+
+    if (!read_file_of("WRONG_CLOCK", text, sizeof text))
+        return e->wall_offset;
+    return e->wall_offset + strtoll(text, NULL, 10) * SECOND;
 }
 
 /* The clock never goes back, not even between two threads when the rate changes. */
@@ -157,7 +178,7 @@ int clock_gettime(clockid_t clock_id, struct timespec *tp)
     if (clock_id == CLOCK_MONOTONIC)
         *tp = timespec_of(monotonic());
     else if (clock_id == CLOCK_REALTIME)
-        *tp = timespec_of(true_ns(clock_id) + era_now(true_ns(CLOCK_MONOTONIC))->wall_offset);
+        *tp = timespec_of(true_ns(clock_id) + wall_error(era_now(true_ns(CLOCK_MONOTONIC))));
     else
         *tp = timespec_of(true_ns(clock_id));
     return 0;
@@ -190,7 +211,7 @@ int pthread_cond_timedwait(pthread_cond_t *restrict cond, pthread_mutex_t *restr
 
     if (abstime->tv_sec < FAR_S)
         return pthread_cond_clockwait(cond, mutex, CLOCK_MONOTONIC, &at);
-    wall.tv_sec -= atomic_load(&current)->wall_offset / SECOND;
+    wall.tv_sec -= wall_error(atomic_load(&current)) / SECOND;
     return pthread_cond_clockwait(cond, mutex, CLOCK_REALTIME, &wall);
 }
 

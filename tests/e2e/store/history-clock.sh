@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../lib.sh"
 begin 15
 [ -z "$sanitized" ] || skip "wrong clocks: a sanitizer's runtime and a preloaded library do not go together"
-shim=$build/tests/e2e/tools/wrong_clock.so
+shim=$build/tests/nemesis/clock.so
 [ -e "$shim" ] || skip "$shim is not built"
 use_memory
 . "$(dirname "$0")/../ctl/lib.sh"
