@@ -8,7 +8,7 @@ set -eu
 wanted=$1 test=$2
 
 # A row applies if its regular expression matches the test's name, or a line of its script. A space
-# in the script is matched by a dot. NEED stands for a call of need_programs or need_tools.
+# in the script is matched by a dot. NEED stands for a call of need_programs.
 table='
 install  ^tests/(e2e|nemesis)/                   curl openssl python3
 install  ^tests/e2e/console/                     chromium-driver
@@ -48,7 +48,7 @@ unpack   conda/vault                             vault
 [[ $test == *.sh ]] || exit 0 # a program needs only the build dependencies
 text=$test$'\n'$(grep -v '^ *#' "$top/$test")
 while read -r how pattern packages; do
-    if [ "$how" = "$wanted" ] && grep -qE "${pattern/NEED/need_(programs|tools) (.* )?}" <<<"$text"; then
+    if [ "$how" = "$wanted" ] && grep -qE "${pattern/NEED/need_programs (.* )?}" <<<"$text"; then
         tr ' ' '\n' <<<"$packages"
     fi
 done <<<"$table" | sort -u

@@ -11,10 +11,6 @@ export RAFTD_TEST_KEEP=${RAFTD_TEST_KEEP:-failed} RAFTD_TEST_DEADLINE=${RAFTD_TE
 echo "# SEED=$SEED"
 begin "${RAFTD_CRASH_SLOT:-20}"
 
-more_acked_than() {
-    [ "$(acked)" -gt "$1" ]
-}
-
 start_cluster 3
 start_writer a 1 2 3
 start_writer b 2 3 1

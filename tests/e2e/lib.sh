@@ -111,6 +111,21 @@ skip_part() {
     echo "SKIPPED in part: $*"
 }
 
+# need_programs NAME...: skips the test if one of them is missing.
+need_programs() {
+    local name
+    for name; do
+        command -v "$name" >/dev/null || skip "$name is missing: see scripts/test and tests/unpack.sh"
+    done
+}
+
+# need_shim LIBRARY: sets `shim` to its path, or skips the test if members cannot preload it.
+need_shim() {
+    [ -z "$sanitized" ] || skip "a sanitizer's runtime and a preloaded library do not go together"
+    shim=$build/$1
+    [ -e "$shim" ] || skip "$shim is not built"
+}
+
 # is_own PID: whether that is a child of this test, or a process that names its directory. The ids
 # of processes that have ended come round within a minute on a busy machine, most often as threads
 # of another test's members, and a signal for a thread reaches its whole process.
@@ -280,6 +295,11 @@ eventually() {
     if wait_for "$seconds" "$@"; then ok "$what"; else not_ok "$what, within $seconds s (failed: $*)"; fi
 }
 
+# fails COMMAND...: whether it fails; its output is discarded.
+fails() {
+    ! "$@" &>/dev/null
+}
+
 has_lines() { # FILE COUNT
     [ -e "$1" ] && [ "$(wc -l <"$1")" -ge "$2" ]
 }
@@ -303,13 +323,15 @@ start() {
     pids[$n]=$!
 }
 
-# start_cluster COUNT: member 1 alone, then the others join it; returns when all have a vote.
+# start_cluster COUNT [OPTION...]: member 1 alone, then the others join it; returns when all have a
+# vote.
 start_cluster() {
     local count=$1 n
-    start 1
+    shift
+    start 1 "$@"
     eventually "member 1 is ready" 10 ready 1
     for ((n = 2; n <= count; n++)); do
-        start "$n" -join "localhost:$(port 1)"
+        start "$n" "$@" -join "localhost:$(port 1)"
         eventually "member $n is ready" 10 ready "$n"
     done
     eventually "all $count have a vote" 10 has_voters "$(port 1)" "$count"
@@ -317,6 +339,16 @@ start_cluster() {
 
 ready() {
     is_ready "$(port "$1")"
+}
+
+# logged N EXTENDED-REGEX: whether that member's log has such a line.
+logged() {
+    grep -qE -- "$2" "$dir/node.$1.log"
+}
+
+# log_mentions N EXTENDED-REGEX: the same, ignoring case.
+log_mentions() {
+    grep -qiE -- "$2" "$dir/node.$1.log"
 }
 
 # ended N: whether its process has ended; exit_status is then its status.
@@ -368,6 +400,11 @@ leader_misses_one() {
 # begins_behind N INDEX: whether that member has compacted its log beyond the index.
 begins_behind() {
     [ "$(number_of "$1" log_first)" -gt "$2" ] 2>/dev/null
+}
+
+# has_incoming N BYTES: whether that member has received at least so much of a snapshot.
+has_incoming() {
+    [ "$(stat -c %s "$dir/node.$1/incoming" 2>/dev/null || echo 0)" -ge "$2" ]
 }
 
 # is_paused N: by SIGSTOP. It would not answer.
@@ -452,6 +489,10 @@ etag() {
     header ETag | tr -d '"'
 }
 
+base64_of() {
+    printf %s "$1" | base64
+}
+
 # post_lines N PATH [LINE...]: as `http`, at the leader; without a LINE it sends standard input.
 post_lines() {
     if [ $# -gt 2 ]; then printf '%s\n' "${@:3}"; else cat; fi >"$dir/lines"
@@ -486,6 +527,26 @@ metric_of() {
 # reports_condition N CODE
 reports_condition() {
     look "$1" /status && [[ $body == *"\"code\":\"$2\""* ]]
+}
+
+# status_lacks N TEXT: whether that member's /status responds, and does not contain the text.
+status_lacks() {
+    look "$1" /status && [[ $body != *"$2"* ]]
+}
+
+# cluster_has N REGEX: whether /cluster at that member matches.
+cluster_has() {
+    curl -s -m "$patience" "localhost:$(port "$1")/cluster" | grep -q -- "$2"
+}
+
+cluster_has_not() {
+    ! cluster_has "$1" "$2"
+}
+
+# three_stores_agree: whether the leader reports that the stores of three members are equal.
+three_stores_agree() {
+    local n
+    n=$(leader) && look "$n" /cluster && [[ $body =~ (\"map_agrees\":true.*){3} ]]
 }
 
 cluster_id() {

@@ -39,10 +39,6 @@ has_expired() {
     [[ $body == *'"expired"'* ]]
 }
 
-b64() {
-    printf %s "$1" | base64
-}
-
 as ann PUT 1 /db/a -d 1
 was_by ann a "a set"
 as bob DELETE 1 /db/a
@@ -60,9 +56,9 @@ was_by bob a "a delete by prefix"
 # At least two of the members forward these.
 for n in 1 2 3; do
     as ann POST $n /v3/lease/grant -d "{\"ID\":$n,\"TTL\":3600}"
-    as bob POST $n /v3/kv/put -d "{\"key\":\"$(b64 "put$n")\"}"
+    as bob POST $n /v3/kv/put -d "{\"key\":\"$(base64_of "put$n")\"}"
     was_by bob "put$n" "a Put at member $n"
-    as ann POST $n /v3/kv/put -d "{\"key\":\"$(b64 "put$n")\",\"lease\":$n}"
+    as ann POST $n /v3/kv/put -d "{\"key\":\"$(base64_of "put$n")\",\"lease\":$n}"
     as ann POST $n /v3/lease/revoke -d "{\"ID\":$n}"
     was_by ann "put$n" "a revocation there"
 

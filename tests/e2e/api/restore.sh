@@ -63,13 +63,7 @@ no_mixtures() {
 }
 
 for n in 1 2 3; do lines "state$n" >"$dir/$n.ndjson"; done
-start 1 "${limits[@]}"
-eventually "member 1 is ready" 10 ready 1
-for n in 2 3; do
-    start $n "${limits[@]}" -join "localhost:$(port 1)"
-    eventually "member $n is ready" 10 ready $n
-done
-eventually "all have a vote" 10 has_voters "$(port 1)" 3
+start_cluster 3 "${limits[@]}"
 id=$(cluster_id 1)
 
 # ---- what is refused ----

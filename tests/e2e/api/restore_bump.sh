@@ -15,11 +15,6 @@ etcd_watch() {
     eventually "a watch from revision $2 is created" 10 grep -qs '"created":true' "$3"
 }
 
-stores_agree() {
-    local n
-    n=$(leader) && look "$n" /cluster && [[ $body =~ (\"map_agrees\":true.*){3} ]]
-}
-
 bumps_at() {
     grep -c 'the log leaps' "$dir/node.$1.log"
 }
@@ -70,7 +65,7 @@ answers GET "$near" "/db/?watch&since=$token" 410
 
 start "$away"
 eventually "the member that was away catches up" 20 test_value "$away" 'k?stale' new
-eventually "all stores are equal" 10 stores_agree
+eventually "all stores are equal" 10 three_stores_agree
 
 # ---- when the revision is bumped, and when not ----
 

@@ -26,9 +26,6 @@ in_background() { # FILE TOKEN N PATH [CURL-OPTION...]: the file ends with its s
 has() { # FILE PATTERN
     grep -qsE "$2" "$dir/$1"
 }
-base64_of() {
-    printf %s "$1" | base64
-}
 key="\"key\":\"$(base64_of app/k)\""
 
 start_member 1

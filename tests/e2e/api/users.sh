@@ -9,9 +9,6 @@ use_memory
 line() { # NAME PERMISSIONS: the token is the name
     echo "$1 $2 sha256:$(printf %s "$1" | sha256sum | cut -c -64)"
 }
-logged() { # N PATTERN
-    grep -qE "$2" "$dir/node.$1.log"
-}
 shows() { # N PATH COUNT PATTERN
     http GET "$1" "$2" -u :root
     [ "$(grep -oE "$4" <<<"$body" | wc -l)" -eq "$3" ]

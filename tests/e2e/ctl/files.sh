@@ -13,10 +13,6 @@ pairs() {
     ctl get -prefix "$1" | cut -c $((${#1} + 1))-
 }
 
-newest() {
-    ctl history -limit 1 2>/dev/null | awk 'NR == 2 { print $1 }'
-}
-
 # ---- the round trip ----
 
 mkdir -p site/db site/.git/refs site/sub
@@ -39,15 +35,15 @@ check "no name reaches the terminal as it is" test "${said//$'\e'/}" = "$said"
 gives 0 'create 11 keys' apply -prefix app/ site -dry-run
 equals "without a terminal and without -yes nothing is written" "" "$(ctl ls)"
 gives 0 'Done, at revision [0-9]+\. To take this back: RAFTCTL_SERVERS=[^ ]+ raftctl undo [0-9]+$' apply -prefix app/ site -yes
-equals "all keys have one revision" "$(newest)" "$(ctl ls -json | grep -oE '"etag":[0-9]+' | cut -d : -f 2 | sort -u)"
+equals "all keys have one revision" "$(newest -limit 1)" "$(ctl ls -json | grep -oE '"etag":[0-9]+' | cut -d : -f 2 | sort -u)"
 equals "a name is not decoded" x "$(ctl get app/100%2541)"
 equals ".git is skipped at any depth" app/.gitignore "$(ctl ls | grep -F .git)"
 gives 0 '^Exported 11 keys\.$' export -prefix app/ copy
 check "the files are the same, byte for byte" diff -r -x .git -x sub site copy
 equals "and for their owner alone" "700 600" "$(stat -c %a copy/db copy/noise | xargs)"
-before=$(newest)
+before=$(newest -limit 1)
 gives 0 '^Nothing to change: 11 unchanged, 0 skipped\.$' apply -prefix app/ copy -prune
-equals "that makes no revision" "$before" "$(newest)"
+equals "that makes no revision" "$before" "$(newest -limit 1)"
 
 # ---- changes, -prune and the undo ----
 
@@ -236,7 +232,7 @@ ctl put v/token hunter3
 ctl put v/.env hunter4
 masks apply -prefix v/ vault -prune
 masks restore -prefix v/ vault.dump -diff
-masks undo "$(newest)" -diff
+masks undo "$(newest -limit 1)" -diff
 masks undo -prefix v/ -to "$before" -diff
 
 # ---- -check ----

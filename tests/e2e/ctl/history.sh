@@ -14,16 +14,6 @@ leader=$(ctl members | awk '$2 == "leader" { print $3 }')
 as_alice=(--location-trusted -H "Authorization: Bearer $(head -n 1 alice.token)")
 row='  [0-9-]{10} [0-9:]{8}  alice +(127\.0\.0\.1|::1) +'
 
-# set_key ARGUMENT...: those of put; sets `revision`.
-set_key() {
-    revision=$(ctl put -json "$@" | tr -dc 0-9)
-}
-
-# newest ARGUMENT...: prints the revision in the first row of that history.
-newest() {
-    ctl history "$@" 2>/dev/null | awk 'NR == 2 { print $1 }'
-}
-
 # fill PREFIX COUNT
 fill() {
     seq -f "{\"key\":\"$1%06g\",\"value\":\"v\"}" "$2" >lines

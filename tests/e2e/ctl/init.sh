@@ -28,10 +28,6 @@ verifies() { # DIRECTORY OPENSSL-OPTION...
     openssl verify -x509_strict -CAfile raftd-cluster/ca.pem "${@:2}" "raftd-cluster/$1/cert.pem" >/dev/null 2>&1
 }
 
-fails() {
-    ! "$@"
-}
-
 lasts_days() { # DIRECTORY DAYS
     openssl x509 -in "raftd-cluster/$1/cert.pem" -noout -checkend $(($2 * 86400 - 43200)) >/dev/null &&
         ! openssl x509 -in "raftd-cluster/$1/cert.pem" -noout -checkend $(($2 * 86400 + 43200)) >/dev/null

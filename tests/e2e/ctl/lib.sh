@@ -30,6 +30,16 @@ says() {
     [[ $(ctl "${@:2}" 2>&1) =~ $1 ]]
 }
 
+# set_key ARGUMENT...: those of put; sets `revision`.
+set_key() {
+    revision=$(ctl put -json "$@" | tr -dc 0-9)
+}
+
+# newest ARGUMENT...: prints the revision in the first row of that history.
+newest() {
+    ctl history "$@" 2>/dev/null | awk 'NR == 2 { print $1 }'
+}
+
 # on_terminal INPUT COMMAND
 on_terminal() {
     timeout $((30 * slow)) script -qec "$2" /dev/null <<<"$1"

@@ -7,7 +7,7 @@ use_memory
 . "$top/tests/e2e/ctl/lib.sh"
 exec </dev/null
 . "$top/tests/e2e/operations/lib.sh"
-need_tools haproxy
+need_programs haproxy
 start_named
 mkdir bin config etc
 PATH=$dir/bin:$build:$PATH

@@ -14,9 +14,6 @@ export RAFTCTL_TOKEN_FILE=alice.token
 start_named -users users -secret secret
 as_alice=(--location-trusted -H "Authorization: Bearer $(head -n 1 alice.token)")
 
-put() { # ARGUMENT...: sets `revision`
-    revision=$(ctl put -json "$@" | tr -dc 0-9)
-}
 web() {
     RAFTCTL_TOKEN_FILE=web.token "$@"
 }
@@ -30,16 +27,16 @@ fill() { # PREFIX COUNT VALUE
 
 # ---- the search ----
 
-put web/a $'port 80\nworkers 4\n'
-put web/b old
-put secret old
+set_key web/a $'port 80\nworkers 4\n'
+set_key web/b old
+set_key secret old
 then=$revision
-web put web/a $'port 80\nworkers 8\n'
+web set_key web/a $'port 80\nworkers 8\n'
 web ctl del web/b
-web put web/c new
+web set_key web/c new
 middle=$revision
-put web/c mended
-put secret new
+set_key web/c mended
+set_key secret new
 
 finds 'created web/c,deleted web/b,changed web/a' -user web
 finds 'changed secret,changed web/c' -since "$middle"
@@ -98,7 +95,7 @@ for ((i = 0; i < 500; i++)); do
     printf '{"key":"/registry/example.org/kind%s/x","value":"v"}\n' $i/shop $i/other
 done >kinds
 ctl import kinds >/dev/null
-put mark before
+set_key mark before
 ctl del -prefix /registry/ -yes >/dev/null
 gives 64 'one of the prefixes is empty' undo -prefix '' -prefix web/ -to "$revision" -yes
 answers POST 1 "/undo?prefix=web/&prefix=&to=$revision" 400 "${as_alice[@]}"
@@ -114,13 +111,13 @@ equals "only those keys are back" "500 0" "$(ctl ls /registry/ | grep -c shop) $
 
 # ---- what del offers ----
 
-put locks/a me -ttl 1h
+set_key locks/a me -ttl 1h
 gives 0 'Deleted 1 key. Undo cannot restore a key with a TTL.*: [^ ]+ raftctl (get -prefix locks/ -at [0-9]+)$' \
     del -prefix locks/ -yes
 # shellcheck disable=SC2086 # a list of words
 gives 0 '^locks/a "me"$' ${BASH_REMATCH[1]}
-put locks/a me -ttl 1h
-put locks/b me
+set_key locks/a me -ttl 1h
+set_key locks/b me
 gives 0 $'will skip 1 key with a TTL.*\nDeleted 2 keys. To take this back: RAFTCTL_SERVERS=[^ ]+ raftctl undo [0-9]+$' del -prefix locks/ -yes
 gives 0 'Done: 1 restored, 0 deleted, 1 skipped' undo "${said##* }" -yes
 
@@ -135,7 +132,7 @@ fi
 
 # ---- below the compact revision ----
 
-put mark floor
+set_key mark floor
 ctl compact "$revision" -yes >/dev/null
 gives 2 'restore -prefix web/ .*restore -prefix secret ' undo -prefix web/ -prefix secret -to "$then" -yes
 gives 2 'does not record who changed a key.*restore -prefix' undo -by web -to "$then" -yes

@@ -9,7 +9,6 @@ mkdir bin && ln -s "$raftd" bin/etcd
 url() { echo "${scheme:-http}://127.0.0.1:$(port "$1")"; }
 peer() { echo "${peer_scheme:-http}://127.0.0.1:$(peer_port "$1")"; }
 at() { etcdctl --endpoints "$(url "$1")" "${@:2}"; }
-fails() { ! "$@" &>/dev/null; }
 holds() { [ "$(at "$1" get a --print-value-only)" = "$2" ]; }
 
 launch() { # N COMMAND...

@@ -23,13 +23,6 @@ export PYTHONDONTWRITEBYTECODE=1 SLOW=$slow SEED
 export ETCDCTL_DIAL_TIMEOUT=$((5 * slow))s ETCDCTL_COMMAND_TIMEOUT=$((5 * slow))s
 export RAFTD_ELECTION_TIMEOUT=2000 # the leader stays, also on a busy machine
 
-need_programs() {
-    local name
-    for name; do
-        command -v "$name" >/dev/null || skip "$name is missing: see tests/unpack.sh"
-    done
-}
-
 need_modules() {
     local name
     for name; do

@@ -26,10 +26,6 @@ pairs() {
     sed 's/"etag":[0-9]*,//' "$dir/body"
 }
 
-stores_agree() {
-    look "$(leader)" /cluster && [[ $body =~ (\"map_agrees\":true.*){3} ]]
-}
-
 is_absent() { # KEY
     http GET "$lead" "/db/$1"
     [ "$status" = 404 ]
@@ -137,7 +133,7 @@ start "$other"
 eventually "the member is back" 20 ready "$other"
 check "by a snapshot" grep -q "snapshot transfer begins" "node.$other.log"
 same "with all keys" "$expected" "$(pairs "$other")"
-eventually "the stores are equal" 20 stores_agree
+eventually "the stores are equal" 20 three_stores_agree
 equals "it counts the keys" "$(wc -l <<<"$expected")" "$(number_of "$other" keys)"
 kill9 "$other"
 check "its directory is sound" "$raftd" verify "node.$other"
@@ -164,7 +160,7 @@ for form in dump lines; do
     same "and has just its keys" "$expected" "$(pairs "$other")"
     check "with their lease" grep -qF "keys([${stem}l])" <(etcdctl lease timetolive --keys "$lease")
 done
-eventually "the stores are equal" 20 stores_agree
+eventually "the stores are equal" 20 three_stores_agree
 
 # ---- a store that becomes full ----
 

@@ -13,7 +13,6 @@ guard=member/snap/.touch
 serve() { as_etcd 1 "$@" && await 1; }
 files() { find m1 -type f -exec cksum {} + | sort; }
 old_count() { compgen -G 'm1/raftd-data.old-*' | wc -l; }
-lacks_condition() { look "$1" /status && [[ $body != *"$2"* ]]; }
 has_one_key() { "$raftd" verify "$1" 2>&1 | grep -qw '1 key'; }
 
 dry_run() {
@@ -81,7 +80,7 @@ matches "the check recalls the reset" 'was missing at an earlier start.*status 0
 serve
 check "the condition data_was_missing survives a restart" reports_condition 1 data_was_missing
 rm m1/raftd-data/etcd-reset
-eventually "the condition ends when etcd-reset is deleted" 20 lacks_condition 1 data_was_missing
+eventually "the condition ends when etcd-reset is deleted" 20 status_lacks 1 data_was_missing
 stop 1
 rm -r m1/raftd-data && mv away m1/raftd-data
 check "etcdctl defragments a directory without a database" etcdctl defrag --data-dir m1
@@ -131,7 +130,7 @@ serve
 equals "old data is also served if it is renamed" second "$(value_at 1 a)"
 eventually "one old directory remains" 20 reports_condition 1 data_set_aside
 rm -r m1/raftd-data.old-*
-eventually "the condition ends when it is deleted" 20 lacks_condition 1 data_set_aside
+eventually "the condition ends when it is deleted" 20 status_lacks 1 data_set_aside
 stop 1
 rm m1/member/snap/*
 check "deleting the visible files is a reset too" prepare 1
@@ -186,7 +185,7 @@ stop 1
 rm -r m1/raftd-data && mv away m1/raftd-data
 serve
 equals "the previous raftd-data undoes the second import" raftd "$(value_at 1 a)"
-check "the previous raftd-data ends the condition" lacks_condition 1 data_was_missing
+check "the previous raftd-data ends the condition" status_lacks 1 data_was_missing
 rm -r m1/member
 pause 1.5 # a member that is reset stops in this time
 equals "a single member keeps running when etcd's directory is deleted" raftd "$(value_at 1 a)"
@@ -315,6 +314,6 @@ rm -r m3/raftd-data
 eventually "the third member is added again" 20 at 2 member add m3 --peer-urls "$(peer 3)"
 as_etcd 3 "$(listing_of 1 2 3)" --initial-cluster-state=existing
 await 3
-check "a member that joins without its raftd-data has no condition" lacks_condition 3 data_was_missing
+check "a member that joins without its raftd-data has no condition" status_lacks 3 data_was_missing
 wipe 1 2 3
 finish

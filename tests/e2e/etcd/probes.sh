@@ -48,7 +48,6 @@ grpc_health() { # N: prints the response in hexadecimal
         --key monitor.key -H 'Content-Type: application/grpc' --data-binary @- "$(url "$1")/grpc.health.v1.Health/Check" |
         od -An -tx1 | tr -d ' '
 }
-logs() { grep -q "$2" "node.$1.log"; }
 
 cluster=m1=$(peer 1),m2=$(peer 2),m3=$(peer 3)
 liveness='/health?exclude=NOSPACE&serializable=true'
@@ -81,7 +80,7 @@ for command in 'put secret-key other' defrag 'endpoint hashkv' 'snapshot save sn
     matches "it cannot run $command" 'permission denied' "$(ctl monitor 1 $command)"
 done
 for path in /status /cluster /db/secret-key; do check "it cannot get $path" returns 401 1 $path; done
-eventually "the log has the reason" 10 logs 1 'request refused.*monitor.* is not a user'
+eventually "the log has the reason" 10 logged 1 'request refused.*monitor.* is not a user'
 equals "a client without a certificate gets no metrics" 000 "$(fetch - 1 /metrics)"
 equals "nor does one with an untrusted certificate" 000 "$(fetch untrusted 1 /metrics)"
 
@@ -107,14 +106,14 @@ for n in 1 2 3; do eventually "member $n is healthy again" 20 returns 200 $n /he
 
 stop 3
 start_member 3
-eventually "a restarted member logs its contact with a peer" 20 logs 3 "$contact"
+eventually "a restarted member logs its contact with a peer" 20 logged 3 "$contact"
 id=$(ctl root 1 member list | grep -w m3 | cut -d, -f1)
 stop 3
 remove_member() { succeeds root 1 member remove "$id" || succeeds root 2 member remove "$id"; }
 eventually "it is removed while it is down" 20 remove_member
 for start in first second; do
     start_member 3
-    eventually "it logs its removal at the $start start" 20 logs 3 "$removal"
+    eventually "it logs its removal at the $start start" 20 logged 3 "$removal"
     wait "${pids[3]}"
     unset 'pids[3]'
     equals "and no contact" "" "$(grep "$contact" node.3.log)"

@@ -9,7 +9,6 @@ use_memory
 cd "$dir" || exit 1
 [ -z "${TAKEOVER_ETCD:-}" ] || PATH=${TAKEOVER_ETCD%/*}:$PATH
 
-fails() { ! "$@" &>/dev/null; }
 holds() { [ "$(value_at "$1" a)" = "$2" ]; }
 all_hold() { holds 1 "$1" && holds 2 "$1" && holds 3 "$1"; }
 warns_root() { curl -s -m "$patience" -u root:password "$(url 1)/status" | grep -q open_peer_port; }

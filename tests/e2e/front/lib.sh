@@ -67,10 +67,6 @@ etcdctl_as() {
     timeout "$patience" etcdctl --endpoints "https://localhost:$(port "$2")" --cacert ca.crt "${shown[@]}" "${@:3}" 2>&1
 }
 
-logged() { # N TEXT
-    grep -qF -e "$2" "node.$1.log"
-}
-
 make_ca ca
 issue server ca /CN=localhost subjectAltName=DNS:localhost,IP:127.0.0.1
 cat server.crt server.key ca.crt >cert.pem

@@ -24,9 +24,6 @@ secure() { # CURL-OPTION...: its answer; nothing for an error
 secure_ready() {
     secure "$(url "$1" /readyz)" >/dev/null
 }
-logged() { # N TEXT
-    grep -qF -e "$2" "node.$1.log"
-}
 with_tls=(-tls-cert localhost.pem -tls-ca ca.pem)
 
 start_cluster 3

@@ -4,7 +4,7 @@
 . "$(dirname "$0")/machines.sh"
 . "$(dirname "$0")/lib.sh"
 PATH=$programs/conda/docker-compose/bin:$PATH
-need_tools docker-compose nft
+need_programs docker-compose nft
 unset "${!COMPOSE_@}" "${!DOCKER_@}"
 begin_containers
 

@@ -2,7 +2,7 @@
 # The work of an ordinary day in raftd-operations(7), typed on the cluster of its first section.
 . "$(dirname "$0")/machines.sh"
 . "$(dirname "$0")/lib.sh"
-need_tools $python
+need_programs $python
 begin_machines
 open_terminal
 set_up_cluster

@@ -3,7 +3,7 @@
 # section of raftd-operations(7).
 . "$(dirname "$0")/machines.sh"
 . "$(dirname "$0")/lib.sh"
-need_tools $python
+need_programs $python
 begin_machines
 open_terminal
 set_up_cluster

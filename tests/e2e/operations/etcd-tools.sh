@@ -3,7 +3,7 @@
 # for kubeadm. apt and dpkg are real, and use a local archive.
 . "$(dirname "$0")/machines.sh"
 . "$(dirname "$0")/lib.sh"
-need_tools etcdctl apt-get
+need_programs etcdctl apt-get
 begin_containers
 
 images=/run/engine/images

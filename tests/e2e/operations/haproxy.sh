@@ -2,7 +2,7 @@
 # The recipe for HAProxy in raftd-recipes(7): writes without redirections, and a killed leader.
 . "$(dirname "$0")/machines.sh"
 . "$(dirname "$0")/lib.sh"
-need_tools haproxy
+need_programs haproxy
 begin_machines
 set_up_cluster
 save_example haproxy.cfg 's|/etc/haproxy/raftd-ca.pem|raftd-cluster/ca.pem|'

@@ -4,7 +4,7 @@
 # RAFTD_TEST_BASE. It takes some minutes.
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/lib.sh"
-need_tools buildah debootstrap
+need_programs buildah debootstrap
 need_mounts
 begin 6
 export BUILDAH_ISOLATION=chroot BUILDAH_FORMAT=docker

@@ -4,7 +4,7 @@
 # shellcheck disable=SC2016 # other shells expand these
 . "$(dirname "$0")/machines.sh"
 . "$(dirname "$0")/lib.sh"
-need_tools etcdctl $python
+need_programs etcdctl $python
 begin_machines
 
 # type_its_output: of the example that was typed last.

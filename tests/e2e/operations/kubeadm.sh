@@ -5,7 +5,7 @@
 . "$(dirname "$0")/machines.sh"
 . "$(dirname "$0")/lib.sh"
 PATH=$programs/conda/kubernetes-server/bin:$programs/conda/kubernetes-client/bin:$PATH
-need_tools kubeadm kube-apiserver kubectl etcd etcdctl dpkg-query hostname
+need_programs kubeadm kube-apiserver kubectl etcd etcdctl dpkg-query hostname
 unset "${!KUBE@}"
 begin_machines
 umask 022

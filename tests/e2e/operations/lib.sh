@@ -6,13 +6,6 @@ programs=$(realpath -m "${TEST_PROGRAMS:-$build/programs}")
 python=/usr/bin/python3
 export PYTHONDONTWRITEBYTECODE=1 SLOW=$slow
 
-need_tools() {
-    local tool
-    for tool; do
-        command -v "$tool" >/dev/null || skip "$tool is missing: see scripts/test and tests/unpack.sh"
-    done
-}
-
 # example NAME: prints the block of the manual that has this name.
 example() {
     named_example "$1"
@@ -153,7 +146,7 @@ END
 # begin_containers: in place of `begin`, in the namespaces of machines.sh. It changes to $dir, which
 # looks like the top of the source tree, and types the page's command for the image.
 begin_containers() {
-    need_tools ip nsenter dpkg-query $python
+    need_programs ip nsenter dpkg-query $python
     begin 6
     cd "$dir" || exit 1
     umask 022

@@ -2,7 +2,7 @@
 # The configuration for Prometheus in raftd-operations(7), on the cluster of its first section.
 . "$(dirname "$0")/machines.sh"
 . "$(dirname "$0")/lib.sh"
-need_tools prometheus
+need_programs prometheus
 begin_machines
 set_up_cluster
 raftctl init client prometheus - >client.out

@@ -5,7 +5,7 @@
 . "$(dirname "$0")/lib.sh"
 has_release "$last_release" || skip "the git history has no release $last_release"
 build_release "$last_release" || abort "release $last_release is built"
-need_tools nft
+need_programs nft
 nft list tables >/dev/null || skip "this kernel has no nftables"
 begin_machines
 raftd=$build/released/$last_release/raftd set_up_cluster

@@ -5,7 +5,7 @@
 . "$(dirname "$0")/machines.sh"
 . "$(dirname "$0")/lib.sh"
 PATH=$top/scripts/offsite:$build:$programs/conda/minio-server/bin:$programs/conda/rclone/bin:$programs/usr/bin:$PATH
-need_tools ip minio rclone age zstd
+need_programs ip minio rclone age zstd
 begin 6
 . "$top/tests/e2e/backups/lib.sh"
 . "$top/tests/e2e/archive/lib.sh"

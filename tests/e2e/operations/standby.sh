@@ -3,7 +3,7 @@
 # away from the other machines and the administrator.
 . "$(dirname "$0")/machines.sh"
 . "$(dirname "$0")/lib.sh"
-need_tools $python nft
+need_programs $python nft
 [ -w /dev/net/tun ] || skip "this machine has no TAP devices"
 nft list tables >/dev/null || skip "this kernel has no nftables"
 begin_machines

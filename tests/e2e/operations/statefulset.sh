@@ -4,7 +4,7 @@
 . "$(dirname "$0")/machines.sh"
 . "$(dirname "$0")/lib.sh"
 PATH=$programs/conda/kubernetes-server/bin:$programs/conda/kubernetes-client/bin:$PATH
-need_tools kube-apiserver kube-controller-manager kubectl
+need_programs kube-apiserver kube-controller-manager kubectl
 unset "${!KUBE@}"
 begin_containers
 

@@ -3,7 +3,7 @@
 . "$(dirname "$0")/machines.sh"
 . "$(dirname "$0")/lib.sh"
 PATH=$programs/conda/opentofu/bin:$PATH
-need_tools tofu
+need_programs tofu
 export TF_CLI_CONFIG_FILE=/dev/null TF_CLI_ARGS=-no-color
 begin_machines
 set_up_cluster

@@ -5,10 +5,6 @@
 . "$(dirname "$0")/lib.sh"
 begin 13
 
-url() {
-    echo "http://localhost:$(port "$1")"
-}
-
 # -peer-port, because another process on this machine may use the default port.
 raftd_node() {
     local n=$1

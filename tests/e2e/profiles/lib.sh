@@ -19,6 +19,10 @@ program() {
     echo "$dir/bin/$1"
 }
 
+url() {
+    echo "http://localhost:$(port "$1")"
+}
+
 # curls CURL-ARGUMENT...: sets status and body; the body's bytes are in $dir/body.
 curls() {
     : >"$dir/body"
@@ -64,11 +68,6 @@ many_puts() {
         printf 'url = "%s"\nrequest = PUT\ndata = %d\nsilent\n' "$1" "$i"
         [ "$i" = "$2" ] || echo next
     done | curl -K -
-}
-
-# logged N REGEX: whether member N's log has such a line.
-logged() {
-    grep -qE -- "$2" "$dir/node.$1.log"
 }
 
 logs() {

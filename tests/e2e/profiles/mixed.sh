@@ -7,10 +7,6 @@ begin 18
 raft=$(program raft)
 raftexample=$(program raftexample)
 
-at() {
-    echo "http://localhost:$(port "$1")"
-}
-
 admin() {
     echo "http://localhost:$(port $((9 + $1)))"
 }
@@ -35,27 +31,27 @@ handed() {
 launch 1 "$raftd" -p "$(port 1)" -peer-port "$(peer_port 1)" -admin "$(port 10)" -log-format json "$dir/node.1"
 eventually "raftd serves" 10 ready 1
 launch 2 env RAFTD_ADMIN="$(port 11)" RAFTD_LOG_FORMAT=json "$raft" -raft ":$(peer_port 2)" -api ":$(port 2)" -state_dir "$dir/2" -join ":$(port 1)"
-eventually "a shaj13 joins it by its client port" 15 has_status 200 "$(at 2)/none"
+eventually "a shaj13 joins it by its client port" 15 has_status 200 "$(url 2)/none"
 settle 2
 lead 2
 launch 3 env RAFTD_ADMIN="$(port 12)" "$raftexample" --id 2 --cluster "http://localhost:$(peer_port 1),http://localhost:$(peer_port 3)" --port "$(port 3)" --join
 logs 3 'waiting to be added'
-gives "no profile but its own adds a raftexample" 405 "raftd: method not allowed for this path\n" -X POST "$(at 2)/2" -d x
+gives "no profile but its own adds a raftexample" 405 "raftd: method not allowed for this path\n" -X POST "$(url 2)/2" -d x
 launch 4 "$raftd" -p "$(port 4)" -peer-port "$(peer_port 4)" -admin "$(port 13)" -join "localhost:$(port 1)" "$dir/node.4"
 eventually "a raftd joins by a raftd's client port while a shaj13 leads" 15 is_ready "$(port 13)"
 settle 3
 
 # ---- one keyspace ----
 
-gives "PUT at the shaj13" 204 "" -X PUT -d '{"Key":"my-key","Value":"one"}' "$(at 2)/"
-gives "GET at a raftd" 200 "one" "$(at 1)/db/my-key"
-gives "a write where the leader speaks another profile" 503 "raft.Server: Not current leader\n" -L -X PUT "$(at 1)/db/my-key" -d two
-matches "asks to try again" '1' "$(curl -s -o /dev/null -D - -X PUT "$(at 1)/db/my-key" -d two | tr -d '\r' | sed -n 's/^Retry-After: //p')"
-gives "changed nothing" 200 "one\n" "$(at 2)/my-key"
+gives "PUT at the shaj13" 204 "" -X PUT -d '{"Key":"my-key","Value":"one"}' "$(url 2)/"
+gives "GET at a raftd" 200 "one" "$(url 1)/db/my-key"
+gives "a write where the leader speaks another profile" 503 "raft.Server: Not current leader\n" -L -X PUT "$(url 1)/db/my-key" -d two
+matches "asks to try again" '1' "$(curl -s -o /dev/null -D - -X PUT "$(url 1)/db/my-key" -d two | tr -d '\r' | sed -n 's/^Retry-After: //p')"
+gives "changed nothing" 200 "one\n" "$(url 2)/my-key"
 lead 4
-gives "between two raftds curl -L writes" 204 "" -L -X PUT "$(at 1)/db/my-key" -d two
-gives "the shaj13 is refused now" 503 "raft.Server: Not current leader\n" -L -X PUT -d '{"Key":"my-key","Value":"x"}' "$(at 2)/"
-gives "and reads" 200 "two\n" "$(at 2)/my-key"
+gives "between two raftds curl -L writes" 204 "" -L -X PUT "$(url 1)/db/my-key" -d two
+gives "the shaj13 is refused now" 503 "raft.Server: Not current leader\n" -L -X PUT -d '{"Key":"my-key","Value":"x"}' "$(url 2)/"
+gives "and reads" 200 "two\n" "$(url 2)/my-key"
 gives "a change of members at a follower's -admin" 307 "raft.Server: Not current leader\n" -X DELETE "$(admin 2)/cluster/members/nobody"
 curls -L -X DELETE "$(admin 2)/cluster/members/nobody"
 equals "finds a leader that is a raftd" 404 "$status"
@@ -69,8 +65,8 @@ curls -L "$(admin 1)/users/add" -d '{"name":"web"}'
 matches "so it does for a change of users" '^503 .*send this request to its -admin port' "$status $body"
 curls "$(admin 2)/users/add" -d '{"name":"web"}'
 equals "which is made there" 200 "$status"
-gives "the profile keeps its key users" 204 "" -X PUT -d '{"Key":"users","Value":"mine"}' "$(at 2)/"
-gives "and reads it" 200 "mine\n" "$(at 2)/users"
+gives "the profile keeps its key users" 204 "" -X PUT -d '{"Key":"users","Value":"mine"}' "$(url 2)/"
+gives "and reads it" 200 "mine\n" "$(url 2)/users"
 lead 4
 
 # ---- -admin ----
@@ -103,13 +99,13 @@ if grep -q '^0\{31\}1 ' /proc/net/if_inet6 2>/dev/null; then
     }
     launch 7 "$raftexample" --id 1 --cluster "$(six 7)" --port "$(port 7)"
     eventually "a raftexample with an IPv6 URL serves" 10 listens "$(port 7)"
-    gives "PUT" 204 "" -X PUT "$(at 7)/six" -d 6
-    gives "POST /2 with one" 204 "" -X POST "$(at 7)/2" -d "$(six 8)"
+    gives "PUT" 204 "" -X PUT "$(url 7)/six" -d 6
+    gives "POST /2 with one" 204 "" -X POST "$(url 7)/2" -d "$(six 8)"
     mkdir "$dir/six" # raftexample-2 is another's
     launch 8 env -C "$dir/six" "$raftexample" --id 2 --cluster "$(six 7),$(six 8)" --port "$(port 8)" --join
-    eventually "a second joins it and reads" 15 has_body 6 "$(at 8)/six"
+    eventually "a second joins it and reads" 15 has_body 6 "$(url 8)/six"
     launch 9 "$raft" -raft "[::1]:$(peer_port 9)" -api "127.0.0.1:$(port 9)" -state_dir "$dir/9" -join "[::1]:$(peer_port 7)"
-    eventually "a shaj13 too" 15 has_body '6\n' "$(at 9)/six"
+    eventually "a shaj13 too" 15 has_body '6\n' "$(url 9)/six"
     check "they meet there alone" [ "$(grep -v 'slow request' "$dir/node.8.log" | grep -c 'address=127')" = 0 ]
 else
     ok "this machine has no IPv6 loopback"

@@ -34,13 +34,7 @@ size_of() {
 receives() {
     [ -s "$dir/node.$1/incoming" ]
 }
-start 1 "${limits[@]}"
-eventually "member 1 is ready" 10 ready 1
-for n in 2 3; do
-    start $n "${limits[@]}" -join "localhost:$(port 1)"
-    eventually "member $n is ready" 10 ready $n
-done
-eventually "all have a vote" 10 has_voters "$(port 1)" 3
+start_cluster 3 "${limits[@]}"
 
 # A member is stopped during many writes.
 kill_until_missed 3

@@ -8,19 +8,6 @@ name_of() {
     curl -sS -m "$patience" -D - -o /dev/null "localhost:$(port "$1")/livez" | tr -d '\r' | sed -n 's/^Raftd-Node: //Ip'
 }
 
-# knows N TEXT: whether /cluster at member N contains it.
-knows() {
-    curl -s -m "$patience" "localhost:$(port "$1")/cluster" | grep -q -- "$2"
-}
-
-knows_not() {
-    ! knows "$1" "$2"
-}
-
-log_has() {
-    grep -qiE -- "$2" "$dir/node.$1.log"
-}
-
 # ---- joining through any member, by either port ----
 
 start 1
@@ -33,7 +20,7 @@ eventually "member 3 joined through a follower" 10 ready 3
 start 4 -join "localhost:1,localhost:$(peer_port 2)"
 eventually "member 4 joined by a list whose second is a peer port" 15 ready 4
 eventually "all four have a vote" 10 has_voters "$(port 1)" 4
-check "a name that was given is kept" knows 1 '"third"'
+check "a name that was given is kept" cluster_has 1 '"third"'
 equals "a new member reads" bar "$(curl -sS "localhost:$(port 4)/db/foo")"
 
 # ---- joining that cannot be ----
@@ -62,18 +49,18 @@ stop 2
 equals "member 2 stops" 0 "$exit_status"
 start 2 -join localhost:1
 eventually "restarted with a -join that is of no use: it is a member already" 10 ready 2
-check "and logs that" log_has 2 'join.*(ignored|already)|already.*member'
+check "and logs that" log_mentions 2 'join.*(ignored|already)|already.*member'
 stop 3
 "$raftd" -p "$(port 9)" -peer-port "$(peer_port 9)" "$dir/node.3" >>"$dir/node.3.log" 2>&1 </dev/null &
 pids[9]=$!
 eventually "member 3 restarted on another port is ready" 10 ready 9
-eventually "and the cluster knows" 10 knows 1 ":$(port 9)\""
-check "and no more where it was" knows_not 1 ":$(port 3)\""
-check "under its name" knows 1 '"third"'
+eventually "and the cluster knows" 10 cluster_has 1 ":$(port 9)\""
+check "and no more where it was" cluster_has_not 1 ":$(port 3)\""
+check "under its name" cluster_has 1 '"third"'
 stop 9
 start 3
 eventually "and back again" 10 ready 3
-eventually "which the cluster knows, too" 10 knows 1 ":$(port 3)\""
+eventually "which the cluster knows, too" 10 cluster_has 1 ":$(port 3)\""
 
 # ---- removing ----
 
@@ -82,7 +69,7 @@ http DELETE 1 "/cluster/members/$gone" -L
 matches "a member is removed" '^20[04]$' "$status"
 eventually "it stops by itself" 10 ended 5
 equals "with status 0" 0 "$exit_status"
-check "and is a member no more" knows_not 1 "\"$gone\""
+check "and is a member no more" cluster_has_not 1 "\"$gone\""
 timeout "$patience" "$raftd" -p "$(port 5)" -peer-port "$(peer_port 5)" "$dir/node.5" >>"$dir/node.5.log" 2>&1
 equals "it does not start again as that member" 1 $?
 matches "and logs the reason" 'removed' "$(tail -n 1 "$dir/node.5.log")"
@@ -134,7 +121,7 @@ stop 7
 stop 8
 start 8
 eventually "an isolated member logs the addresses that it tried, and what to do if others moved" 10 \
-    log_has 8 "no other member answers: tried=\"localhost:$(peer_port 7)\".*-join"
+    log_mentions 8 "no other member answers: tried=\"localhost:$(peer_port 7)\".*-join"
 start 7
 eventually "and is found where it was" 10 ready 8
 
@@ -145,7 +132,7 @@ eventually "a lone server is ready" 5 ready 10
 stop 10
 start 10 -join "localhost:$(port 7)"
 eventually "it is also ready with a -join that comes too late" 5 ready 10
-eventually "and logs what to do" 5 log_has 10 "another cluster.*start this server with a new DATADIR"
+eventually "and logs what to do" 5 log_mentions 10 "another cluster.*start this server with a new DATADIR"
 http DELETE 10 "/cluster/members/$(name_of 10)"
 equals "the last voter cannot be removed" 409 "$status"
 

@@ -4,14 +4,6 @@
 . "$(dirname "$0")/../lib.sh"
 begin 8
 
-cluster_has() {
-    curl -s -m "$patience" "localhost:$(port "$1")/cluster" | grep -q -- "$2"
-}
-
-cluster_has_not() {
-    ! cluster_has "$1" "$2"
-}
-
 # is_inactive N NAME: whether the leader N has not heard from that member for an election timeout.
 is_inactive() {
     curl -s -m "$patience" "localhost:$(port "$1")/cluster" | grep -oE "\"name\":\"$2\"[^}]*" | grep -q '"active":false'
@@ -19,10 +11,6 @@ is_inactive() {
 
 log_count() {
     grep -ciE -- "$2" "$dir/node.$1.log"
-}
-
-logged() {
-    [ "$(log_count "$1" "$2")" -gt 0 ]
 }
 
 config_index() {
@@ -111,7 +99,7 @@ equals "the second removal appended nothing" "$(config_index 1)" "$(config_index
 start 3
 eventually "the removed member learns it on its return" 10 ended 3
 equals "and ends with status 0" 0 "$exit_status"
-check "and logs that" logged 3 "removed from the cluster"
+check "and logs that" log_mentions 3 "removed from the cluster"
 timeout "$patience" "$raftd" -p "$(port 3)" -peer-port "$(peer_port 3)" "$dir/node.3" >>"$dir/node.3.log" 2>&1
 equals "once more: status 1" 1 $?
 matches "with one line on what to do" 'removed.*-join' "$(tail -n 1 "$dir/node.3.log")"
@@ -208,7 +196,7 @@ matches "and that its old member has to go" "localhost:$(port 7).*DELETE.*cluste
 rm -rf "$dir/node.7"
 start 7 -name m7
 eventually "started without -join it is fenced" 5 reports_condition 7 fenced
-eventually "the others log that" 5 logged 5 'another cluster'
+eventually "the others log that" 5 log_mentions 5 'another cluster'
 equals "and once" 1 "$(log_count 5 'another cluster')"
 matches "and what to do" "raftctl members replace m7 localhost:$(port 7)" "$(grep -i 'another cluster' "$dir/node.5.log")"
 answers PUT 5 /db/undisturbed 201 -d yes

@@ -19,7 +19,6 @@ member() { # N OPTION...
 
 ctl() { "$build/raftctl" -servers "localhost:$(port "$1")" "${@:2}" 2>&1; }
 has_condition() { look "$1" /status && [[ $body == *"$2"* ]]; }
-lacks_condition() { look "$1" /status && [[ $body != *"$2"* ]]; }
 logs() { eventually "member $1 logs: $2" 20 grep -qsE "$2" "node.$1.log"; }
 reloads() { grep -c 'peer certificates reloaded' "node.$1.log"; }
 has_reloaded() { [ "$(reloads "$1")" -gt "$2" ]; }
@@ -109,7 +108,7 @@ eventually "and one that is not yet valid" 10 has_condition 1 'not valid before'
 gets 200 '' m2 GET 21 /cluster/identity
 to=tomorrow certify m1 ca
 eventually "a renewed certificate is loaded without a signal" 10 has_condition 1 peer_certificate_expires
-check "which ends the rejection" lacks_condition 1 peer_files_rejected
+check "which ends the rejection" status_lacks 1 peer_files_rejected
 
 cp both.pem peers.pem
 reload_all
@@ -119,7 +118,7 @@ gets 200 '' m4 GET 21 /cluster/identity --cacert next.crt
 cp next.crt peers.pem
 reload_all
 eventually "the old CA is no longer accepted" 10 has_status 000 m4 GET 21 /cluster/identity --cacert next.crt
-eventually "no condition remains" 10 lacks_condition 1 '"code":"peer_'
+eventually "no condition remains" 10 status_lacks 1 '"code":"peer_'
 eventually "writes continue" 10 more_acked_than "$(acked)"
 
 # ---- a snapshot over new connections ----

@@ -28,15 +28,11 @@ up_as() {
     start "$2" -name "$1" -join "$list" "${@:3}"
 }
 
-logs() {
-    grep -qE -- "$2" "$dir/node.$1.log"
-}
-
 # ends_with WHAT N STATUS REGEX
 ends_with() {
     eventually "$1" 20 ended "$2"
     equals "with status $3" "$3" "$exit_status"
-    check "and says why" logs "$2" "$4"
+    check "and says why" logged "$2" "$4"
 }
 
 # stored N FIELD: of the identity in its directory.
@@ -54,7 +50,7 @@ are_whole() {
 }
 
 has_joined() {
-    logs "$1" ' joined: cluster='
+    logged "$1" ' joined: cluster='
 }
 
 remove() {
@@ -82,7 +78,7 @@ kill9 3
 up_as n3 4 -secret "$dir/other"
 ends_with "a server with another secret ends" 4 1 'does not have the same secret'
 up_as n3 4 -join-timeout $((slow * 1000))
-eventually "while the member is down it waits" 20 logs 4 'waiting to rejoin.*unreachable from the leader for 3600000 ms'
+eventually "while the member is down it waits" 20 logged 4 'waiting to rejoin.*unreachable from the leader for 3600000 ms'
 answers GET 4 /livez 200
 answers GET 4 /readyz 503
 sleep $((slow + 1))

@@ -12,9 +12,6 @@ give() {
     shift
     (umask 077 && printf '%s\n' '  # the secret of the cluster' "$@" >"$dir/secret.$n")
 }
-logged() { # N TEXT
-    grep -qF "$2" "$dir/node.$1.log"
-}
 has_read() { # N TIMES
     [ "$(grep -c 'the secret was read again' "$dir/node.$1.log")" -ge "$2" ]
 }

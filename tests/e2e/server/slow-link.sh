@@ -6,9 +6,6 @@ begin 21
 speed=${RAFTD_TEST_SPEED:-262144} # bytes a second
 limits=(-log-max-entries 1000 -log-max-size 1M -election-timeout 1000) # so long that a busy machine loses no leader
 
-has_received() {
-    [ "$(stat -c %s "$dir/node.3/incoming" 2>/dev/null || echo 0)" -ge "$1" ]
-}
 times() {
     grep -c "$1" "$dir/node.3.log"
 }
@@ -37,7 +34,7 @@ link_helpers=("${helpers[@]}")
 helpers=()
 start_writer load 1
 start 3 "${limits[@]}" -bind 127.0.0.3
-eventually "it receives a snapshot" 30 has_received 1000000
+eventually "it receives a snapshot" 30 has_incoming 3 1000000
 kill9 3
 start 3 "${limits[@]}" -bind 127.0.0.3
 eventually "it has caught up with what was there then" 60 has_applied 3 "$(number_of 1 applied)"
@@ -54,7 +51,7 @@ every_acked_is_found_everywhere
 kill_until_missed 3
 for _ in 1 2 3 4; do fill 3000; done # more than the log keeps after a snapshot transfer
 start 3 "${limits[@]}" -bind 127.0.0.3
-eventually "it receives another snapshot" 30 has_received 500000
+eventually "it receives another snapshot" 30 has_incoming 3 500000
 kill -STOP "${pids[1]}"
 eventually "another leads" 20 leads "$(port 2)"
 check "writes go on" write_until after-the-change yes 2

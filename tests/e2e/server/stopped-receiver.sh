@@ -6,9 +6,6 @@
 begin 22
 limits=(-log-max-entries 1000 -log-max-size 1M -history-size 1M -election-timeout 1000)
 
-has_received() {
-    [ "$(stat -c %s "$dir/node.3/incoming" 2>/dev/null || echo 0)" -ge "$1" ]
-}
 # store_size_of N: the size of member N's store file, in KiB.
 store_size_of() {
     du -k "$dir/node.$1/kv/data.mdb" | cut -f1
@@ -33,7 +30,7 @@ eventually "all have a vote" 20 has_voters "$(port 1)" 3
 kill_until_missed 3
 equals "writes that member 3 misses" 4000 "$(put_many 1 missed 1 4000 "$dir/value")"
 start 3 "${limits[@]}" -bind 127.0.0.3
-eventually "it receives a snapshot" 30 has_received 500000
+eventually "it receives a snapshot" 30 has_incoming 3 500000
 kill -STOP "${pids[3]}"
 term=$(number_of 1 term)
 

@@ -3,9 +3,7 @@
 # and in a cluster, whose other members outvote it.
 . "$(dirname "$0")/../lib.sh"
 begin 15
-[ -z "$sanitized" ] || skip "wrong clocks: a sanitizer's runtime and a preloaded library do not go together"
-shim=$build/tests/nemesis/clock.so
-[ -e "$shim" ] || skip "$shim is not built"
+need_shim tests/nemesis/clock.so
 use_memory
 . "$(dirname "$0")/../ctl/lib.sh"
 

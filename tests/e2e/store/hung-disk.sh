@@ -4,9 +4,7 @@
 # tests/raft/test_election.c checks after how many election timeouts it steps down.
 . "$(dirname "$0")/../lib.sh"
 begin 19
-[ -z "$sanitized" ] || skip "hung disks: a sanitizer's runtime and a preloaded library do not go together"
-shim=$build/tests/e2e/tools/iofault.so
-[ -e "$shim" ] || skip "$shim is not built"
+need_shim tests/e2e/tools/iofault.so
 
 start_shimmed() {
     local n=$1

@@ -4,9 +4,7 @@
 # through raftd recover. A member whose flush hangs for long says so, and is not ready.
 . "$(dirname "$0")/../lib.sh"
 begin 18
-[ -z "$sanitized" ] || skip "a sanitizer's runtime and a preloaded library do not go together"
-shim=$build/tests/e2e/tools/iofault.so
-[ -e "$shim" ] || skip "$shim is not built"
+need_shim tests/e2e/tools/iofault.so
 
 start_shimmed() {
     : >"$dir/rules"

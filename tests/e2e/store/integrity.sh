@@ -35,10 +35,6 @@ listens() {
     look "$1" /livez
 }
 
-says() {
-    grep -q -- "$2" "$dir/node.$1.log"
-}
-
 # all_agree N: whether that leader reports that all members have its hash.
 all_agree() {
     look "$1" /cluster
@@ -75,11 +71,7 @@ disputed() {
     [[ $body == *'"map_agrees":false'* ]] && cat "$dir"/node.[12].log | grep -q 'no majority has either hash'
 }
 
-start 1 "${limits[@]}"
-eventually "member 1 is ready" 10 ready 1
-start 2 "${limits[@]}" -join "localhost:$(port 1)"
-eventually "member 2 is ready" 10 ready 2
-eventually "both have a vote" 10 has_voters "$(port 1)" 2
+start_cluster 2 "${limits[@]}"
 
 # If the stores of two voters differ there is no majority: both continue, and an operator repairs it
 # as raftd-recovery(7) says.
@@ -98,7 +90,7 @@ corrupt_follower sum
 eventually "the member listens" 20 listens "$victim"
 eventually "again there is no majority" 30 disputed
 answers GET "$victim" '/backup?stale' 503
-eventually "a member with a corrupt store finds that, and gets a snapshot" 30 says "$victim" 'the quarantined store was replaced by a snapshot'
+eventually "a member with a corrupt store finds that, and gets a snapshot" 30 logged "$victim" 'the quarantined store was replaced by a snapshot'
 eventually "both are the same again" 20 same_hash 1 2
 
 start 3 "${limits[@]}" -join "localhost:$(port 1)"
@@ -116,8 +108,8 @@ victim=$(a_follower)
 stop "$victim"
 check "a bit of a record is flipped" "$corrupt_store" bit "$dir/node.$victim/kv" key-7 150
 start "$victim" "${limits[@]}"
-eventually "it is found" 20 says "$victim" 'ERROR.*a record is corrupt'
-eventually "and repaired by a snapshot of the leader" 30 says "$victim" 'the quarantined store was replaced by a snapshot'
+eventually "it is found" 20 logged "$victim" 'ERROR.*a record is corrupt'
+eventually "and repaired by a snapshot of the leader" 30 logged "$victim" 'the quarantined store was replaced by a snapshot'
 eventually "it is ready again" 30 trusts "$victim"
 http GET "$victim" '/db/key-7?stale'
 equals "it has what was written" key-7 "$body"
@@ -130,9 +122,9 @@ victim=$(a_follower)
 stop "$victim"
 check "a value is exchanged" "$corrupt_store" value "$dir/node.$victim/kv" key-9 evil
 start "$victim" "${limits[@]}"
-eventually "the leader logs that" 20 says "$(leader)" 'ERROR.*a member.s store differs.*index=.*its-hash=.* hash='
-eventually "and the member, with both hashes" 20 says "$victim" 'ERROR.*it differs from the others.: index=[0-9]* hash=[0-9a-f]* theirs='
-eventually "it is repaired" 30 says "$victim" 'the quarantined store was replaced by a snapshot'
+eventually "the leader logs that" 20 logged "$(leader)" 'ERROR.*a member.s store differs.*index=.*its-hash=.* hash='
+eventually "and the member, with both hashes" 20 logged "$victim" 'ERROR.*it differs from the others.: index=[0-9]* hash=[0-9a-f]* theirs='
+eventually "it is repaired" 30 logged "$victim" 'the quarantined store was replaced by a snapshot'
 eventually "and ready again" 30 trusts "$victim"
 http GET "$victim" '/db/key-9?stale'
 equals "it has what was written" key-9 "$body"
@@ -145,7 +137,7 @@ for n in $others; do stop "$n"; done
 stop "$victim"
 check "a bit of a record is flipped" "$corrupt_store" bit "$dir/node.$victim/kv" key-11 70
 start "$victim" "${limits[@]}"
-eventually "it is found" 20 says "$victim" 'a record is corrupt: key=key-11'
+eventually "it is found" 20 logged "$victim" 'a record is corrupt: key=key-11'
 eventually "and it listens" 20 listens "$victim"
 answers GET "$victim" '/db/key-12?stale' 503
 matches "the answer names the reason" 'quarantined .a record is corrupt. until' "$body"
@@ -174,7 +166,7 @@ start "$victim" "${limits[@]}"
 for n in 1 2 3; do [ "$n" = "$victim" ] || start "$n" "${limits[@]}"; done
 eventually "there is a leader" 20 has_leader
 curl -s -m "$patience" -X POST -d "$(curl -s "localhost:$(port "$victim")/status" | grep -oE '"name":"[^"]+"' | cut -d'"' -f4)" -L "localhost:$(port "$(leader)")/cluster/leader" >/dev/null
-eventually "it finds that its hash is in the minority, or is told" 30 says "$victim" 'ERROR.*the store is quarantined.*theirs='
+eventually "it finds that its hash is in the minority, or is told" 30 logged "$victim" 'ERROR.*the store is quarantined.*theirs='
 eventually "it is repaired" 40 trusts "$victim"
 http GET "$victim" '/db/key-13?stale'
 equals "it has what was written" key-13 "$body"

@@ -9,9 +9,7 @@
 # IOFAULT_ONLY="17 EIO" tries one.
 . "$(dirname "$0")/../lib.sh"
 begin 20
-[ -z "$sanitized" ] || skip "faults of calls: a sanitizer's runtime and a preloaded library do not go together"
-shim=$build/tests/e2e/tools/iofault.so
-[ -e "$shim" ] || skip "$shim is not built"
+need_shim tests/e2e/tools/iofault.so
 use_memory
 
 ways=(EIO ENOSPC short kill delay300)
