@@ -345,9 +345,12 @@ static int join_cluster(struct run *r, struct why *why)
     } else {
         err = node_joined(r->node, joined.cluster, joined.joined, why);
     }
-    if (err == 0)
-        log_info("joined: cluster=%" PRIu64 " index=%" PRIu64, joined.cluster, joined.joined);
-    return err;
+    if (err != 0)
+        return err;
+    log_info("joined: cluster=%" PRIu64 " index=%" PRIu64, joined.cluster, joined.joined);
+    if (r->options->etcd_dir != NULL)
+        member_dir_forget_reset(r->options->datadir);
+    return 0;
 }
 
 /* Returns once a listed server has a cluster, or this server may bootstrap it. */

@@ -73,12 +73,12 @@ static enum start_files find_files(const struct member_dir *m)
 {
     const char *current = m->current.text;
 
+    if (m->data.id != 0 || is_in_top(m))
+        return FILES_DATA;
     if (!dir_contains(current, ""))
         return FILES_NO_DIRECTORY;
     if (!has_files(current))
         return FILES_EMPTY_DIRECTORY;
-    if (m->data.id != 0 || is_in_top(m))
-        return FILES_DATA;
     if (dir_contains(current, "/kv") || dir_contains(current, "/log"))
         return FILES_DATA;
     return FILES_ONLY_IDENTITY;
@@ -173,7 +173,7 @@ int member_dir_refuse(const struct member_dir *m, enum start_action refusal, str
 
     if (refusal == START_REFUSE_MISSING_DATA)
         why_set(&cause, 0,
-                "%.100s/member has raftd's marker, but its data in raftd-data is missing: mount or restore that "
+                "%.60s/member has raftd's marker, but its data in raftd-data is missing: mount or restore that "
                 "directory, or delete %.100s%s; if its cluster still runs, add the member again with a new --data-dir",
                 top, top, to_reset);
     else if (refusal == START_REFUSE_FOREIGN_MARKER)
@@ -526,6 +526,11 @@ void member_dir_record_reset(const struct member_dir *m)
         err = dir_sync(m->datadir.text);
     if (err != 0)
         log_warn("the status may not show this reset: path=\"%s\" error=\"%s\"", path.text, err_text(err));
+}
+
+void member_dir_forget_reset(const char *datadir)
+{
+    (void)file_remove(path_add(datadir, MEMBER_DIR_RESET).text); /* at worst, the condition stays */
 }
 
 struct path member_dir_required_marker(const char *top, const char *datadir)

@@ -64,8 +64,11 @@ int member_dir_arrange(const struct member_dir *m, struct start_plan plan, struc
  *
  * The function creates `datadir` if that is missing, so call it after any import of etcd's data. */
 int member_dir_mark(const struct member_dir *m, struct why *why);
-/* Creates the file MEMBER_DIR_RESET. Call it after member_dir_mark. A failure is only logged. */
+/* Creates the file MEMBER_DIR_RESET. Call it after member_dir_mark. After a failure, or a crash
+ * between the two calls, only the log shows the reset. */
 void member_dir_record_reset(const struct member_dir *m);
+/* Removes that file, once the member has joined a cluster and gets its keys from there. */
+void member_dir_forget_reset(const char *datadir);
 /* Creates the guard durably, unless it exists. */
 int member_dir_guard(const char *top, struct why *why);
 

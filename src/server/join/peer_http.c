@@ -159,7 +159,7 @@ static int check_certificate(struct node *n, const struct tls *tls, const struct
 
 /* With -secret, -users or -tls-client-ca, each request but a GET must prove the secret. If
  * there is no secret, a claim needs no proof: an administrator has authorized its address. The
- * poll in a takeover has the same rule, so that a fault appears before etcd is fenced. */
+ * poll in a takeover has the same rule, so that a fault appears before the guard stops etcd. */
 static bool is_trusted(struct node *n, const struct http_peer_request *q, char *challenge)
 {
     const bool has_users =

@@ -30,7 +30,7 @@ struct takeover_report {
     bool is_voter;     /* true if the member is a voter by its own log, and can import that */
     bool is_supported; /* true if it is in contact with a majority that could vote for it */
     bool is_importing;
-    bool has_failed_check; /* true if its data or its disk has failed a check of preflight */
+    bool has_failed_check; /* true if its data or its disk has failed a check of its rehearsal */
     uint64_t needed_mib;   /* the disk space that its data needs on each member, or 0 */
     /* The members to which it has opened a peer link. Release 0.6.0 does not report them. */
     bool reports_links;

@@ -315,5 +315,16 @@ eventually "the third member is added again" 20 at 2 member add m3 --peer-urls "
 as_etcd 3 "$(listing_of 1 2 3)" --initial-cluster-state=existing
 await 3
 check "a member that joins without its raftd-data has no condition" status_lacks 3 data_was_missing
+
+# ---- all members lose their raftd-data, and form a new cluster ----
+
+for n in 1 2 3; do
+    stop $n
+    rm -r m$n/raftd-data
+done
+for n in 1 2 3; do as_etcd $n "$(listing_of 1 2 3)"; done
+await 1 2 3
+matches "the status of any member shows the empty cluster" 'm1: .*data_was_missing' "$(ctl 2 status)"
+eventually "a member that has joined that cluster ends its condition" 20 status_lacks 2 data_was_missing
 wipe 1 2 3
 finish
