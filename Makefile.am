@@ -95,6 +95,7 @@ EXTRA_DIST += \
 	scripts/bench/start.sh \
 	scripts/bench/users.sh \
 	scripts/build/make-relocatable.sh \
+	scripts/check/advice.py \
 	scripts/check/comments.sh \
 	scripts/check/cppcheck.cfg \
 	scripts/check/eslint.json \

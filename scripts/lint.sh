@@ -3,7 +3,7 @@
 # names them at the end.
 #
 #   scripts/lint.sh [PART...]     format flake8 mypy eslint tsc tidy cppcheck analyzer shell man
-#                                 comments wording paths (all)
+#                                 comments wording advice paths (all)
 #   scripts/lint.sh fast          all but paths, which takes minutes
 #   scripts/lint.sh changed [COMMIT]
 #                                 the same for the files that differ from COMMIT, and the subjects
@@ -147,8 +147,8 @@ lint_flake8() {
 # Tests have no type annotations.
 lint_mypy() {
     has mypy || return 0
-    [ -n "$(named '^scripts/clients/.*\.py$')" ] || return 0
-    debian_tool mypy --strict --no-error-summary --cache-dir=/dev/null scripts/clients/python
+    [ -n "$(named '^scripts/(check|clients)/.*\.py$')" ] || return 0
+    debian_tool mypy --strict --no-error-summary --cache-dir=/dev/null scripts/check scripts/clients/python
 }
 
 # on_javascript TOOL [ARGUMENT...]: runs it with the names of all JavaScript files, which import
@@ -193,6 +193,12 @@ lint_man() {
     scripts/check/man.sh
 }
 
+lint_advice() {
+    has python3 || return 0
+    [ -n "$(named '^src/.*\.[ch]$')" ] || return 0
+    debian_tool python3 scripts/check/advice.py
+}
+
 lint_wording() {
     scripts/check/wording.sh
 }
@@ -220,7 +226,7 @@ lint_subjects() {
     return "$status"
 }
 
-fast=(wording comments man eslint flake8 mypy tsc format cppcheck tidy analyzer shell) # the cheapest first
+fast=(wording comments advice man eslint flake8 mypy tsc format cppcheck tidy analyzer shell) # the cheapest first
 case ${1:-} in
 '') set -- "${fast[@]}" paths ;;
 fast | recent) set -- "${fast[@]}" ;;

@@ -3,7 +3,7 @@
  *
  * why_set, conditions_raise, reconfig_refuse, response_send_error and verify_error translate their
  * formats. Pass any other message that names an option through `advice`. The event name of a log
- * line must stay as it is. */
+ * line must stay as it is. scripts/check/advice.py finds the messages that lack the call. */
 #ifndef BASE_ADVICE_H
 #define BASE_ADVICE_H
 
