@@ -176,9 +176,11 @@ finish() {
     exit
 }
 
-# named_example NAME: prints the block of the manual that follows the comment "example: NAME".
+# named_example NAME [FILE...]: prints the block after the comment "example: NAME", from the manual
+# or from those files.
 named_example() {
-    sed -n "/^\.\\\\\" example: $1\$/,/^\.Ed/{ /^\./d; s/^\\\\&//; s/\\\\e/\\\\/g; p; }" "$top"/man/*.7
+    sed -n "/^\.\\\\\" example: $1\$/,/^\.Ed/{ /^\./d; s/^\\\\&//; s/\\\\e/\\\\/g; p; }" \
+        "$top"/man/*.7 "${@:2}"
 }
 
 # small_address_space: limits all later programs to 39 bits, as on many ARM boards.

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A prefix is deleted on Friday, three days pass, and all machines are lost and reinstalled. The
-# commands of raftd-recovery(7) bring keys and users back from the uploaded files.
+# commands of raftd-recovery(7) and rclone-runbook.mdoc bring keys and users back from the uploads.
 #
 # Retention has its defaults. The members' clocks jump by three hours after each backup. ssh,
 # systemctl and rclone are stand-ins; operations/s3.sh has the real rclone.
@@ -11,6 +11,10 @@ begin 7
 export TZ=UTC BUCKET=$dir/bucket
 PATH=$dir/bin:$build:$PATH
 declare -A machines=([alpha]=1 [beta]=2 [gamma]=3)
+
+example() {
+    named_example "$1" "$top/tests/e2e/backups/rclone-runbook.mdoc"
+}
 
 mkdir bin bucket
 cat >bin/rclone <<'END'
