@@ -132,7 +132,9 @@ static void read_membership(const struct member_dir *m, struct start_directory *
     datadir_close(d);
 }
 
-static struct start_directory gather_facts(const struct member_dir *m)
+/* If this function were inlined, its paths and the caller's would exceed the limit on stack
+ * frames. */
+__attribute__((noinline)) static struct start_directory gather_facts(const struct member_dir *m)
 {
     const char *top = m->top.text;
     struct start_directory facts = {
