@@ -107,12 +107,18 @@ static enum start_place guess_place(const struct member_dir *m)
     return PLACE_UNMOVED;
 }
 
+/* take_fingerprints gives a lone import no fingerprint of its data. */
+static bool marks_lone_import(struct marker marker)
+{
+    return marker.data_fingerprint == 0 && marker.member_fingerprint != 0;
+}
+
 /* The inverse of take_fingerprints. */
 static enum start_place find_place(const struct member_dir *m)
 {
     if (m->data.lacks_fingerprints)
         return guess_place(m);
-    if (m->data.data_fingerprint == 0 && m->data.member_fingerprint != 0)
+    if (marks_lone_import(m->data))
         return PLACE_OF_LONE_IMPORT;
     if (marker_is_at(m->data.data_fingerprint, m->top.text, m->current.text))
         return PLACE_UNMOVED;
@@ -377,7 +383,7 @@ int member_dir_arrange(const struct member_dir *m, struct start_plan plan, struc
     if (plan.sets_aside)
         err = set_aside_unless_running(m, why);
     if (err == 0 && plan.misses_data)
-        log_warn("raftd-data was moved away, so this member is reset: path=\"%s\"", m->top.text);
+        log_warn("raftd-data is missing, so this member is reset: path=\"%s\"", m->top.text);
     if (err == 0 && plan.brings_back)
         err = bring_back(m, why);
     return err;
@@ -441,7 +447,7 @@ static int write_markers(const struct member_dir *m, struct datadir *d, uint64_t
         return err;
     struct marker marker = take_fingerprints(m, d);
     /* The `member` of a lone import stays as the import has left it. */
-    const bool keeps_marker = marker.data_fingerprint == 0 && m->marker.id == id;
+    const bool keeps_marker = marks_lone_import(marker) && m->marker.id == id;
 
     marker.id = id;
     if (!keeps_marker)

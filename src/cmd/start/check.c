@@ -385,6 +385,10 @@ static void announce_reset(const struct start_survey *s, struct start_plan plan)
         printf("%s: a start sets this data aside, because %s/member was deleted or replaced\n", data, s->dir.top.text);
     else if (plan.misses_data && start_joins(plan.action))
         printf("%s: this directory is missing, so a start resets the member\n", data);
+    else if (plan.misses_data && plan.action == START_FORM)
+        printf("%s: this directory is missing, so a start resets the member; unless it joins a running cluster, it "
+               "serves %s; to prevent that, mount or restore the directory first\n",
+               data, start_survey_describe_substitute(s));
     else if (plan.misses_data)
         printf("%s: this directory is missing, so a start resets the member to %s; to prevent that, mount or restore "
                "the directory first\n",

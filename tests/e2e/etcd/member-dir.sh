@@ -15,9 +15,9 @@ files() { find m1 -type f -exec cksum {} + | sort; }
 old_count() { compgen -G 'm1/raftd-data.old-*' | wc -l; }
 has_one_key() { "$raftd" verify "$1" 2>&1 | grep -qw '1 key'; }
 
-dry_run() {
+dry_run() { # FLAG...
     set_flags 1
-    RAFTD_CHECK=1 "$raftd" etcd "${flags[@]}" 2>&1
+    RAFTD_CHECK=1 "$raftd" etcd "${flags[@]}" "$@" 2>&1
     echo "status $?"
 }
 
@@ -322,6 +322,8 @@ for n in 1 2 3; do
     stop $n
     rm -r m$n/raftd-data
 done
+matches "the check names both outcomes for a member with a list" \
+    'unless it joins a running cluster, it serves an empty store.*status 0' "$(dry_run "$(listing_of 1 2 3)")"
 for n in 1 2 3; do as_etcd $n "$(listing_of 1 2 3)"; done
 await 1 2 3
 matches "the status of any member shows the empty cluster" 'm1: .*data_was_missing' "$(ctl 2 status)"
