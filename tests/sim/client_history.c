@@ -69,6 +69,9 @@ static bool shows_model(struct world *w, const struct kv_tables *tables, raft_in
 static void read_unpublished(struct machine *m, struct kv_read_txn *t, struct drawn_span drawn)
 {
     struct kv_overlay *overlay = kv_overlay_new(&m->kv, &drawn.span, 1);
+
+    if (overlay == NULL) /* large values exceed its limit */
+        return;
     const raft_index published = kv_read_txn_metadata(t)->store_revision;
     const raft_index oldest = MAX(kv_overlay_last_change(overlay), published);
     const raft_index newest = kv_overlay_as_of(overlay).applied;

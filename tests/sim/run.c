@@ -49,11 +49,12 @@ static void end_record(const struct world *w)
     script_clear(&recorded);
 }
 
-/* A failed assertion of the core or the tasks ends the process, after a report. */
-static void on_abort(int signal_number)
+/* A failed assertion or a segmentation fault ends the process, after a report with the seed. */
+static void on_crash(int signal_number)
 {
-    (void)signal_number;
-    signal(SIGABRT, SIG_DFL);
+    signal(signal_number, SIG_DFL);
+    if (signal_number == SIGSEGV && !running->quiet)
+        printf("segmentation fault\n");
     if (sim_world() != NULL && running->record != NULL)
         end_record(sim_world());
     if (sim_world() != NULL && !running->quiet)
@@ -86,7 +87,10 @@ bool sim_run_seed(const struct sim_run *run, uint64_t seed, uint64_t *steps, uin
     bool good = false;
 
     running = run;
-    signal(SIGABRT, on_abort);
+    signal(SIGABRT, on_crash);
+#ifndef __SANITIZE_ADDRESS__ /* its own report has a stack trace */
+    signal(SIGSEGV, on_crash);
+#endif
     if (run->script != NULL)
         config = run->script->config;
     else
