@@ -259,7 +259,7 @@ export LC_ALL=C
 make_certificates
 detect_raftd_flags
 
-[ "$disk" = cloud ] && storage='modelled cloud disks' || storage=$(stat -f -c %T "$scratch")
+[ "$disk" = cloud ] && storage='modelled cloud disks' || storage=$(file_system_of "$scratch")
 say "    $(version_of raftd), $(version_of "$other"); $scheme; age $age; $rounds x $seconds s after $warm_up s each"
 say "    $(nproc) processors, $(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -n 1), $(uname -r), data on $storage"
 filled=''

@@ -143,7 +143,7 @@ bare=$!
 disown
 wait_for 5 port_is_taken $((first_port + 10)) || die "tests/bench/bare does not listen"
 
-say "$(nproc) CPUs, $(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -n 1), $(uname -r), data on $(stat -f -c %T "$home"), $rounds x $seconds s each"
+say "$(nproc) CPUs, $(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -n 1), $(uname -r), data on $(file_system_of "$home"), $rounds x $seconds s each"
 say "resident memory of the leader, idle: $(memory_of "$leader_pid")"
 # So that every GET finds its key. Without "next" curl would send all values so far as one.
 for ((i = 1; i <= keys; i++)); do

@@ -114,7 +114,7 @@ leader_port=$(leader_among "$(port_of 1)" "$(port_of 2)" "$(port_of 3)")
 leader=$((leader_port - first_port + 1))
 [ "$leader" != 3 ] || die "member 3 leads: try again"
 end_member 3 TERM
-say "$(nproc) CPUs, data on $(stat -f -c %T "$home"), $connections connections, values of 1 to 4 KB to fill, of 256 bytes to measure"
+say "$(nproc) CPUs, data on $(file_system_of "$home"), $connections connections, values of 1 to 4 KB to fill, of 256 bytes to measure"
 burst=0
 while [ "$(du -sm "$home/node.$leader/kv" | cut -f 1)" -lt "$megabytes" ]; do
     burst=$((burst + 1))

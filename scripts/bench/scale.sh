@@ -352,7 +352,7 @@ medians() {
         }' "$results"
 }
 
-say "$(nproc) CPUs, $(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -n 1), $(uname -r), data on $(stat -f -c %T "$home"), $rounds x $seconds s each"
+say "$(nproc) CPUs, $(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -n 1), $(uname -r), data on $(file_system_of "$home"), $rounds x $seconds s each"
 for ((round = 1; round <= rounds; round++)); do
     for what; do "measure_$what"; done
 done

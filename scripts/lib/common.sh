@@ -118,6 +118,11 @@ build_tree() {
     quietly "make in $dir" make -C "$dir" -j"$(nproc)"
 }
 
+# file_system_of DIRECTORY: prints its type. stat(1) would report ext4 as "ext2/ext3".
+file_system_of() {
+    df --output=fstype "$1" | tail -n 1
+}
+
 # new_seed: prints one of 30 bits, never 0. It is for the long runs: scripts/test has fixed seeds.
 new_seed() {
     echo $((SRANDOM % (1 << 30) + 1))
