@@ -18,8 +18,8 @@ BEGIN {
         rows[++row_count] = row
         label[row] = $4 == "beside" ? "  the load beside" : $1
     }
-    if ($3 > rounds)
-        rounds = $3
+    if ($3 > rounds[row]) # a line can have fewer rounds than the others
+        rounds[row] = $3
     last = 4 + split(fields[$4], names)
     for (f = last + 1; f < NF; f += 3)
         add_file($f, $(f + 1), $(f + 2))
@@ -38,6 +38,7 @@ function add_file(file, kb, writes,    key) {
     key = sprintf("%-20s %-6s %-24s", row, $2, file)
     if (!(key in file_kb))
         files[++file_count] = key
+    file_row[key] = row
     file_kb[key] += kb
     file_writes[key] += writes
 }
@@ -50,7 +51,7 @@ function insert(value, count,    i) {
 
 # Puts the figures of the current row into `sorted`, and returns their number.
 function collect(who, name,    r, count) {
-    for (r = 1; r <= rounds; r++)
+    for (r = 1; r <= rounds[row]; r++)
         if ((row, who, r, name) in figure)
             insert(figure[row, who, r, name], ++count)
     return count
@@ -85,7 +86,7 @@ function peaks(name) {
 }
 
 function compared(name,    r, count, ratio) {
-    for (r = 1; r <= rounds; r++)
+    for (r = 1; r <= rounds[row]; r++)
         if (figure[row, other, r, name] > 0)
             insert(figure[row, "raftd", r, name] / figure[row, other, r, name], ++count)
     ratio = median(count)
@@ -121,12 +122,15 @@ function table(name_list, title_list,    count, name, title, c, i, heading, top,
 }
 
 # Prints the means of the rounds, and omits the files with almost no writes.
-function file_table(    i) {
+function file_table(    i, key, count) {
     if (file_count > 0)
         printf "\n%56s%7s%7s\n", "", "KB", "writes"
-    for (i = 1; i <= file_count; i++)
-        if (file_kb[files[i]] / rounds >= 0.05)
-            print "    " files[i] cell(file_kb[files[i]] / rounds) cell(file_writes[files[i]] / rounds)
+    for (i = 1; i <= file_count; i++) {
+        key = files[i]
+        count = rounds[file_row[key]]
+        if (file_kb[key] / count >= 0.05)
+            print "    " key cell(file_kb[key] / count) cell(file_writes[key] / count)
+    }
 }
 
 END {

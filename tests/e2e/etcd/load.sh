@@ -70,4 +70,9 @@ matches "failed calls are reported, and fail the benchmark" 'etcd, round 2: 7 st
 tables=$(printf 'put other %s load 1 1 2 3 4 0 - - - - - - - - - - log %s 0.5\n' 1 4 2 8 |
     LC_ALL=C awk -v other=other -f "$top/scripts/bench/etcd-tables.awk")
 matches "the writes to each file are the means of the rounds" 'put +other +log +6\.00 +0\.50' "$tables"
+tables=$(printf '%s %s %s load 2 1 5 3 4 0 - - - - - - - - - - log 9 3\n' put raftd 3 put etcd 3 \
+    quiet raftd 1 quiet etcd 1 | LC_ALL=C awk -f "$top/scripts/bench/etcd-tables.awk")
+matches "a line with one round shows the rates and latencies of that round" \
+    'quiet +2\.00 +2\.00 +1\.00 +5\.00 +5\.00 ' "$tables"
+matches "a line with one round shows the writes to each file in that round" 'quiet +etcd +log +9\.00 +3\.00' "$tables"
 finish
