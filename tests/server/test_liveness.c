@@ -4,7 +4,8 @@
  *
  * A round starts real members, and sends one request (liveness_requests.h) with almost no space.
  * After each refusal the members get a little more, so the request is admitted with the least space
- * that admission allows. SEED chooses other sizes; ROUND runs only the round with that number. */
+ * that admission allows. SEED chooses other sizes; ROUND runs only the round with that number. With
+ * RAFTD_TEST_SHORT, each request meets one kind of shortage instead of all three. */
 #include <errno.h>
 #include <inttypes.h>
 #include <sched.h>
@@ -504,6 +505,23 @@ START_TEST(any_number_of_leases_that_do_not_fit_delay_no_other_expiry)
 }
 END_TEST
 
+/* The rounds are sorted by their shortage, and each shortage has the same requests. */
+static void add_rounds(TCase *t, int count, bool has_all_shortages)
+{
+    const char *short_run = getenv("RAFTD_TEST_SHORT");
+    const bool is_short = has_all_shortages && short_run != NULL && short_run[0] != '\0';
+
+    for (int i = 0; i < count; i++) {
+        if (is_short) {
+            const int request = i % (count / SHORTAGES);
+
+            if (request % SHORTAGES != (int)rounds[i].shortage)
+                continue;
+        }
+        tcase_add_loop_test(t, a_request_is_refused_or_applied, i, i + 1);
+    }
+}
+
 static void add(TCase *t)
 {
     const bool may_mount = unshare(CLONE_NEWNS) == 0 && mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0;
@@ -519,11 +537,12 @@ static void add(TCase *t)
                 rounds[count++] = (struct round){op, request_kind_of(op, n), shortage};
         }
     }
-    if (only != NULL)
+    if (only != NULL) {
         count = MIN(count, (int)strtol(only, NULL, 10) + 1);
-    tcase_add_loop_test(t, a_request_is_refused_or_applied, only != NULL ? count - 1 : 0, count);
-    if (only != NULL)
+        tcase_add_loop_test(t, a_request_is_refused_or_applied, count - 1, count);
         return;
+    }
+    add_rounds(t, count, may_mount);
     tcase_add_test(t, the_quota_counts_pages);
     tcase_add_test(t, any_number_of_leases_that_do_not_fit_delay_no_other_expiry);
     if (!may_mount)
