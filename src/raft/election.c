@@ -158,6 +158,16 @@ static bool could_vote_in_term(const struct raft *r, const struct raft_message *
     return m->term == r->term && r->leader == 0 && free_to_vote(r, m->from);
 }
 
+/* A voter that requests pre-votes has lost its leader. If it has refused this member's pre-vote
+ * because that leader seemed to be alive, it will grant it now. */
+static void repeat_refused_request(struct progress *p)
+{
+    if (!p->refused)
+        return;
+    p->refused = false;
+    p->vote_at = 0;
+}
+
 static void asked_for_prevote(struct raft *r, const struct raft_message *m)
 {
     if (!could_vote_in_term(r, m) || leader_is_alive(r, m->from)) {
@@ -170,6 +180,8 @@ static void asked_for_prevote(struct raft *r, const struct raft_message *m)
          * an election passes to the next voter. */
         if (r->role == RAFT_FOLLOWER)
             timer_stagger(r, r->now, m->from);
+        if (r->role == RAFT_PRECANDIDATE)
+            repeat_refused_request(progress_slot(r, m->from));
         return;
     }
     respond(r, m, true);

@@ -80,6 +80,29 @@ START_TEST(a_voter_that_refuses_a_shorter_log_starts_an_election)
 }
 END_TEST
 
+/* Member 3 notices the leader's end later, and refuses meanwhile. Its own request shows that it has
+ * noticed. If its log is shorter, only member 1 can win. */
+START_TEST(precandidate_repeats_its_request_to_a_voter_with_a_shorter_log)
+{
+    struct raft *r = a_follower(.self = 1, .voters = 3, .term = 4, .log = "144");
+
+    receive(r, append(.from = 2, .term = 4, .prev = at(3, 4)));
+    raft_link_lost(r, now, 2);
+    tick(r);
+    ck_assert_int_eq(sent(r, 3).type, RAFT_REQUEST_VOTE);
+    receive(r, voted(.from = 3, .term = 4, .pre = true, .granted = false));
+    ck_assert_uint_eq(raft_send_due(r, 3), RAFT_NEVER);
+
+    receive(r, vote(.from = 3, .term = 5, .pre = true, .last = at(2, 4)));
+
+    ck_assert_int_eq(sent(r, 3).type, RAFT_REQUEST_VOTE_RESPONSE);
+    ck_assert_int_eq(sent(r, 3).type, RAFT_REQUEST_VOTE);
+    receive(r, voted(.from = 3, .term = 5, .pre = true, .granted = true));
+    ck_assert_uint_eq(term_of(r), 5);
+    raft_free(r);
+}
+END_TEST
+
 /* A revision bump drops entries of later terms. The log that it has left behind may lack the
  * revision bump itself. */
 START_TEST(a_log_that_has_bumped_is_newer_than_any_that_has_not)
@@ -794,4 +817,5 @@ TEST_MAIN("election", prevote_raises_no_term, quorum_of_prevotes_makes_a_candida
           a_log_that_has_bumped_is_newer_than_any_that_has_not, lost_connection_of_a_follower_changes_nothing,
           append_after_a_lost_connection_resets_the_election_timeout,
           contact_counts_for_the_quorum_check_but_confirms_nothing, contact_does_not_count_before_the_first_response,
-          only_contact_with_the_leader_counts_as_a_heartbeat, contact_repeats_a_refusal)
+          only_contact_with_the_leader_counts_as_a_heartbeat, contact_repeats_a_refusal,
+          precandidate_repeats_its_request_to_a_voter_with_a_shorter_log)
