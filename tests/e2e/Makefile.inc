@@ -33,6 +33,7 @@ tests/e2e/etcd/slow.log tests/e2e/store/hung-disk.log tests/e2e/store/hung-store
 	tests/e2e/tools/iofault.so$(EXEEXT)
 tests/e2e/backups/faults.log tests/e2e/backups/hung-directory.log: tests/e2e/tools/iofault.so$(EXEEXT)
 tests/e2e/etcd/log-outputs.log tests/e2e/server/audit-file.log: tests/e2e/tools/iofault.so$(EXEEXT)
+tests/e2e/store/hung-renewal.log: tests/e2e/tools/iofault.so$(EXEEXT)
 tests/e2e/api/txn.log tests/e2e/backups/command.log tests/e2e/backups/schedule.log: tests/nemesis/clock.so$(EXEEXT)
 tests/e2e/backups/faults.log tests/e2e/backups/long-weekend.log: tests/nemesis/clock.so$(EXEEXT)
 tests/e2e/archive/moments.log tests/e2e/store/history-clock.log: tests/nemesis/clock.so$(EXEEXT)

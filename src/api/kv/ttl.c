@@ -28,12 +28,12 @@ static bool read_expiry(struct exchange *x, struct expiry *out)
     struct node *node = x->api->node;
     uint8_t lease_key[RECORD_LEASE_KEY_SIZE];
 
-    service_get(node, x->key, SERVICE_LINEARIZABLE, SERVICE_DEADLINE_MS, &x->scratch->value, result);
+    service_get(node, x->key, SERVICE_WITH_RENEWALS, SERVICE_DEADLINE_MS, &x->scratch->value, result);
     if (!result_is_ok(x, OPERATION_READ))
         return false;
     *out = (struct expiry){.revision = result->revision, .lease = result->found.lease};
     if (out->lease != 0) {
-        service_get_lease(node, out->lease, SERVICE_LINEARIZABLE, SERVICE_DEADLINE_MS, &x->scratch->value, result);
+        service_get_lease(node, out->lease, SERVICE_WITH_RENEWALS, SERVICE_DEADLINE_MS, &x->scratch->value, result);
         if (!result_is_ok(x, OPERATION_READ))
             return false;
     }

@@ -290,7 +290,7 @@ static void after_lease_read(struct rpc *r)
 
 void lease_handle_time_to_live(struct rpc *r)
 {
-    rpc_get_lease(r, (uint64_t)r->request.lease.ID, SERVICE_LINEARIZABLE, after_lease_read);
+    rpc_get_lease(r, (uint64_t)r->request.lease.ID, SERVICE_WITH_RENEWALS, after_lease_read);
 }
 
 /* ---- LeaseLeases ---- */

@@ -77,7 +77,7 @@ static void await_call(struct rpc *r, rpc_callback *next)
 static void await_read(struct rpc *r, enum service_consistency consistency, rpc_callback *next)
 {
     r->execution.call_is_read = true;
-    r->execution.call_is_linearizable = consistency == SERVICE_LINEARIZABLE;
+    r->execution.call_is_linearizable = service_is_linearizable(consistency);
     await_call(r, next);
 }
 

@@ -59,7 +59,7 @@ enum service_code {
     /* This server serves no keys, because it was started with an empty data directory at the
      * address of another cluster's member. */
     SERVICE_FENCED,
-    SERVICE_NOT_READY, /* the store is empty or awaits its format upgrade; see `text` */
+    SERVICE_NOT_READY, /* the store is empty, or awaits an upgrade or a commit; see `text` */
     SERVICE_COMPACTED, /* the history has been compacted; see `text` and `metadata` */
     SERVICE_TOO_LONG,  /* a read has exhausted its budget of work or time */
     SERVICE_FAILED     /* this server has failed; `text` says how */
@@ -173,11 +173,20 @@ void service_bulk_close(struct service_bulk *b, uint64_t *written, struct servic
 
 enum service_consistency {
     SERVICE_LINEARIZABLE,
+    /* Linearizable, and on a new leader the record also includes the last renewal of its TTL, as
+     * service_time_left requires. This consistency is valid only for single-key reads. */
+    SERVICE_WITH_RENEWALS,
     /* Does not contact the leader, but waits for the writes that this member has acknowledged to
      * clients. This consistency is valid only for single-key reads and for service_call_barrier. */
     SERVICE_SERIALIZABLE,
     SERVICE_STALE /* reads the local store immediately */
 };
+
+static inline bool service_is_linearizable(enum service_consistency c)
+{
+    return c == SERVICE_LINEARIZABLE || c == SERVICE_WITH_RENEWALS;
+}
+
 /* Records that this member is passing the leader's response to a forwarded write on to its client.
  * `store_revision` is the store's revision after that write. Later serializable reads on this
  * member wait for that revision. */
@@ -294,8 +303,9 @@ void service_read_keys_hash(struct node *n, uint64_t index, struct budget *budge
  * and returns false. */
 bool service_mask_hash(struct node *n, struct content_hash *hash);
 
-/* Sets *ms to the remaining TTL of a record that was read, without blocking. Only the leader knows
- * that time, so on other members the function fails as a write would. */
+/* Sets *ms to the remaining TTL of a record, without blocking. Only the leader knows that time, so
+ * on other members the function fails as a write would. Unless the record was read with
+ * SERVICE_WITH_RENEWALS, a new leader may report too little. */
 enum service_code service_time_left(struct node *n, const struct record *found, uint64_t *ms);
 
 /* The range of revisions from which this member can serve a watch. */

@@ -377,7 +377,7 @@ static enum service_code begin_read(struct shared *s, struct service_call *c)
         countdowns_renewal_begins(s, &c->renewal);
     if (c->kind == CALL_RENEW && may_begin(s, c) != SERVICE_OK) /* only a leader renews */
         return may_begin(s, c);
-    if (c->consistency == SERVICE_LINEARIZABLE)
+    if (service_is_linearizable(c->consistency))
         return begin_linearizable_read(s, c);
     return begin_local_read(s, c);
 }
@@ -606,6 +606,30 @@ static void read_key(struct node *n, const struct service_call *c, struct bytes 
     note_as_of(r, as_of);
 }
 
+static bool may_lack_renewals(struct node *n)
+{
+    struct shared *s = node_lock(n);
+    const bool may_lack = countdowns_await_renewals(s);
+
+    node_unlock_unchanged(n, &s);
+    return may_lack;
+}
+
+static void read_key_with_renewals(struct node *n, struct service_call *c, struct bytes *value,
+                                   struct service_result *r)
+{
+    const bool is_too_early = may_lack_renewals(n); /* before the read, which a commit may follow */
+
+    read_key(n, c, value, r);
+    if (r->code != SERVICE_OK || !is_too_early)
+        return;
+    if (r->found.ttl_ms <= COUNTDOWNS_SHORT_MS) /* it restarts in full */
+        return;
+    c->code = SERVICE_NOT_READY;
+    r->code = SERVICE_NOT_READY;
+    snprintf(r->text, sizeof r->text, "the new leader has not yet written the last renewals to its store; try again");
+}
+
 static void read_revision(struct node *n, struct bytes *value, struct service_result *r)
 {
     struct kv_as_of as_of = {0};
@@ -744,7 +768,10 @@ static bool complete(struct node *n, struct service_call *c, struct bytes *value
     case CALL_RENEW:
         return complete_renewal(n, c, r);
     case CALL_GET:
-        read_key(n, c, value, r);
+        if (c->consistency == SERVICE_WITH_RENEWALS)
+            read_key_with_renewals(n, c, value, r);
+        else
+            read_key(n, c, value, r);
         break;
     case CALL_BARRIER:
         read_revision(n, value, r);
@@ -795,6 +822,12 @@ static bool lacks_redirect_target(const struct service_result *r)
     return r->stamp.leader_id == 0 || r->stamp.leader_id == r->stamp.id;
 }
 
+/* A renewal, or a read with SERVICE_WITH_RENEWALS, can find that it has read too early. */
+static bool must_read_again(const struct service_call *c)
+{
+    return c->code == SERVICE_NO_QUORUM || c->code == SERVICE_NOT_READY;
+}
+
 bool service_call_ended(struct node *n, struct service_call *c, struct bytes *value, struct service_result *r)
 {
     if (atomic_load(&c->request.state) == REQUEST_WAITING)
@@ -822,7 +855,7 @@ bool service_call_ended(struct node *n, struct service_call *c, struct bytes *va
         refuse_auth(c->auth_refusal, r);
     if (c->code == SERVICE_OK && !complete(n, c, value, r))
         return false;
-    if (c->code == SERVICE_NO_QUORUM && begin_pause(n, c)) /* a renewal that has to read again */
+    if (must_read_again(c) && begin_pause(n, c))
         return false;
     if (request_waits_for_change(&c->request) && begin_sleep(n, c, r))
         return false;

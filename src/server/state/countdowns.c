@@ -432,6 +432,15 @@ bool countdowns_may_log_renewal(const struct shared *s, raft_term term)
     return are_of_term(s, term) || BROKEN(RENEWAL_IN_LATER_TERM);
 }
 
+bool countdowns_await_renewals(const struct shared *s)
+{
+    if (!raft_is_leader(s->raft))
+        return false;
+    if (!are_of_term(s, raft_current_term(s->raft)))
+        return true;
+    return s->store.published < s->countdowns.search_at;
+}
+
 uint64_t countdowns_left_ms(struct shared *s, raft_time now, const struct record *r)
 {
     const struct countdown *k = find(&s->countdowns, record_name_of(r));
