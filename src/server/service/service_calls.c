@@ -609,10 +609,19 @@ static void read_key(struct node *n, const struct service_call *c, struct bytes 
 static bool may_lack_renewals(struct node *n)
 {
     struct shared *s = node_lock(n);
-    const bool may_lack = countdowns_await_renewals(s);
+    const bool may_lack = countdowns_may_lack_renewals(s);
 
     node_unlock_unchanged(n, &s);
     return may_lack;
+}
+
+static bool has_logged_renewals(struct node *n, const struct record *found)
+{
+    struct shared *s = node_lock(n);
+    const bool is_logged = countdowns_renewal_needs_entry(s, found);
+
+    node_unlock_unchanged(n, &s);
+    return is_logged;
 }
 
 static void read_key_with_renewals(struct node *n, struct service_call *c, struct bytes *value,
@@ -623,7 +632,7 @@ static void read_key_with_renewals(struct node *n, struct service_call *c, struc
     read_key(n, c, value, r);
     if (r->code != SERVICE_OK || !is_too_early)
         return;
-    if (r->found.ttl_ms <= COUNTDOWNS_SHORT_MS) /* it restarts in full */
+    if (!has_logged_renewals(n, &r->found)) /* a short TTL restarts in full */
         return;
     c->code = SERVICE_NOT_READY;
     r->code = SERVICE_NOT_READY;

@@ -432,7 +432,7 @@ bool countdowns_may_log_renewal(const struct shared *s, raft_term term)
     return are_of_term(s, term) || BROKEN(RENEWAL_IN_LATER_TERM);
 }
 
-bool countdowns_await_renewals(const struct shared *s)
+bool countdowns_may_lack_renewals(const struct shared *s)
 {
     if (!raft_is_leader(s->raft))
         return false;

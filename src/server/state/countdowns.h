@@ -156,7 +156,7 @@ bool countdowns_may_log_renewal(const struct shared *s, raft_term term);
 /* Returns whether this member is a new leader whose store has yet to publish the entries of earlier
  * terms. A renewal is no change of its key, so until then a record that is read may lack its last
  * renewal, and countdowns_left_ms would report too little for a long TTL. */
-bool countdowns_await_renewals(const struct shared *s);
+bool countdowns_may_lack_renewals(const struct shared *s);
 /* Returns the remaining TTL of the record, or 0 if the record has expired. */
 uint64_t countdowns_left_ms(struct shared *s, raft_time now, const struct record *r);
 
