@@ -35,7 +35,7 @@ spec:
     seccompProfile: {type: RuntimeDefault}
   containers:
     - name: raftd
-      image: raftd:0.8.0
+      image: raftd:0.9.0
       # The image has no sleep command. An empty server on loopback keeps the pod running.
       env:
         - {name: RAFTD_DATADIR, value: /idle}

@@ -13,7 +13,7 @@ E2E_TESTS = $$($(srcdir)/scripts/lib/tests-of.sh plain | grep -E '^tests/(e2e|ne
 check-e2e: e2e-tools
 	$(MAKE) $(AM_MAKEFLAGS) -j$(E2E_JOBS) check-some SOME="$$(echo $(E2E_TESTS))"
 e2e-tools: all tests/e2e/tools/attack$(EXEEXT) tests/e2e/tools/iofault.so$(EXEEXT) tests/e2e/tools/slow_link$(EXEEXT) \
-	tests/e2e/tools/wrong_clock.so$(EXEEXT) tests/bench/etcd_load$(EXEEXT) tests/bench/bare_write$(EXEEXT) \
+	tests/bench/etcd_load$(EXEEXT) tests/bench/bare_write$(EXEEXT) \
 	tests/e2e/tools/ignore_case.so$(EXEEXT) tests/e2e/tools/print_routes$(EXEEXT) tests/e2e/tools/print_methods$(EXEEXT) \
 	tests/e2e/tools/bad_key.so$(EXEEXT) tests/e2e/tools/corrupt_store$(EXEEXT) $(POWER_DISK) $(nemesis_programs)
 .PHONY: check-e2e e2e-tools
@@ -38,11 +38,6 @@ tests/e2e/api/txn.log tests/e2e/backups/command.log tests/e2e/backups/schedule.l
 tests/e2e/backups/faults.log tests/e2e/backups/long-weekend.log: tests/nemesis/clock.so$(EXEEXT)
 tests/e2e/archive/moments.log tests/e2e/store/history-clock.log: tests/nemesis/clock.so$(EXEEXT)
 tests/e2e/backups/schedule.log: tests/e2e/tools/corrupt_store$(EXEEXT)
-
-# The tests of release 0.7.0 load clock.so by this name (scripts/test released).
-CLEANFILES += tests/e2e/tools/wrong_clock.so$(EXEEXT)
-tests/e2e/tools/wrong_clock.so$(EXEEXT): tests/nemesis/clock.so$(EXEEXT)
-	$(AM_V_GEN)$(MKDIR_P) tests/e2e/tools && cp tests/nemesis/clock.so$(EXEEXT) $@
 
 # A key that LMDB cannot put, to be preloaded.
 EXTRA_PROGRAMS += tests/e2e/tools/bad_key.so
