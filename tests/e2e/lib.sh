@@ -3,8 +3,10 @@
 #
 # A test sources it, calls `begin SLOT` (the first set of ports to try), starts members by number,
 # and states what must hold with `check`, `equals`, `matches` or `eventually`, which print one "ok"
-# or "not ok" line each. Its last line is `finish`. A test that is started by hand restarts itself
-# through tests/timed.sh, which removes its processes, mounts and files however it ends.
+# or "not ok" line each. To state that something is absent, it uses `prints_nothing`, `lacks` or
+# `greps_nothing`, because a command that fails also prints nothing. Its last line is `finish`. A
+# test that is started by hand restarts itself through tests/timed.sh, which removes its processes,
+# mounts and files however it ends.
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # variables are for the tests
 set -u
@@ -290,6 +292,34 @@ matches() {
     if [[ $3 =~ $2 ]]; then ok "$1"; else not_ok "$1: '$3' does not match '$2'"; fi
 }
 
+# prints_nothing WHAT COMMAND...: it must succeed, and its standard output must be empty or consist
+# of newlines.
+prints_nothing() {
+    lacks "$1" . "${@:2}"
+}
+
+# lacks WHAT EXTENDED-REGEX COMMAND...: it must succeed, and no line of its standard output may
+# match. It runs in a subshell with pipefail, so a failure within a function's pipeline counts.
+lacks() {
+    local lacks_output # the command sees this variable, so the name must not hide one of the test's
+    if lacks_output=$(set -o pipefail && "${@:3}"); then
+        LC_ALL=C greps_nothing "$1" -E -e "$2" < <(printf %s "$lacks_output")
+    else
+        not_ok "$1 (failed with status $?: ${*:3})${lacks_output:+: ${lacks_output:0:1000}}"
+    fi
+}
+
+# greps_nothing WHAT GREP-ARGUMENT...: grep must read all its files, and select no line.
+greps_nothing() {
+    local found
+    found=$(grep -a "${@:2}")
+    case $? in
+    0) not_ok "$1: found '${found:0:1000}'" ;;
+    1) ok "$1" ;;
+    *) not_ok "$1 (failed: grep ${*:2})" ;;
+    esac
+}
+
 # eventually WHAT SECONDS COMMAND...: it must succeed within so many seconds of an idle machine.
 eventually() {
     local what=$1 seconds=$(($2 * slow))
@@ -531,9 +561,14 @@ reports_condition() {
     look "$1" /status && [[ $body == *"\"code\":\"$2\""* ]]
 }
 
+# lacks_condition N CODE: whether that member's /status responds, and does not report the condition.
+lacks_condition() {
+    status_lacks "$1" "\"code\":\"$2\""
+}
+
 # status_lacks N TEXT: whether that member's /status responds, and does not contain the text.
 status_lacks() {
-    look "$1" /status && [[ $body != *"$2"* ]]
+    look "$1" /status && [[ $body == 'HTTP/1.1 200 '* && $body != *"$2"* ]]
 }
 
 # cluster_has N REGEX: whether /cluster at that member matches.
@@ -541,8 +576,13 @@ cluster_has() {
     curl -s -m "$patience" "localhost:$(port "$1")/cluster" | grep -q -- "$2"
 }
 
+# cluster_has_not N REGEX: whether /cluster at that member responds, and does not match.
 cluster_has_not() {
-    ! cluster_has "$1" "$2"
+    local cluster
+    cluster=$(curl -sf -m "$patience" "localhost:$(port "$1")/cluster") || return 1
+    [[ $cluster == *'"members":'* ]] || return 1
+    grep -q -- "$2" <<<"$cluster"
+    [ $? -eq 1 ]
 }
 
 # three_stores_agree: whether the leader reports that the stores of three members are equal.

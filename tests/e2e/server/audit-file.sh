@@ -16,7 +16,6 @@ has() { grep -qsF "\"key\":\"$2\"" "$1"; }                                      
 is_json() { jq -Rre 'fromjson | .event' "$@" >/dev/null 2>jq.err && [ ! -s jq.err ]; }
 events() { jq -r '[.event, .key // empty] | join(":")' "$1" | xargs; }
 dropped() { curl -s "localhost:$(port 1)/metrics" | sed -n 's/^raftd_audit_lines_dropped_total //p'; }
-lacks_condition() { ready 1 && ! reports_condition 1 "$1"; }
 # bulk NAME COUNT: sets keys whose lines have 2.5 kB each.
 bulk() {
     seq -f "{\"key\":\"$1%g$(printf '%%%%01%.0s' {1..400})\",\"value\":\"\"}" "$2" | post_lines 1 /db/
@@ -37,7 +36,7 @@ serve log/audit
 put a
 eventually "a missing directory is a condition" 10 reports_condition 1 audit_log_fails
 mkdir log
-eventually "it ends when the directory exists" 10 lacks_condition audit_log_fails
+eventually "it ends when the directory exists" 10 lacks_condition 1 audit_log_fails
 stop 1
 serve log/audit
 put b
@@ -100,7 +99,7 @@ lost=$(dropped)
 cat pipe >piped &
 helpers+=($!)
 eventually "the gap is marked" 20 grep -q '"event":"gap"' piped
-eventually "the file is written again" 10 lacks_condition audit_log_fails
+eventually "the file is written again" 10 lacks_condition 1 audit_log_fails
 check "the denials have displaced no change" has piped kept
 equals "the mark and the metric agree" "$lost" "$(grep '"gap"' piped | jq -s 'map(.lines) | add')"
 equals "every line is either written or counted" $((1000 + denials + 1 + 15000)) \
