@@ -175,7 +175,7 @@ export RAFTCTL_TOKEN_FILE=ops.token
 check "authentication is enabled" ctl auth enable -yes
 eventually "that causes a base" 20 has_bases 2
 is_whole_after "the start of authentication"
-matches "the changes name their user" '"user":"ops"' "$(grep -h '"key":"mark"' "$archive"/*.jsonl)"
+matches "the changes name their user" '"user":"ops"' "$(search '"key":"mark"')"
 end_archiver TERM
 RAFTCTL_TOKEN_FILE='' gives 2 'token|credentials' archive anonymous
 archive=$dir/of-reader

@@ -19,6 +19,22 @@ end_archiver() {
     unset 'pids[archiver]'
 } 2>/dev/null
 
+# while_paused COMMAND...: for a command that lists the archive and then opens its files. A running
+# archiver would rename the open file in between.
+while_paused() {
+    local status
+    kill -STOP "$archiver"
+    wait_for "$patience" is_paused archiver && "$@"
+    status=$?
+    kill -CONT "$archiver"
+    return $status
+}
+
+# search GREP-ARGUMENT...: in the files of changes of a running archiver.
+search() {
+    while_paused find "$archive" -name '*.jsonl' -exec grep -h "$@" {} +
+}
+
 archiver_said() { # EXTENDED-REGEX
     grep -qE "$1" node.archiver.log
 }

@@ -47,7 +47,7 @@ eventually "the changes are archived" 5 has_archived "$revision"
 check "the newest moment is rebuilt while the archiver runs" rebuilds second
 check "so is the revision before a transaction" rebuilds first -before "$revision"
 check "and a revision by its number" rebuilds first -revision "$first"
-HOME=$dir type_example archive-recover "s|/var/lib/raftd-archive|'$archive'|; s/4711/$revision/"
+HOME=$dir while_paused type_example archive-recover "s|/var/lib/raftd-archive|'$archive'|; s/4711/$revision/"
 cd "$dir" || exit
 matches "the manual's search finds the values" '"value":"blue".*"value":"green"' "$typed"
 check "and its backup is that of the moment" python3 "$top/tests/nemesis/archives.py" same first.dump moment.dump
@@ -67,11 +67,13 @@ ctl put after 1
 save last
 last=$revision
 ctl compact "$last" -yes >/dev/null
+# The compaction takes a log index and changes no key, so the archive can end at either revision.
+newest="($last|$(applied_of 1))"
 eventually "the deletion is archived" 5 has_archived "$last"
 matches "the files can be searched" '"key":"app/a","etag":[0-9]+,"time":"20.*"client":"[0-9.:]+","deleted":true' \
-    "$(grep -h app/a "$archive"/*.jsonl)"
+    "$(search app/a)"
 check "the time of a change gives the state before it" \
-    rebuilds good -before "$(grep -hoP '"key":"app/a".*"time":"\K[^"]+(?=.*deleted)' "$archive"/*.jsonl)"
+    rebuilds good -before "$(search -oP '"key":"app/a".*"time":"\K[^"]+(?=.*deleted)')"
 equals "a base among unclosed changes is no gap" 0 "$(gauge gaps)"
 check "the files have each change once" has_each_change_once
 check "the metrics are well formed" metrics_are_well_formed "$archive/archive.prom"
@@ -81,7 +83,7 @@ for name in "${names[@]}"; do
 done
 equals "raftd-metrics(7) has the archive's metrics" "$(grep -oP '^raftd_archive_\w+' "$archive/archive.prom" | sort)" \
     "$(grep -oP '^\.It Sy \Kraftd_archive_\w+' "$top/man/raftd-metrics.7" | sort)"
-equals "only the owner can read the data" "" "$(find "$archive" \( -name '*.dump' -o -name '*.jsonl' \) -perm /077)"
+equals "only the owner can read the data" "" "$(while_paused find "$archive" \( -name '*.dump' -o -name '*.jsonl' \) -perm /077)"
 
 # ---- uploads ----
 
@@ -99,14 +101,14 @@ equals "SIGTERM ends the archiver" 143 "$exit_status"
 # ---- the loss of the cluster ----
 
 lose_disk 1
-gives 0 "^saved the backup of 20.*: revision $last, 1 key$" backup -archive bucket newest.dump
+gives 0 "^saved the backup of 20.*: revision $newest, 1 key$" backup -archive bucket newest.dump
 archive=bucket check "the uploaded files give the moment before the deletion, with its users" \
     rebuilds good -before "$good_time"
 check "raftd verifies that backup" "$raftd" verify rebuilt.dump
 check "and converts it" "$raftd" convert rebuilt.dump for-etcd.db
 cp rebuilt.dump moment.dump
 gives 1 'first usable base is later.*nearest later moment.*use -before 20' backup -archive bucket -before 1h early.dump
-gives 1 "it ends earlier.*nearest earlier moment.*revision $last" backup -archive bucket -before $((last + 99)) late.dump
+gives 1 "it ends earlier.*nearest earlier moment.*revision $newest\>" backup -archive bucket -before $((last + 99)) late.dump
 check "a failure writes no file" [ -z "$(find . -name 'early.dump*' -o -name 'late.dump*')" ]
 
 # ---- a new, empty cluster at the same address ----
