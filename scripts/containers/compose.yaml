@@ -11,6 +11,8 @@ x-confined: &confined
 x-member: &member
   <<: *confined
   restart: unless-stopped
+  # Without this line, podman 4.3 kills a member at once, and a leader cannot hand over.
+  stop_grace_period: 20s
   # This group gives the member read access to its directory.
   group_add: ["${OWNER_GID:?write the group of the directories into .env}"]
   environment:
