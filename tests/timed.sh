@@ -124,6 +124,8 @@ run_test() {
     # These only compute, and leave the processors to tests whose members have timers. They can
     # therefore take ten times as long as they do alone.
     [[ $1 != *tests/@(raft|sim)/* ]] || niceness=10 deadline=${RAFTD_TEST_DEADLINE:-45m}
+    # The first of these also builds the machines' disk and the packages.
+    [[ $* != *machine/*.sh* ]] || deadline=${RAFTD_TEST_DEADLINE:-90m}
     if [ "${RAFTD_TEST_NAMESPACES:-}" != no ] && "${namespaces[@]}" true 2>/dev/null; then
         isolated=("${namespaces[@]}" "$BASH" "$0" --init)
     fi

@@ -5,6 +5,7 @@
 #
 #   tests/unpack.sh DIRECTORY [PACKAGE...]     without names: all that the run "plain" uses
 #   tests/unpack.sh DIRECTORY ci               all that "scripts/test ci" and the sanitizers use
+#   tests/unpack.sh DIRECTORY machine          all that the run "machine" uses
 #   tests/unpack.sh DIRECTORY soak             all that the run "soak" uses
 #
 # The tests look in TEST_PROGRAMS, or else in programs below their build directory.
@@ -15,12 +16,13 @@ set -eu
 mkdir -p "$1/unpacked"
 cd "$1/unpacked"
 shift
-declare -A conda_versions=([docker-compose]=5 [kubernetes-client]=1.34 [kubernetes-server]=1.34 [minio-server]=2025
-    [opentofu]=1 [rclone]=1 [vault]=1.21)
+declare -A conda_versions=([coredns]=1 [docker-compose]=5 [kubernetes-client]=1.34 [kubernetes-node]=1.34
+    [kubernetes-server]=1.34 [minio-server]=2025 [opentofu]=1 [rclone]=1 [vault]=1.21)
 for_ci=(etcd-client etcd-server jq python3-grpcio python3-etcd3 python3-etcd3gw prometheus promtool)
 [ $# -gt 0 ] || set -- "${for_ci[@]}" python3-etcd patroni postgresql kubernetes-server kubernetes-client \
-    docker-compose minio-server opentofu rclone age zstd
+    minio-server opentofu rclone age zstd
 [ "$*" != ci ] || set -- "${for_ci[@]}"
+[ "$*" != machine ] || set -- coredns docker-compose kubernetes-{client,node,server} minio-server
 [ "$*" != soak ] || set -- etcd-client etcd-server jq python3-grpcio golang-go golang-etcd-server-dev vault
 
 # unpack PACKAGE: leaves an empty file with the name of each package that is complete.

@@ -15,6 +15,7 @@ packages_to_test="mandoc openssl ca-certificates python3 python3-jsonschema open
 packages_to_package="build-essential debhelper flit patchelf"
 packages_to_test_package="$packages_to_package lintian"
 packages_to_test_all="chromium-driver haproxy iproute2 nftables nodejs patchelf systemd tzdata"
+packages_to_emulate="qemu-system-x86 qemu-utils mmdebstrap e2fsprogs iproute2 openssh-client systemd tzdata"
 packages_to_lint="clang libclang-rt-dev clang-format clang-tidy cppcheck shellcheck mandoc flake8 mypy eslint node-typescript"
 
 say() {

@@ -10,11 +10,13 @@ wanted=$1 test=$2
 # A row applies if its regular expression matches the test's name, or a line of its script. A space
 # in the script is matched by a dot. NEED stands for a call of need_programs.
 table='
+install  ^tests/e2e/machine/                     '$packages_to_emulate'
 install  ^tests/(e2e|nemesis)/                   curl openssl python3
 install  ^tests/e2e/console/                     chromium-driver
 install  \<node.-e                               nodejs
 install  ^tests/e2e/api/openapi                  python3-jsonschema openapi-specification
-install  ^tests/e2e/cmd/(package|release)        build-essential debhelper flit lintian git
+install  ^tests/e2e/cmd/(package|release)        lintian
+install  build_packages|^tests/e2e/cmd/release   '$packages_to_package' git
 install  command.-v.patchelf                     patchelf
 install  ^tests/e2e/store/(power-cut|cloud-disk) libfuse3-dev
 install  ^tests/nemesis/|command.-v.nft          iproute2 nftables
@@ -23,7 +25,7 @@ install  command.-v.zsh                          zsh
 install  has_release|build_release|_short[.]sh   git
 install  tzdata|zoneinfo                         tzdata
 install  /machines[.]sh                          iproute2 systemd
-install  NEED(ip|docker-compose|kubectl)\>       iproute2
+install  NEED(ip|kubectl)\>                      iproute2
 install  NEEDnft                                 nftables
 install  NEEDhaproxy                             haproxy
 unpack   NEEDetcd($|[^c])                        etcd-server
@@ -40,6 +42,7 @@ unpack   need_modules.etcd3                      python3-etcd3 python3-etcd3gw
 unpack   conda/docker-compose                    docker-compose
 unpack   conda/kubernetes-client                 kubernetes-client
 unpack   conda/kubernetes-server                 kubernetes-server
+unpack   /node[.]sh                              kubernetes-client kubernetes-server kubernetes-node coredns
 unpack   conda/minio-server                      minio-server rclone age zstd
 unpack   conda/opentofu                          opentofu
 unpack   conda/vault                             vault

@@ -3,8 +3,8 @@
 EXTRA_DIST += tests/e2e/lib.sh tests/e2e/etcd/README tests/e2e/etcd/alerts.yml tests/e2e/etcd/recipes.go \
 	tests/e2e/etcd/patroni/lib.sh tests/e2e/etcd/patroni/pigsty.sh \
 	tests/e2e/backups/rclone-runbook.mdoc tests/e2e/etcd/bumped.db.gz tests/e2e/api/clients_calls.mjs \
-	tests/e2e/operations/stand-ins/ssh tests/e2e/operations/stand-ins/systemctl \
-	tests/e2e/operations/README tests/e2e/operations/stand-ins/journalctl \
+	tests/e2e/operations/README $(srcdir)/tests/e2e/operations/stand-ins/* \
+	tests/e2e/machine/README tests/e2e/machine/make-disk \
 	$(srcdir)/tests/e2e/*/*.sh $(srcdir)/tests/e2e/*/*.py
 
 # make check-e2e [E2E_TESTS='TEST...'] [E2E_JOBS=N]

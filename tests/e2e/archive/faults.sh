@@ -58,7 +58,7 @@ find "$archive" -name '*.jsonl' | sort | awk -v from="$large" '$0 > from' | xarg
 mv "$large" "${large%-r*}-open.jsonl"
 truncate -s 2M "${large%-r*}-open.jsonl"
 check "an archive that ends within a transaction is rebuilt" ctl backup -archive "$archive" cut.dump
-equals "with no part of that transaction" "" "$(ctl ls bulk/ -from cut.dump)"
+prints_nothing "with no part of that transaction" ctl ls bulk/ -from cut.dump
 start_archiver
 is_whole_after "the loss of half a transaction"
 ctl del -prefix bulk/ -yes >/dev/null

@@ -83,7 +83,7 @@ for name in "${names[@]}"; do
 done
 equals "raftd-metrics(7) has the archive's metrics" "$(grep -oP '^raftd_archive_\w+' "$archive/archive.prom" | sort)" \
     "$(grep -oP '^\.It Sy \Kraftd_archive_\w+' "$top/man/raftd-metrics.7" | sort)"
-equals "only the owner can read the data" "" "$(while_paused find "$archive" \( -name '*.dump' -o -name '*.jsonl' \) -perm /077)"
+prints_nothing "only the owner can read the data" while_paused find "$archive" \( -name '*.dump' -o -name '*.jsonl' \) -perm /077
 
 # ---- uploads ----
 
@@ -109,7 +109,7 @@ check "and converts it" "$raftd" convert rebuilt.dump for-etcd.db
 cp rebuilt.dump moment.dump
 gives 1 'first usable base is later.*nearest later moment.*use -before 20' backup -archive bucket -before 1h early.dump
 gives 1 "it ends earlier.*nearest earlier moment.*revision $newest\>" backup -archive bucket -before $((last + 99)) late.dump
-check "a failure writes no file" [ -z "$(find . -name 'early.dump*' -o -name 'late.dump*')" ]
+prints_nothing "a failure writes no file" find . -name 'early.dump*' -o -name 'late.dump*'
 
 # ---- a new, empty cluster at the same address ----
 
@@ -127,8 +127,8 @@ has_replaced_empty_base() {
     has_bases 3 && [ "$(find "$archive" -name '*-k3.dump' | wc -l)" = 1 ]
 }
 eventually "a base of the new cluster expires" 20 has_replaced_empty_base
-equals "no file of the old cluster expires" "" "$(comm -23 <(echo "$before") <(find "$archive" -type f | sort))"
-equals "a restart uploads nothing again" "" "$(sort uploaded | uniq -d)"
+prints_nothing "no file of the old cluster expires" comm -23 <(echo "${before:?}") <(find "$archive" -type f | sort)
+prints_nothing "a restart uploads nothing again" eval 'sort uploaded | uniq -d'
 gives 0 'also has the earlier cluster.*use -before .*3 keys' backup -archive "$archive" new.dump
 check "the old cluster's moments remain" rebuilds good -before "$good_time"
 end_archiver TERM
@@ -143,7 +143,7 @@ in_copy() {
     said=$(ctl backup -archive copy broken.dump 2>&1)
     equals "the newest moment fails after $1" 1 $?
     matches "the message about $1 names the nearest moment" "$2.*nearest earlier moment is .*: use -before 20" "$said"
-    check "no backup is written after $1" [ -z "$(find . -name 'broken.dump*')" ]
+    prints_nothing "no backup is written after $1" find . -name 'broken.dump*'
     check "the named moment is available after $1" \
         ctl backup -archive copy -before "$(grep -oP 'earlier moment.*use -before \K.*' <<<"$said")" named.dump
 }

@@ -28,7 +28,6 @@ were_restarted() {
 
 # ---- how it is ----
 
-install -D "$operations/stand-ins/journalctl" "$machines/alpha/usr/local/bin/journalctl"
 type_example look
 matches "status says how many may fail" 'can lose [01] more member' "$typed"
 echo 'slow request: none that was real' >>node.alpha.log # journalctl fails without a match
@@ -100,7 +99,7 @@ type_example remove
 echo "$typed" | sed -n '/^Updated the member list/,$p' >remove.out
 type_printed remove.out
 check "all servers of this shell are ready" raftctl ready
-check "the others have a list without gamma" ssh root@alpha '! grep -q gamma /etc/raftd/raftd.env'
+lacks "the others have a list without gamma" gamma ssh root@alpha cat /etc/raftd/raftd.env
 await_cluster "three voters are left"
 equals "delta is in gamma's place" "alpha beta delta" "$(raftctl members list | cut -f 1 | xargs)"
 type_example learner

@@ -40,7 +40,7 @@ all_have colour blue
 put colour green
 all_have colour green
 type_example compare
-equals "equal stores show no difference" "" "$(comm -3 <(sort alpha.json) <(sort beta.json) | grep '"key"')"
+greps_nothing "equal stores show no difference" '"key"' <<<"$typed"
 check "and the files have the keys" grep -q '"colour"' beta.json
 
 # The page has turned -rejoin on by now, which must keep nobody out of a new cluster.

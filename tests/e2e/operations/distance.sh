@@ -12,7 +12,7 @@ follows_after() { # EVENT
 }
 
 shows_distance() {
-    raftctl status -round-trips | grep -q 'delta 3[0-9][0-9]\.[0-9] ms'
+    raftctl status -round-trips | grep -q 'delta 3[0-9][0-9]\.[0-9][0-9] ms'
 }
 
 make_region 300 || abort "the second region is connected"

@@ -3,10 +3,10 @@
 # for kubeadm. apt and dpkg are real, and use a local archive.
 . "$(dirname "$0")/machines.sh"
 . "$(dirname "$0")/lib.sh"
-need_programs etcdctl apt-get
-begin_containers
-
-images=/run/engine/images
+need_programs etcdctl apt-get dpkg-query
+begin_network
+umask 022
+ln -s "$top/scripts" scripts
 
 build() { # TAG TOOLS
     docker build -t "$1" --target etcd --build-arg "ETCD_TOOLS=$2" -f scripts/containers/Containerfile . >build.out 2>&1
@@ -24,7 +24,7 @@ rejected() { # WHAT TOOLS MESSAGE
 
 # run_job COMMAND...: in a new container, as a CronJob does.
 run_job() {
-    docker run --rm -u 0:0 -v "$dir/backups:/backups" -w / "$image" "$@"
+    container "$image" "$dir/backups:/backups" -- "$@"
 }
 
 # ---- without packages ----

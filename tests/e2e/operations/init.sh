@@ -43,12 +43,11 @@ eventually "the manual's three clients agree" 20 uses_all_clients
 all_clients_work https://beta:4001
 equals "the service may read its files, and has no key of the CA" \
     "$(printf '%s root raftd 640\n' ca.pem cert.pem raftd.env secret users)" "$(files_of alpha | head -n 5)"
-equals "nor is that key in any file there" "" "$(grep -rlF "$(sed -n 2p raftd-cluster/ca.key)" raftd-cluster/*/)"
+greps_nothing "nor is that key in any file there" -rlF "$(sed -n 2p raftd-cluster/ca.key)" raftd-cluster/*/
 equals "the member runs as its user" raftd "$(ssh root@alpha 'stat -c %U /proc/$(</run/raftd.pid)')"
 equals "the service is enabled" enabled "$(ssh root@alpha systemctl is-enabled raftd)"
-equals "dpkg's conffile is unchanged" "" "$(ssh root@alpha dpkg --verify raftd)"
-equals "no member has a complaint about its files" "" \
-    "$(grep -hE '^<[34]>.*(certificate|secret|users|ignored)' node.*.log)"
+check "dpkg's conffile is unchanged" cmp "$top/scripts/debian/raftd.default" "$machines/alpha/etc/default/raftd"
+greps_nothing "no member has a complaint about its files" -E '^<[34]>.*(certificate|secret|users|ignored)' node.*.log
 
 equals "a client without credentials is refused" 401 "$(status_of https://alpha:4001/db/a)"
 equals "so is one with a member's certificate" 401 "$(status_of --cert raftd-cluster/beta/cert.pem https://alpha:4001/db/a)"

@@ -10,16 +10,15 @@ make_on() ( # MACHINE TARGET
 )
 
 installed_files() {
-    find "$machines/changes.alpha/upper/usr/local" ! -type d "$@"
+    find "$machines/alpha/usr/local" ! -type d "$@"
 }
 
-before=$(installed_files)
 for host in alpha beta gamma; do
     check "make install on $host" make_on $host install
     check "the user and the directories are created" ssh root@$host "set -e; $(example install)"
 done
-equals "everyone can read the files" "" "$(installed_files ! -perm -444)"
-equals "systemd accepts the unit" "" "$(ssh root@alpha systemd-analyze --man=no verify raftd.service 2>&1)"
+prints_nothing "everyone can read the files" installed_files ! -perm -444
+prints_nothing "systemd accepts the unit" ssh root@alpha 'systemd-analyze --man=no verify raftd.service 2>&1'
 
 type_example setup '/\.deb/d'
 await_cluster "three voters are ready"
@@ -27,5 +26,5 @@ eventually "the cluster accepts a write" 20 raftctl put k v
 
 check "the service stops" ssh root@alpha systemctl stop raftd
 check "make uninstall" make_on alpha uninstall
-equals "removes every file" "$before" "$(installed_files)"
+prints_nothing "removes every file" installed_files
 finish_machines

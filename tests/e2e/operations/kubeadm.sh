@@ -5,7 +5,7 @@
 . "$(dirname "$0")/machines.sh"
 . "$(dirname "$0")/lib.sh"
 PATH=$programs/conda/kubernetes-server/bin:$programs/conda/kubernetes-client/bin:$PATH
-need_programs kubeadm kube-apiserver kubectl etcd etcdctl dpkg-query hostname
+need_programs kubeadm kube-apiserver kubectl etcd etcdctl jq dpkg-query hostname
 unset "${!KUBE@}"
 begin_machines
 umask 022
@@ -32,11 +32,10 @@ await() { # WHAT COMMAND...
 
 prepare_node() { # NODE
     local root=$machines/$1 tool
-    rm -rf "$root"/{etc/kubernetes,var/lib/etcd,var/lib/kubelet}
     mkdir -p "$root"/{etc/kubernetes,var/lib/kubelet}
     echo 'containerRuntimeEndpoint: unix:///run/absent.sock' >"$root/var/lib/kubelet/instance-config.yaml"
     for tool in kubeadm kube-apiserver kubectl etcdctl; do
-        rm -f "$root/usr/local/bin/$tool" && touch "$root/usr/local/bin/$tool" &&
+        touch "$root/usr/local/bin/$tool" &&
             mount --bind -o ro "$(command -v "$tool")" "$root/usr/local/bin/$tool" || return
     done
     ip -netns "$1" route add default via 192.0.2.100
@@ -69,16 +68,31 @@ mirror_pod() { # NODE COMPONENT
         -p "metadata: {name: $2-$1, annotations: {kubernetes.io/config.mirror: test}}"$'\n'"spec: {nodeName: $1}"
 }
 
+# describe_pod NODE: sets `pod` to a command that becomes its further arguments, in a container of
+# the manifest's image and volumes, and `pod_command` to the manifest's command.
+describe_pod() {
+    local json words
+    json=$(mirror_pod "$1" etcd) || return
+    mapfile -t pod_command < <(jq -r '.spec.containers[0].command[]' <<<"$json")
+    mapfile -t words < <(jq -r --arg root "$machines/$1" '.spec | .volumes as $volumes | .containers[0] | .image,
+        (.volumeMounts[] | . as $mount | $volumes[] | select(.name == $mount.name) |
+            "\($root)\(.hostPath.path):\($mount.mountPath)")' <<<"$json")
+    pod=(nsenter --net="/run/netns/$1" "$stand_ins/container" "${words[@]}" --)
+}
+
 start_pod() { # NODE
-    must "$1: the pod starts" $python "$operations/static_pod.py" start "$1" < <(mirror_pod "$1" etcd)
+    must "$1: the manifest is read" describe_pod "$1"
+    "${pod[@]}" "${pod_command[@]}" >>"node.$1.log" 2>&1 </dev/null &
+    pids[$1]=$!
 }
 
 stop_pod() { # NODE
-    must "$1: the pod stops" $python "$operations/static_pod.py" stop "$1"
+    stop "$1"
+    must "$1: the pod stops" [ "$exit_status" != "still running" ]
 }
 
 in_pod() { # NODE COMMAND...
-    $python "$operations/engine.py" exec "$@"
+    describe_pod "$1" && "${pod[@]}" "${@:2}"
 }
 
 await_probes() { # NODE
@@ -97,11 +111,6 @@ register() { # NODE
     kubectl -n kube-system delete --force --ignore-not-found pod "etcd-$1" &>/dev/null
     apply <<<"{\"apiVersion\": \"v1\", \"kind\": \"Node\", \"metadata\": {\"name\": \"$1\"}}" &&
         mirror_pod "$1" etcd | apply && mirror_pod "$1" kube-apiserver | apply
-}
-
-await_removal() { # NODE
-    await "$1: the removed member exits" [ -e "/run/engine/containers/$1/status" ]
-    stop_pod "$1"
 }
 
 # ---- members and objects ----
@@ -168,15 +177,13 @@ join() { # NODE
 
 ln -s "$top/scripts" scripts
 type_example etcd-image "$registry; /push/d"
-raftd_image=$(cd /run/engine/configs && echo */etcd:*)
+raftd_image=$(cd $images && echo */etcd:*)
 use_etcd_archive
 publish_etcd_tools
 type_example etcd-tools-image "$tools_registry"
 etcd_tag=$(etcd --version | awk '{ print $3 "-0"; exit }')
 etcd_image=original.invalid/etcd:$etcd_tag
-must "etcd has an image too" scripts/containers/make-root.sh "/run/engine/images/$etcd_image" "$(command -v etcd)"
-touch "/run/engine/images/$etcd_image"/etc/{hosts,resolv.conf}
-install -D "/run/engine/configs/$raftd_image" "/run/engine/configs/$etcd_image"
+must "etcd has an image too" scripts/containers/make-root.sh "$images/$etcd_image" "$(command -v etcd)"
 for node in "${!addresses[@]}"; do must "$node has kubeadm" prepare_node "$node"; done
 
 # ---- a new cluster ----
@@ -190,9 +197,9 @@ await_probes delta
 await "raftctl needs no options in the pod" in_pod delta raftctl put colour blue
 check "and saves a backup" in_pod delta raftctl backup /var/lib/etcd/backup.dump
 matches "the program also has etcd's path" '^etcd Version' "$(in_pod delta /usr/local/bin/etcd --version)"
-check "the image has time zones" [ -s "/run/engine/images/$raftd_image/usr/share/zoneinfo/Europe/Berlin" ]
+check "the image has time zones" [ -s "$images/$raftd_image/usr/share/zoneinfo/Europe/Berlin" ]
 stop_pod delta
-equals "the pod exits cleanly" "stopped with 0" "$(</run/engine/exits)"
+equals "the pod exits cleanly" 0 "$exit_status"
 
 # ---- three nodes with etcd ----
 
@@ -259,8 +266,8 @@ reset_and_join() { # NODE REMAINING-NODE...
     old_id=$(member_id "$1")
     must "$1: kubeadm reset removes the member" on "$1" 'kubeadm reset phase remove-etcd-member'
     await_voters "${@:2}"
-    await_removal "$1"
-    equals "its data directory stays empty" "" "$(ls -A "$machines/$1/var/lib/etcd" 2>&1)"
+    await "$1: the removed member exits" ended "$1"
+    prints_nothing "its data directory stays empty" ls -A "$machines/$1/var/lib/etcd"
     rm "$machines/$1/$manifests/etcd.yaml"
     join "$1"
     await_voters alpha beta gamma
@@ -273,6 +280,4 @@ reset_and_join gamma alpha beta
 await "beta is a follower" move_leader alpha
 reset_and_join beta alpha gamma
 
-: >/run/engine/exits
-for node in alpha beta gamma; do stop_pod $node; done
-finish_containers
+finish

@@ -4,7 +4,7 @@
 operations=$top/tests/e2e/operations
 programs=$(realpath -m "${TEST_PROGRAMS:-$build/programs}")
 python=/usr/bin/python3
-export PYTHONDONTWRITEBYTECODE=1 SLOW=$slow
+export PYTHONDONTWRITEBYTECODE=1
 
 # example NAME: prints the block of the manual that has this name.
 example() {
@@ -25,13 +25,14 @@ open_terminal() {
     helpers+=($!)
 }
 
-# type_command COMMAND: in this shell. As a person would, it repeats a raftctl that an election has
-# kept from its work (status 3 or 4). After status 4 the work may be done, and the repetition
-# refused; the test looks at the result in any case.
+# type_command COMMAND: gives it to `typed_in`, by default this shell. As a person would, it repeats
+# a raftctl that an election has kept from its work (status 3 or 4). After status 4 the work may be
+# done, and the repetition refused; the test looks at the result in any case.
+typed_in='eval'
 type_command() {
     local status may_be_done='' end=$((SECONDS + patience))
     while :; do
-        eval "$1" >"$dir/typed.last" 2>&1 <"$keyboard"
+        "$typed_in" "$1" >"$dir/typed.last" 2>&1 <"$keyboard"
         status=$?
         [[ $1 == *raftctl* && $1 != for* && $status == [34] && $SECONDS -lt $end ]] || break
         [ $status = 3 ] || may_be_done=yes
@@ -141,34 +142,16 @@ link set to-epsilon master region
 END
 }
 
-# ---- containers ----
+# ---- the image for kubeadm, without a container engine ----
 
-# begin_containers: in place of `begin`, in the namespaces of machines.sh. It changes to $dir, which
-# looks like the top of the source tree, and types the page's command for the image.
-begin_containers() {
-    need_programs ip nsenter dpkg-query $python
-    begin 6
-    cd "$dir" || exit 1
-    umask 022
-    small_disk /run 4096
-    { ip link set lo up && ip link add name hub up type bridge && ip address add 10.89.0.1/24 dev hub; } ||
-        skip "no network of its own"
-    $python "$operations/engine.py" names &
-    helpers+=($!)
-    eventually "the containers have a name server" 10 [ -e /run/engine/names ]
-    ln -s "$top/scripts" scripts
-    type_example image
-    check "the tag of the image is the version" [ -d "/run/engine/images/raftd:$(raftd -version | awk '{ print $2; exit }')" ]
-}
+images=/run/images
 
 docker() {
-    $python "$operations/docker.py" "$@"
+    "$stand_ins/docker" "$@"
 }
 
-finish_containers() {
-    equals "no container has ended by itself, and all have stopped in an orderly way" "stopped with 0" \
-        "$(sort -u /run/engine/exits)"
-    finish
+container() {
+    "$stand_ins/container" "$@"
 }
 
 # ---- Debian's etcd packages, for the build argument ETCD_TOOLS ----

@@ -2,10 +2,11 @@
 # raftctl init print them. Source it first: it starts the test again in a network namespace of its
 # own.
 #
-# A machine is a scratch root and a network namespace. alpha, beta, gamma, delta and epsilon have
-# the addresses 192.0.2.1 to 192.0.2.5 and 2001:db8::1 to 2001:db8::5. The test itself is the
-# administrator's machine, 192.0.2.100. apt, dpkg, tar and the service's user are real; ssh and
-# systemctl are those of stand-ins/. A member's log is $dir/node.MACHINE.log.
+# A machine is a network namespace, and a directory with its own etc, var, root, tmp, run and
+# usr/local. alpha, beta, gamma, delta and epsilon have the addresses 192.0.2.1 to 192.0.2.5 and
+# 2001:db8::1 to 2001:db8::5. The test itself is the administrator's machine, 192.0.2.100. The
+# service's user is real; ssh, apt-get, systemctl and journalctl are those of stand-ins/, and
+# ../machine has the real ones. A member's log is $dir/node.MACHINE.log.
 # shellcheck shell=bash
 . "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 if [ -z "${RAFTD_TEST_MACHINES:-}" ]; then
@@ -48,66 +49,59 @@ address add 2001:db8::$2/64 dev eth0 nodad
 END
 }
 
-# make_root NAME: it shows the files of this machine, and keeps all changes in memory. Its apt has
-# no archive, and its man-db reads no pages.
-make_root() {
-    local root=$machines/$1 changes=$machines/changes.$1
-    mkdir -p "$root" "$changes/upper" "$changes/work" || return
-    mount -t overlay machine "$root" -o "lowerdir=/,upperdir=$changes/upper,workdir=$changes/work" ||
-        skip "this machine allows no overlay mount of /"
-    mount -t proc proc "$root/proc" && mount -t tmpfs -o size=64m run "$root/run" &&
-        mount -t tmpfs -o size=1m dev "$root/dev" && mount -t tmpfs -o size=256m,mode=700 home "$root/root" &&
-        mknod -m 666 "$root/dev/null" c 1 3 && mknod -m 666 "$root/dev/urandom" c 1 9 &&
-        ln -s /proc/self/fd/0 "$root/dev/stdin" && ln -s /proc/self/fd "$root/dev/fd" &&
-        touch "$dir/node.$1.log" "$root/run/journal" && mount --bind "$dir/node.$1.log" "$root/run/journal" &&
-        rm -rf "$root"/etc/{hosts,raftd,apt/sources.list,apt/sources.list.d/*} "$root"/var/{lib/raftd,backups/raftd,lib/man-db/auto-update} &&
-        cp "$machines/hosts" "$root/etc/hosts" && install -D "$stand_ins/systemctl" "$root/usr/local/bin/systemctl" &&
-        env | grep -E '^(RAFTD_ELECTION_TIMEOUT|[A-Z]+SAN_OPTIONS)=' >"$root/run/manager.env"
-}
+# make_directories NAME: runuser needs the files of PAM, and awk is an alternative.
+make_directories() (
+    umask 022
+    mkdir "$machines/$1" && cd "$machines/$1" || return
+    mkdir -p etc/default var/{lib,backups,log} usr/local/{bin,sbin,lib,share} run/bin &&
+        mkdir -m 700 root && mkdir -m 1777 tmp var/tmp &&
+        cp -a /etc/{alternatives,ld.so.cache,pam.d,security} "$machines/hosts" etc &&
+        echo root:x:0:0::/root:/bin/bash >etc/passwd && echo root:x:0: >etc/group &&
+        cp "$stand_ins"/{apt-get,journalctl,systemctl} run/bin &&
+        touch "$dir/node.$1.log" run/journal && mount --bind "$dir/node.$1.log" run/journal &&
+        env | sed -nE '/^(RAFTD_ELECTION_TIMEOUT|[A-Z]+SAN_OPTIONS)=/p' >run/manager.env
+)
 
-# begin_machines: in place of `begin`. It changes to $dir.
-begin_machines() {
-    local tool n
-    for tool in ip nsenter setpriv apt-get systemctl systemd-sysusers; do
-        command -v $tool >/dev/null || skip "$tool is not installed"
-    done
+# begin_network: in place of `begin`, for a test that makes its own machines. It changes to $dir.
+begin_network() {
+    need_programs ip
     begin 6
     cd "$dir" || exit 1
     small_disk /run 4096
     mkdir -p "$machines/bin"
     make_network || skip "no network of its own"
+}
+
+# begin_machines: in place of `begin`. It changes to $dir.
+begin_machines() {
+    local n
+    need_programs nsenter setpriv systemd-sysusers systemd-tmpfiles
+    begin_network
     ln -s "$stand_ins/ssh" "$machines/bin"
     for n in "${!machine_names[@]}"; do
-        make_root "${machine_names[n]}" || abort "a scratch root is made"
+        make_directories "${machine_names[n]}" || abort "a machine's directories are made"
         connect_machine "${machine_names[n]}" $((n + 1)) || skip "no network of its own"
     done
 }
 
 # ---- packages ----
 
-pack() { # NAME
-    printf '%s\n' "Package: $1" 'Version: 1' 'Architecture: all' 'Description: for a test' \
-        "$(grep ^Maintainer: "$top/scripts/debian/control")" >"$machines/$1/DEBIAN/control"
-    dpkg-deb --root-owner-group -Znone -b "$machines/$1" "$dir/$1_1_all.deb" >/dev/null
-}
-
-# make_packages: in $dir, of this build's programs and the files of scripts/debian. The real ones
-# take minutes to compile; cmd/package.sh uses those.
+# make_packages: in $dir, the archives that the stand-in of apt-get takes for Debian packages. They
+# have `raftd`, this build's raftctl, and the files of scripts/debian.
 make_packages() (
     local from=$top/scripts/debian
     umask 022
-    mkdir -p "$machines"/raftd{,-client}/DEBIAN && cd "$machines/raftd" || return
-    install -D "$build/raftctl" ../raftd-client/usr/bin/raftctl
-    install -D "$raftd" usr/bin/raftd
-    install -D -m 644 "$from/raftd.service" lib/systemd/system/raftd.service
-    install -D -m 644 "$from/raftd.default" etc/default/raftd
-    install -D -m 644 "$from/raftd.sysusers" usr/lib/sysusers.d/raftd.conf
-    install -D -m 644 "$from/raftd.tmpfiles" usr/lib/tmpfiles.d/raftd.conf
-    xargs mkdir -p <"$from/raftd.dirs"
-    echo /etc/default/raftd >DEBIAN/conffiles
-    printf '%s\n' '#!/bin/sh -e' 'systemd-sysusers raftd.conf' 'systemd-tmpfiles --create raftd.conf' >DEBIAN/postinst
-    chmod +x DEBIAN/postinst
-    pack raftd && pack raftd-client
+    mkdir -p "$machines/package" && cd "$machines/package" || return
+    install -D "$build/raftctl" usr/local/bin/raftctl &&
+        tar -cf "$dir/raftd-client_1_all.deb" --remove-files usr/local/bin/raftctl &&
+        install -D "$raftd" usr/local/bin/raftd &&
+        sed 's|^ExecStart=/usr|&/local|' "$from/raftd.service" |
+        install -D -m 644 /dev/stdin usr/local/lib/systemd/system/raftd.service &&
+        install -D -m 644 "$from/raftd.sysusers" usr/local/lib/sysusers.d/raftd.conf &&
+        install -D -m 644 "$from/raftd.tmpfiles" usr/local/lib/tmpfiles.d/raftd.conf &&
+        install -D -m 644 "$from/raftd.default" etc/default/raftd &&
+        xargs mkdir -p <"$from/raftd.dirs" &&
+        tar -cf "$dir/raftd_1_all.deb" --remove-files etc usr/local
 )
 
 # ---- the administrator ----

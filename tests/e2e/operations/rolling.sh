@@ -41,13 +41,7 @@ begin_load
 
 # ---- an upgrade ----
 
-# Like the real package, which cmd/package.sh upgrades, it restarts the service after an upgrade.
-echo "[ -z \"\$2\" ] || /usr/local/bin/systemctl restart raftd" >>"$machines/raftd/DEBIAN/postinst"
-sed -i 's/^Version: 1$/Version: 2/' "$machines/raftd/DEBIAN/control"
-install "$raftd" "$machines/raftd/usr/bin/raftd"
-rm raftd_*.deb
-dpkg-deb --root-owner-group -Znone -b "$machines/raftd" raftd_2_all.deb >/dev/null
-
+check "the new packages are made" make_packages
 equals "all members run the last release" 3 "$(raftctl status | grep -c ":4001 *$last_release ")"
 check "beta stops" ssh root@beta systemctl stop raftd
 is_stopped_by_beta upgrade
@@ -75,6 +69,7 @@ await_cluster "beta is connected again"
 # A firewall on beta rejects only new connections, so gamma loses its link by restarting. The two
 # could then not elect a leader. Only this case needs the pause in roll.
 has_broken_link() { pause 0.5 && [[ $(raftctl status) = *link_broken* ]]; }
+has_no_broken_link() { pause 0.5 && answer=$(raftctl status) && answer_has 0 link_broken; }
 has_both_links() { [ "$(ss -N beta -Htn state established 'sport = 14001' | wc -l)" = 2 ]; }
 eventually "alpha leads again" 20 raftctl members lead -yes alpha
 eventually "both other voters are connected to beta" 20 has_both_links
@@ -89,7 +84,7 @@ check "status reports the link" has_broken_link
 equals "the leader keeps running" "$before" "$(processes alpha)"
 type_example roll /sleep/d
 ip netns exec beta nft delete table inet test
-eventually "the link works again" 30 eval '! has_broken_link'
+eventually "the link works again" 30 has_no_broken_link
 
 before=$(processes alpha beta)
 roll 'echo RAFTD_HEARTBEAT=wrong >>/etc/default/raftd && systemctl restart raftd' gamma beta alpha

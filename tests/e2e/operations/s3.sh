@@ -62,7 +62,7 @@ gives 0 'backups: kv1 .*; none is uploaded' status
 put 1 password hunter2-in-the-clear
 eventually "and one with a key" 10 has "1:0 2:1"
 eventually "it arrives in the bucket" 20 bucket_has_all
-check "the bucket does not show the value" eval '! grep -rq hunter2 objects'
+greps_nothing "the bucket does not show the value" -rl hunter2 objects/backups
 eventually "status shows the upload" 10 says 'backups: kv1 .*; the newest upload from 20' status
 
 configure wrong-secret
@@ -91,7 +91,7 @@ OFFSITE_RECIPIENTS=offsite.key offsite 3 'has a private key' large
 OFFSITE_RECIPIENTS=/dev/null offsite 3 'cannot compress and encrypt: .*no recipients' large
 OFFSITE_REMOTE=backups/raftd offsite 64 'neither an rclone remote' large
 RCLONE_CONFIG_S3_ENDPOINT=http://127.0.0.1:$(port 11) offsite 3 'cannot upload: .*connection refused' large
-equals "no object has appeared" "" "$(objects | grep large)"
+lacks "no object has appeared" large objects
 OFFSITE_REMOTE="$dir/a disk" offsite 0 '^$' large
 equals "a directory gets only the finished file" large.zst.age "$(ls "a disk")"
 offsite 0 $'^Other files.*\nlarge.zst.age$' list -remote "$dir/a disk"
@@ -106,7 +106,7 @@ age-keygen -o other.key 2>/dev/null
 offsite 64 'other.key is not the private key for .*no identity matched' fetch -identity other.key today.dump
 offsite 64 'takes a revision, or a time' fetch -identity offsite.key -before 10m today.dump
 offsite 1 'no such backup' fetch -identity offsite.key -before '2020-01-01 12:00' today.dump
-equals "failures leave no file" "" "$(find . -maxdepth 1 -name 'today.dump*')"
+prints_nothing "failures leave no file" find . -maxdepth 1 -name 'today.dump*'
 offsite 0 '^saved the backup of 20.*3 keys, by kv1' fetch -identity offsite.key today.dump
 check "the download is the newest backup" cmp today.dump "$directory/$(files | tail -n 1)"
 check "with a private mode" [ "$(stat -c %a today.dump)" = 600 ]

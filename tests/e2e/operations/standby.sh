@@ -146,7 +146,7 @@ type_example standby-stop-old
 check "now no client can write to the old cluster" cannot_write_to_site as_unfenced_app
 type_example standby-compare
 matches "the comparison shows the missing write" 'app/missing.*acknowledged' "$typed"
-equals "the old cluster has accepted no write since its return" "" "$(grep app/split <<<"$typed")"
+greps_nothing "the old cluster has accepted no write since its return" app/split <<<"$typed"
 type_example standby-unfence
 type_example standby-rejoin
 all_are_in_cluster "$new_cluster"

@@ -1,0 +1,211 @@
+#!/usr/bin/env bash
+# The Debian packages under systemd, on three machines: installation and removal, the manual's
+# set-up with the last release, its upgrade, both units in their sandbox, a reboot and a power cut.
+# shellcheck disable=SC2016 # the machines' shells expand these
+. "$(dirname "$0")/lib.sh"
+. "$top/tests/e2e/cmd/lib.sh"
+PATH=$programs/conda/minio-server/bin:$PATH
+begin_emulation
+hosts=(alpha beta gamma)
+
+build_packages
+first_packages=("$package" "$client")
+if has_release "$last_release"; then
+    build_released_packages "$last_release" || abort "the packages of $last_release are built"
+    first_packages=("$build/released/$last_release"/raftd*.deb)
+else
+    skip_part "the git history has no release $last_release, so the upgrade only reinstalls"
+fi
+for host in "${hosts[@]}"; do power_on "$host" 1024 1; done
+await_boot "${hosts[@]}"
+
+# install_on HOST PACKAGE...: a question of dpkg would fail, since there is no input.
+install_on() {
+    local file
+    for file in "${@:2}"; do on "$1" "cat >/tmp/${file##*/}" <"$file" || return; done
+    on "$1" 'apt-get install -qy --reinstall --allow-downgrades /tmp/*.deb && rm /tmp/*.deb' </dev/null
+}
+
+property() { # HOST UNIT NAME
+    on "$1" systemctl show --value --property "$3" "$2"
+}
+
+# runs_installed_program HOST: the kernel adds " (deleted)" to the path of a replaced program.
+runs_installed_program() {
+    [ "$(on "$1" 'readlink /proc/$(systemctl show --value --property MainPID raftd)/exe')" = /usr/bin/raftd ]
+}
+
+has_versions() { # VERSION...
+    pause 0.2
+    [ "$(raftctl status | awk '$1 ~ /^(alpha|beta|gamma)$/' | sort | grep -oP ':4001 +\K\S+' | xargs)" = "$*" ]
+}
+
+# ---- one machine, configured by hand ----
+
+check "the packages are installed" install_on alpha "$package" "$client"
+equals "the directories belong to the service" "raftd 700 raftd 700" \
+    "$(on alpha "stat -c '%U %a' /var/lib/raftd /var/backups/raftd" | xargs)"
+equals "the services are neither enabled nor started" "disabled disabled inactive inactive" \
+    "$(on alpha 'systemctl is-enabled raftd raftd-archive; systemctl is-active raftd raftd-archive' | xargs)"
+
+# The comment in /etc/default/raftd has this command.
+check_line=$(sed -n '/^# *cat /,/-check/s/^#//p' "$top/scripts/debian/raftd.default")
+check_start() {
+    on alpha "$check_line" 2>&1
+}
+printf '%s\n' RAFTD_HOST=alpha RAFTD_CLUSTER=alpha,beta,gamma | on alpha 'cat >>/etc/default/raftd'
+matches "raftd -check says what a start does" 'a start forms the cluster alpha' "$(check_start)"
+on alpha 'echo export RAFTD_NAME=a >>/etc/default/raftd'
+matches "and refuses a line that systemd ignores" 'ignores a line with "export"' "$(check_start)"
+prints_nothing "and leaves nothing behind" on alpha ls -A /var/lib/raftd
+
+on alpha "sed -i '\$c RAFTD_HEARTBEAT=wrong' /etc/default/raftd"
+check "a wrong option fails the start" fails on alpha systemctl start raftd
+equals "and systemd does not try again" failed "$(property alpha raftd SubState)"
+on alpha "sed -i '\$d' /etc/default/raftd"
+check "the service is ready before the other members are there" on alpha systemctl start raftd
+check "the journal has the priorities of its lines" on alpha journalctl -q -u raftd -p info..info --grep Listening
+matches "raftd -check names the process that runs" "is in use by another process" "$(check_start)"
+
+check "the package is removed" on alpha apt-get remove -qy raftd
+lacks "which stops the service" raftd on alpha ps -e
+check "the program is gone" on alpha test ! -e /usr/bin/raftd
+check "its options stay" on alpha grep -q ^RAFTD_CLUSTER /etc/default/raftd
+check "it is purged" on alpha apt-get purge -qy raftd
+check "its options are gone" on alpha test ! -e /etc/default/raftd
+check "the data stay" on alpha test -e /var/lib/raftd/raftd
+matches "the client works without it" sha256: "$(on alpha raftctl token web)"
+check "the client is purged" on alpha apt-get purge -qy raftd-client
+check "and gone" on alpha test ! -e /usr/bin/raftctl
+on alpha rm -r /var/lib/raftd
+
+# ---- the manual's set-up, and an upgrade under load ----
+
+cp "${first_packages[@]}" .
+type_example setup
+await_cluster "three voters are ready"
+first_version=$(dpkg-deb -f "${first_packages[0]}" Version | cut -d + -f 1)
+eventually "they run $first_version" 10 has_versions "$first_version"{,,}
+begin_load
+
+rm raftd*.deb
+cp "$package" .
+for host in "${hosts[@]}"; do on "$host" 'rm raftd*.deb'; done
+type_example roll /sleep/d
+type_example upgrade
+eventually "all members run $version" 10 has_versions "$version"{,,}
+for host in "${hosts[@]}"; do
+    check "the package has restarted the service on $host" runs_installed_program "$host"
+done
+lacks "dpkg's conffile is unchanged" /etc/ on alpha dpkg --verify raftd
+
+check "gamma returns to the first packages" install_on gamma "${first_packages[@]}"
+eventually "and runs them beside the others" 30 has_versions "$version" "$version" "$first_version"
+check "it gets both new packages" install_on gamma "$package" "$client"
+check "and gets them again, without a question" install_on gamma "$package" "$client"
+check "which has restarted the service" runs_installed_program gamma
+await_cluster "all are ready"
+check "the service stops" on alpha systemctl stop raftd
+equals "with status 0" "success 0" "$(property alpha raftd Result) $(property alpha raftd ExecMainStatus)"
+matches "raftd -check reads the files of raftctl init" 'a start goes on as member alpha' "$(check_start)"
+check "it starts again" on alpha systemctl start raftd
+await_cluster "and its member is back"
+
+# ---- systemd ----
+
+is_in_sandbox() { # HOST UNIT
+    local status
+    status=$(on "$1" cat "/proc/$(property "$1" "$2" MainPID)/status") &&
+        [[ $status == *$'CapBnd:\t0000000000000000'*$'NoNewPrivs:\t1\nSeccomp:\t2'* ]]
+}
+
+shows_leader() {
+    local host
+    for host in "${hosts[@]}"; do property "$host" raftd StatusText; done | grep -qx 'leader in term [0-9]*'
+}
+
+type_example look
+matches "the journal has the member's lines" 'alpha raftd\[[0-9]+\]: ' "$typed"
+check "the member runs in its sandbox" is_in_sandbox alpha raftd
+eventually "systemctl status names the leader" 10 shows_leader
+check "the service is reloaded" on beta systemctl reload raftd
+eventually "and reads its files again" 10 grep -q 'read again' node.beta.log
+on beta systemctl kill --signal KILL raftd
+eventually "systemd restarts a killed member" 10 prints 1 property beta raftd NRestarts
+await_cluster "which is ready again"
+
+boot_id=$(on gamma cat /proc/sys/kernel/random/boot_id)
+type_example reboot 's/ beta alpha//'
+hang_up gamma
+check "gamma has rebooted, and started its service" on gamma "[ \$(cat /proc/sys/kernel/random/boot_id) != $boot_id ]"
+
+# ---- the archiver on gamma, and copies off site from both units ----
+
+# give HOST FILE: to /etc/raftd, for the service's group.
+give() {
+    tar --owner=root --group=raftd --mode=u=rwX,g=rX,o= -c "$2" | on "$1" tar -C /etc/raftd -xm
+}
+
+set_up_uploads() {
+    export MINIO_ROOT_USER=test-key MINIO_ROOT_PASSWORD=test-secret MINIO_UPDATE=off MINIO_BROWSER=off
+    HOME=$dir minio server --quiet --address 192.0.2.100:9000 objects >node.minio.log 2>&1 </dev/null &
+    helpers+=($!)
+    require "MinIO is ready" 20 curl -sf -o /dev/null http://192.0.2.100:9000/minio/health/cluster
+    save_example rclone.conf "s|https://s3.example.org|http://192.0.2.100:9000|; s/KEY/$MINIO_ROOT_USER/
+        s/SECRET/$MINIO_ROOT_PASSWORD/"
+    check "gamma gets rclone.conf" give gamma rclone.conf
+    check "there is a bucket" on gamma rclone --config /etc/raftd/rclone.conf --s3-no-check-bucket=false mkdir s3:backups
+    check "the keys are made" on gamma "set -e; $(example offsite-keys); install -m 644 recipients /etc/raftd"
+    example offsite.env | on gamma 'cat >>/etc/default/raftd'
+    example offsite.env | grep ^OFFSITE_REMOTE >>archive.env
+    sed -i 's|^ARCHIVE_OPTIONS=.*|& -command /usr/bin/raftd-offsite|' archive.env
+    # A start that finds no backup makes one at once.
+    check "gamma restarts" roll 'rm /var/backups/raftd/* && systemctl restart raftd' gamma
+}
+
+bucket_has() { # PATTERN
+    pause 1
+    compgen -G "objects/backups/raftd/$1" >/dev/null
+}
+
+raftctl init client archive admin >client.out
+type_printed client.out
+save_example archive.env
+if command -v minio >/dev/null; then
+    set_up_uploads
+else
+    skip_part "MinIO is missing, so nothing is uploaded"
+fi
+cp -r raftd-cluster/archive .
+for file in archive archive.env; do check "gamma gets $file" give gamma $file; done
+check "the archiver starts" on gamma systemctl enable --now raftd-archive
+require "and takes a base backup" 20 on gamma 'sleep 1; ls /var/lib/raftd-archive | grep -q dump$'
+check "in its sandbox" is_in_sandbox gamma raftd-archive
+check "another user can read its metrics" ssh operator@gamma grep -q ^raftd_archive_ /var/lib/raftd-archive/archive.prom
+if [ -d objects ]; then
+    eventually "the member uploads a backup" 20 bucket_has 'raftd-*-gamma.dump.zst.age'
+    eventually "the archiver uploads its base backup" 20 bucket_has '2*.dump.zst.age'
+    check "the installed raftd-offsite fetches a backup" on gamma \
+        'raftd-offsite fetch -remote s3:backups/raftd -identity offsite.key latest.dump && raftd verify latest.dump'
+fi
+
+# ---- a power cut ----
+
+archive_has_key() { # KEY
+    pause 1
+    on gamma "rm -f now.dump && raftctl backup -archive /var/lib/raftd-archive now.dump && raftctl get -from now.dump $1"
+}
+
+eventually "the client is writing" 10 more_acked_than "$(acked)"
+kill -STOP "${emulators[@]}"
+for host in "${hosts[@]}"; do cut_power "$host"; done
+for host in "${hosts[@]}"; do power_on "$host" 1024 1; done
+await_boot "${hosts[@]}"
+await_cluster "the cluster returns by itself"
+end_load
+eventually "the archiver continues" 20 archive_has_key "$(tail -n 1 acked.load)"
+lacks "without a gap" gap on gamma raftctl backup -archive /var/lib/raftd-archive -list
+
+check "the package is removed" on gamma apt-get remove -qy raftd
+lacks "which stops both services" raft on gamma ps -e
+finish

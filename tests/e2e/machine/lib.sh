@@ -1,0 +1,188 @@
+# lib.sh -- real Debian machines under QEMU's software emulation, for tests that need systemd, dpkg,
+# a container runtime or a kubelet. Source it first. The machines have the names and addresses of
+# ../operations/machines.sh, and no route beyond the test's network. `ssh` is the real one. A
+# machine's console, with its journal, is $dir/node.MACHINE.log.
+# shellcheck shell=bash
+# shellcheck disable=SC2034,SC2154 # variables of ../lib.sh, and for the tests
+# shellcheck disable=SC2029 # commands are put together on this side
+. "$(dirname "${BASH_SOURCE[0]}")/../operations/machines.sh"
+. "$top/tests/e2e/operations/lib.sh"
+
+disk=$build/machine
+version=$("$raftd" -version | awk '{ print $2; exit }')
+slow=15
+patience=$((20 * slow))
+declare -A emulators=() # the process of each machine
+
+# ---- machines ----
+
+# make_disk: the disk stays in the build tree, until the script that makes it changes.
+make_disk() {
+    local script=$top/tests/e2e/machine/make-disk
+    [ "$script" -nt "$disk/disk.img" ] || return 0
+    "$script" "$disk"
+}
+
+number_of_machine() { # NAME
+    printf '%s\n' "${machine_names[@]}" | grep -nxF "$1" | cut -d : -f 1
+}
+
+configure_ssh() {
+    local name
+    cat >"$machines/ssh_config" <<END
+IdentityFile "$disk/key"
+BatchMode yes
+StrictHostKeyChecking no
+UserKnownHostsFile /dev/null
+LogLevel error
+ControlMaster auto
+ControlPath $machines/ssh-%r@%h
+ControlPersist yes
+END
+    for name in "${machine_names[@]}"; do
+        printf '%s\n' "Host $name" "HostName 192.0.2.$(number_of_machine "$name")" >>"$machines/ssh_config"
+    done
+    install /dev/stdin "$machines/bin/ssh" <<END
+#!/bin/sh
+exec timeout --foreground $((2 * patience)) $(command -v ssh) -F $machines/ssh_config "\$@"
+END
+    hash -r
+}
+
+# begin_emulation: in place of `begin`. It changes to $dir. The machines run programs that are built
+# here, so they get this machine's release of Debian.
+begin_emulation() {
+    grep -qx ID=debian /etc/os-release || skip "the emulated machines can be built only on Debian"
+    [ "$(uname -m)" = x86_64 ] || skip "the emulated machines can be built only on amd64"
+    [ -w /dev/net/tun ] || skip "this machine has no TAP devices"
+    need_programs qemu-system-x86_64 qemu-img mmdebstrap mkfs.ext4 ssh
+    begin_network
+    umask 022
+    make_disk || abort "the machines' disk is made"
+    configure_ssh
+}
+
+# power_on NAME MIB PROCESSORS: a machine keeps its disk until the test ends. As in the other tests,
+# its services get a longer election timeout. The plainest processor is the fastest to emulate.
+power_on() {
+    local number
+    number=$(number_of_machine "$1")
+    if [ ! -e "$dir/$1.disk" ]; then
+        qemu-img create -q -f qcow2 -F raw -b "$disk/disk.img" "$dir/$1.disk"
+        ip tuntap add "to-$1" mode tap
+        ip link set "to-$1" master switch up
+    fi
+    qemu-system-x86_64 -accel tcg -cpu qemu64 -m "$2" -smp "$3" -nodefaults -display none -serial stdio \
+        -kernel "$disk/vmlinuz" -initrd "$disk/initrd" \
+        -append "root=/dev/vda rw console=ttyS0 quiet mitigations=off systemd.hostname=$1
+            systemd.journald.forward_to_console systemd.setenv=RAFTD_ELECTION_TIMEOUT=$RAFTD_ELECTION_TIMEOUT" \
+        -drive "file=$dir/$1.disk,if=virtio,cache=unsafe" -device virtio-rng-pci \
+        -nic "tap,ifname=to-$1,script=no,downscript=no,model=virtio-net-pci,mac=52:54:00:00:00:0$number" \
+        </dev/null >>"$dir/node.$1.log" 2>&1 &
+    emulators[$1]=$!
+    helpers+=($!)
+}
+
+has_booted() { # NAME
+    runs "${emulators[$1]}" || abort "the emulator of $1 runs"
+    pause 1
+    [[ $(ssh "root@$1" systemctl is-system-running --wait 2>/dev/null </dev/null) == @(running|degraded) ]]
+}
+
+# await_boot NAME...
+await_boot() {
+    local name
+    for name; do require "$name has booted" 30 has_booted "$name"; done
+}
+
+# hang_up NAME: ends the shared SSH connection, which would not notice that the machine has gone.
+hang_up() {
+    ssh -q -O exit "root@$1"
+}
+
+# cut_power NAME: the machine loses all that its kernel has not written.
+cut_power() {
+    kill -KILL "${emulators[$1]}"
+    wait "${emulators[$1]}" 2>/dev/null
+    hang_up "$1"
+}
+
+# on NAME WORD...: as root.
+on() {
+    ssh "root@$1" "${@:2}"
+}
+
+# require WHAT SECONDS COMMAND...: as `eventually`, but the test ends after a false statement, since
+# each further one would wait for minutes.
+require() {
+    eventually "$@"
+    [ "$not_oks" = 0 ] || finish
+}
+
+# ---- containers on alpha ----
+
+# send_program FILE
+send_program() {
+    on alpha "install /dev/stdin /usr/local/bin/${1##*/}" <"$1"
+}
+
+# start_podman: gives the operator a command `docker`, which uses root's podman through its socket.
+# The machines' names in /etc/hosts would hide those of the containers.
+start_podman() {
+    on alpha bash -e <<'END'
+install /dev/stdin /usr/local/bin/docker <<'SCRIPT'
+#!/bin/sh
+export DOCKER_HOST=unix:///run/engine.sock BUILDAH_FORMAT=docker
+[ "$1" != compose ] || { shift && exec docker-compose --progress quiet "$@"; }
+exec podman --url $DOCKER_HOST "$@"
+SCRIPT
+printf '%s\n' '[containers]' 'base_hosts_file = "none"' '[engine]' 'events_logger = "file"' \
+    >/etc/containers/containers.conf
+mkdir -p /etc/systemd/system/podman.{socket,service}.d
+printf '%s\n' '[Socket]' ListenStream= ListenStream=/run/engine.sock SocketGroup=users \
+    >/etc/systemd/system/podman.socket.d/test.conf
+printf '%s\n' '[Service]' ExecStart= 'ExecStart=/usr/bin/podman system service --time 0' \
+    >/etc/systemd/system/podman.service.d/test.conf
+systemctl daemon-reload
+systemctl start podman.socket
+END
+}
+
+# as_operator COMMAND: in the shell of a user who is not root. It keeps its working directory.
+as_operator() {
+    ssh operator@alpha "cd \"\$(cat .directory 2>/dev/null)\"; trap 'pwd >~/.directory' EXIT; $1"
+}
+
+# load_build_stage: compiling would take an hour in the machine. So the image "compiled" gets the
+# files that the Containerfile's first stage makes, and replaces that stage in the operator's copy.
+# operations/image.sh runs the whole file.
+load_build_stage() {
+    mkdir -p "$dir/stage" "$dir/scripts" && cp -r "$top/scripts/containers" "$dir/scripts" &&
+        sed -i '/^FROM .* AS build$/,/^$/c FROM localhost/compiled AS build' "$dir/scripts/containers/Containerfile" &&
+        "$top/scripts/containers/make-root.sh" "$dir/stage/image" "$raftd" "$build/raftctl" &&
+        strip "$dir"/stage/image/usr/bin/* &&
+        tar -C "$dir/stage" -c image | on alpha podman import --quiet - localhost/compiled >/dev/null &&
+        tar -C "$dir" -c scripts | ssh operator@alpha tar -x
+}
+
+# begin_containers: in place of `begin`. It boots alpha, where it types the command for the image.
+begin_containers() {
+    begin_emulation
+    power_on alpha 3072 2
+    await_boot alpha
+    check "podman starts" start_podman
+    check "it has the compiled programs" load_build_stage
+    typed_in=as_operator type_example image
+    check "the tag of the image is the version" on alpha podman image exists "raftd:$version"
+}
+
+# reach_containers NETWORK NAME-SERVER [DOMAIN]: from now on, the test's own programs are clients in
+# that network. They are much faster than a client in the machine.
+reach_containers() {
+    local file
+    file=$(realpath -m /etc/resolv.conf)
+    [[ $file != /run/* ]] || install -D /dev/null "$file"
+    printf '%s\n' "nameserver $2" "search ${3:-.}" 'options ndots:5' >"$machines/resolv.conf"
+    echo '127.0.0.1 localhost' >"$machines/hosts"
+    ip route add "$1" via 192.0.2.1 && mount --bind "$machines/resolv.conf" "$file"
+}
