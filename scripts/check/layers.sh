@@ -35,6 +35,10 @@ dev:    base/* raft/input.h wire/limits.h wire/recording.h store/disk/file.h net
 ctl:    */limits.h base/* etcd_files/import.h etcd_files/sorter.h store/disk/dump_file.h store/disk/file.h wire/base64.h wire/changes.h wire/command.h wire/dump.h wire/key.h wire/lock_key.h wire/jsonl/json_line.h wire/jsonl/jsonl.h wire/reader.h wire/record.h wire/members.h wire/sizes.h wire/auth/permission.h
 '
 
+# The shared directories of src/ctl, from the top down. Each may include those after it. Any other
+# directory has subcommands, and may include these, but no other subcommands.
+ctl_shared='key_sets process archive_files args client io'
+
 # header outside libc: the only files that may include it.
 outside='
 pthread.h:  src/net/certificate_rules.c src/net/http_call.c src/net/peer_tls.c src/server/node.h src/cmd/main.c src/dev/* src/base/thread.h src/store/disk/ballast.c src/store/lmdb/env* src/store/kv/auth_mirror.c src/store/kv/kv_bookmarks.c src/store/kv/kv_recent.c src/store/kv/queue/queue_index.c src/store/log/log_store.c src/front/http.h src/front/loop.h src/front/memory.h src/front/pool.h src/front/workers.c src/auth/users.c src/auth/accounts.c
@@ -121,10 +125,20 @@ any_in_layer() {
     return 1
 }
 
+check_within_ctl() { # file line header
+    [[ $1 == src/ctl/*/* && $3 == ctl/*/* ]] || return 0
+    local own=${1#src/ctl/} other=${3#ctl/} below=" $ctl_shared "
+    own=${own%%/*} other=${other%%/*}
+    below=${below#*" $own "}
+    [[ " $own $below" == *" $other "* ]] ||
+        refuse "$1:$2: ctl/$own must not include \"$3\" (src/ctl/README has the order)"
+}
+
 check_own() { # file line layer header
     if [[ $1 == */limits.h && $4 != */limits.h ]]; then
         refuse "$1:$2: a limits.h has only numbers, and must not include \"$4\""
     fi
+    check_within_ctl "$1" "$2" "$4"
     find_layer "$4"
     [ "$3" = "$directory" ] && return
     find_row "$edges" "$3"

@@ -4,7 +4,7 @@ import {el, fill} from './dom.js';
 
 /** @typedef {import('./bytes.js').Bytes} Bytes */
 
-// raftctl applies the same rules (ctl/keys/sensitive.c). tests/e2e/ctl/masks.sh checks both.
+// raftctl applies the same rules (ctl/key_sets/sensitive.c). tests/e2e/ctl/masks.sh checks both.
 const SENSITIVE = /pass[-_. ]?(word|wd|phrase)|pwd|secret|token|(api|private)[-_. ]?key|\.env/i;
 const SENSITIVE_WORD = /(^|[^a-z])(pass|pw)([^a-z]|$)/i; // DB_PASS and dbPass, but not bypass
 

@@ -1,35 +1,25 @@
 bin_PROGRAMS += raftctl
 raftctl_SOURCES = \
 	src/ctl/archive/archive.c \
-	src/ctl/archive/archive_name.c \
-	src/ctl/archive/archive_name.h \
 	src/ctl/archive/archiver.h \
 	src/ctl/archive/bases.c \
-	src/ctl/archive/catalogue.c \
-	src/ctl/archive/catalogue.h \
-	src/ctl/archive/change_file.c \
-	src/ctl/archive/change_file.h \
-	src/ctl/archive/change_index.c \
-	src/ctl/archive/change_index.h \
-	src/ctl/archive/change_line.c \
-	src/ctl/archive/change_line.h \
 	src/ctl/archive/change_writer.c \
 	src/ctl/archive/change_writer.h \
 	src/ctl/archive/continuity.c \
 	src/ctl/archive/follower.c \
-	src/ctl/archive/from_archive.c \
-	src/ctl/archive/from_archive.h \
-	src/ctl/archive/lease_index.c \
-	src/ctl/archive/lease_index.h \
 	src/ctl/archive/metrics.c \
-	src/ctl/archive/moment.c \
-	src/ctl/archive/moment.h \
-	src/ctl/archive/rebuild.c \
-	src/ctl/archive/rebuild.h \
 	src/ctl/archive/retention.c \
 	src/ctl/archive/retention.h \
 	src/ctl/archive/retry.c \
 	src/ctl/archive/uploads.c \
+	src/ctl/archive_files/archive_name.c \
+	src/ctl/archive_files/archive_name.h \
+	src/ctl/archive_files/catalogue.c \
+	src/ctl/archive_files/catalogue.h \
+	src/ctl/archive_files/change_file.c \
+	src/ctl/archive_files/change_file.h \
+	src/ctl/archive_files/change_line.c \
+	src/ctl/archive_files/change_line.h \
 	src/ctl/args/command_line.c \
 	src/ctl/args/command_line.h \
 	src/ctl/args/confirm.c \
@@ -52,14 +42,20 @@ raftctl_SOURCES = \
 	src/ctl/args/zone.c \
 	src/ctl/args/zone.h \
 	src/ctl/backup/backup.c \
-	src/ctl/backup/backup_file.c \
-	src/ctl/backup/backup_file.h \
+	src/ctl/backup/change_index.c \
+	src/ctl/backup/change_index.h \
 	src/ctl/backup/draft.c \
 	src/ctl/backup/draft.h \
-	src/ctl/backup/from.c \
-	src/ctl/backup/from.h \
+	src/ctl/backup/from_archive.c \
+	src/ctl/backup/from_archive.h \
+	src/ctl/backup/lease_index.c \
+	src/ctl/backup/lease_index.h \
 	src/ctl/backup/member_progress.c \
 	src/ctl/backup/member_progress.h \
+	src/ctl/backup/moment.c \
+	src/ctl/backup/moment.h \
+	src/ctl/backup/rebuild.c \
+	src/ctl/backup/rebuild.h \
 	src/ctl/backup/restore.c \
 	src/ctl/backup/scheduled.c \
 	src/ctl/backup/scheduled.h \
@@ -103,8 +99,6 @@ raftctl_SOURCES = \
 	src/ctl/history/history_table.c \
 	src/ctl/history/history_table.h \
 	src/ctl/history/undo.c \
-	src/ctl/history/undo_offer.c \
-	src/ctl/history/undo_offer.h \
 	src/ctl/import/consul.c \
 	src/ctl/import/definitions.c \
 	src/ctl/import/definitions.h \
@@ -139,6 +133,8 @@ raftctl_SOURCES = \
 	src/ctl/io/diff.c \
 	src/ctl/io/diff.h \
 	src/ctl/io/exit_status.h \
+	src/ctl/io/grid.c \
+	src/ctl/io/grid.h \
 	src/ctl/io/output.c \
 	src/ctl/io/output.h \
 	src/ctl/io/progress.c \
@@ -151,48 +147,52 @@ raftctl_SOURCES = \
 	src/ctl/io/visible.h \
 	src/ctl/jobs/environment.c \
 	src/ctl/jobs/environment.h \
-	src/ctl/jobs/follow.c \
-	src/ctl/jobs/follow.h \
-	src/ctl/jobs/job.c \
-	src/ctl/jobs/job.h \
 	src/ctl/jobs/lock.c \
 	src/ctl/jobs/lock_guard.c \
 	src/ctl/jobs/lock_guard.h \
 	src/ctl/jobs/lock_ticket.c \
 	src/ctl/jobs/lock_ticket.h \
-	src/ctl/jobs/process_tree.c \
-	src/ctl/jobs/process_tree.h \
 	src/ctl/jobs/reaper.c \
 	src/ctl/jobs/reaper.h \
-	src/ctl/jobs/reload.c \
-	src/ctl/jobs/reload.h \
 	src/ctl/jobs/run.c \
-	src/ctl/jobs/variable_name.c \
-	src/ctl/jobs/variable_name.h \
 	src/ctl/jobs/watch.c \
-	src/ctl/jobs/watch_stream.c \
-	src/ctl/jobs/watch_stream.h \
-	src/ctl/keys/difference.c \
-	src/ctl/keys/difference.h \
+	src/ctl/key_sets/backup_file.c \
+	src/ctl/key_sets/backup_file.h \
+	src/ctl/key_sets/difference.c \
+	src/ctl/key_sets/difference.h \
+	src/ctl/key_sets/from.c \
+	src/ctl/key_sets/from.h \
+	src/ctl/key_sets/large_txn.c \
+	src/ctl/key_sets/large_txn.h \
+	src/ctl/key_sets/listing.c \
+	src/ctl/key_sets/listing.h \
+	src/ctl/key_sets/preview.c \
+	src/ctl/key_sets/preview.h \
+	src/ctl/key_sets/sensitive.c \
+	src/ctl/key_sets/sensitive.h \
+	src/ctl/key_sets/undo_offer.c \
+	src/ctl/key_sets/undo_offer.h \
 	src/ctl/keys/du.c \
 	src/ctl/keys/keys.c \
-	src/ctl/keys/large_txn.c \
-	src/ctl/keys/large_txn.h \
-	src/ctl/keys/listing.c \
-	src/ctl/keys/listing.h \
 	src/ctl/keys/prefix.c \
-	src/ctl/keys/preview.c \
-	src/ctl/keys/preview.h \
-	src/ctl/keys/sensitive.c \
-	src/ctl/keys/sensitive.h \
 	src/ctl/keys/ttl.c \
 	src/ctl/limits.h \
+	src/ctl/process/follow.c \
+	src/ctl/process/follow.h \
+	src/ctl/process/job.c \
+	src/ctl/process/job.h \
+	src/ctl/process/process_tree.c \
+	src/ctl/process/process_tree.h \
+	src/ctl/process/reload.c \
+	src/ctl/process/reload.h \
+	src/ctl/process/variable_name.c \
+	src/ctl/process/variable_name.h \
+	src/ctl/process/watch_stream.c \
+	src/ctl/process/watch_stream.h \
 	src/ctl/raftctl.c \
 	src/ctl/top/top.c \
 	src/ctl/top/top_cells.c \
 	src/ctl/top/top_cells.h \
-	src/ctl/top/top_grid.c \
-	src/ctl/top/top_grid.h \
 	src/ctl/top/top_screen.c \
 	src/ctl/top/top_screen.h \
 	src/ctl/top/top_tables.c \

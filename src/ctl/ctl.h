@@ -62,9 +62,4 @@ int run_init_remove(struct ctl *ctl);   /* init.c */
 int run_init_client(struct ctl *ctl);   /* init.c */
 int run_init_renew(struct ctl *ctl);    /* init.c */
 
-/* Requests `path`, which must be a route that lists the members, and exits on failure. A server
- * that is waiting to join knows no members, and one that still runs etcd lacks the route. In both
- * cases the other servers are tried. */
-void members_request_or_exit(struct client *client, const char *path);
-
 #endif

@@ -4,8 +4,9 @@ check_PROGRAMS += tests/ctl/test_advice
 tests_ctl_test_advice_SOURCES = tests/ctl/test_advice.c src/ctl/client/advice.c src/ctl/io/shell.c
 tests_ctl_test_advice_LDADD = $(base_test_libs)
 check_PROGRAMS += tests/ctl/test_archive
-tests_ctl_test_archive_SOURCES = tests/ctl/test_archive.c src/ctl/archive/archive_name.c src/ctl/archive/catalogue.c \
-	src/ctl/archive/change_file.c src/ctl/archive/change_writer.c src/ctl/archive/moment.c src/ctl/archive/retention.c
+tests_ctl_test_archive_SOURCES = tests/ctl/test_archive.c src/ctl/archive/change_writer.c src/ctl/archive/retention.c \
+	src/ctl/archive_files/archive_name.c src/ctl/archive_files/catalogue.c src/ctl/archive_files/change_file.c \
+	src/ctl/backup/moment.c
 tests_ctl_test_archive_LDADD = libstore.a $(wire_test_libs)
 check_PROGRAMS += tests/ctl/test_diff
 tests_ctl_test_diff_SOURCES = tests/ctl/test_diff.c src/ctl/io/diff.c src/ctl/io/visible.c
@@ -15,7 +16,7 @@ tests_ctl_test_status_advice_SOURCES = tests/ctl/test_status_advice.c src/ctl/cl
 	src/ctl/cluster/status_advice.c src/ctl/io/shell.c
 tests_ctl_test_status_advice_LDADD = $(base_test_libs) $(JANSSON_LIBS)
 check_PROGRAMS += tests/ctl/test_top
-tests_ctl_test_top_SOURCES = tests/ctl/test_top.c src/ctl/client/fields.c src/ctl/top/top_cells.c src/ctl/top/top_grid.c \
+tests_ctl_test_top_SOURCES = tests/ctl/test_top.c src/ctl/client/fields.c src/ctl/top/top_cells.c src/ctl/io/grid.c \
 	src/ctl/top/top_tables.c src/ctl/io/output.c src/ctl/io/visible.c
 tests_ctl_test_top_LDADD = $(base_test_libs) $(JANSSON_LIBS)
 check_PROGRAMS += tests/ctl/test_when

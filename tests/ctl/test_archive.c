@@ -10,10 +10,10 @@
 
 #include "../suite.h"
 #include "base/text.h"
-#include "ctl/archive/catalogue.h"
 #include "ctl/archive/change_writer.h"
-#include "ctl/archive/moment.h"
 #include "ctl/archive/retention.h"
+#include "ctl/archive_files/catalogue.h"
+#include "ctl/backup/moment.h"
 #include "ctl/limits.h"
 
 #define COUNT(array) (int)(sizeof(array) / sizeof *(array))

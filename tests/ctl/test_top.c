@@ -4,7 +4,7 @@
 
 #include "../suite.h"
 #include "base/text.h"
-#include "ctl/top/top_grid.h"
+#include "ctl/io/grid.h"
 #include "ctl/top/top_tables.h"
 
 static const struct top_view whole = {

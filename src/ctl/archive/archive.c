@@ -20,8 +20,8 @@
 #include "ctl/archive/retention.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
-#include "ctl/jobs/job.h"
 #include "ctl/limits.h"
+#include "ctl/process/job.h"
 #include "store/disk/file.h"
 
 struct archiver {

@@ -13,8 +13,8 @@
 #include "base/backup_command.h"
 #include "base/bytes.h"
 #include "base/err.h"
-#include "ctl/archive/catalogue.h"
 #include "ctl/archive/change_writer.h"
+#include "ctl/archive_files/catalogue.h"
 #include "ctl/client/client.h"
 
 /* Prints a message unless it repeats *last, which then holds it. */

@@ -12,8 +12,8 @@
 #include "base/bytes.h"
 #include "base/checksum.h"
 #include "base/err.h"
-#include "ctl/archive/catalogue.h"
-#include "ctl/archive/change_file.h"
+#include "ctl/archive_files/catalogue.h"
+#include "ctl/archive_files/change_file.h"
 
 struct change_writer {
     struct catalogue *catalogue; /* has the directory, and gets each closed file */

@@ -10,7 +10,7 @@
 #include "base/check.h"
 #include "base/timestamp.h"
 #include "ctl/archive/archiver.h"
-#include "ctl/archive/change_line.h"
+#include "ctl/archive_files/change_line.h"
 #include "ctl/client/fields.h"
 
 /* Returns the newest file of the writer's series that has a change, or NULL. */

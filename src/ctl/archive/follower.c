@@ -18,8 +18,8 @@
 #include "ctl/archive/archiver.h"
 #include "ctl/client/fields.h"
 #include "ctl/io/exit_status.h"
-#include "ctl/jobs/job.h"
 #include "ctl/limits.h"
+#include "ctl/process/job.h"
 #include "wire/jsonl/json_line.h"
 
 enum watch_end {

@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "ctl/archive/catalogue.h"
+#include "ctl/archive_files/catalogue.h"
 
 struct retention {
     uint64_t now_ms;

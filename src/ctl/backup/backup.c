@@ -6,8 +6,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "ctl/archive/from_archive.h"
 #include "ctl/backup/draft.h"
+#include "ctl/backup/from_archive.h"
 #include "ctl/backup/member_progress.h"
 #include "ctl/backup/scheduled.h"
 #include "ctl/backup/trailer.h"

@@ -8,7 +8,6 @@
 
 #include "ctl/args/confirm.h"
 #include "ctl/args/operand.h"
-#include "ctl/backup/backup_file.h"
 #include "ctl/backup/member_progress.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
@@ -17,7 +16,8 @@
 #include "ctl/io/progress.h"
 #include "ctl/io/shell.h"
 #include "ctl/io/spool.h"
-#include "ctl/keys/difference.h"
+#include "ctl/key_sets/backup_file.h"
+#include "ctl/key_sets/difference.h"
 #include "ctl/limits.h"
 
 /* For another, empty cluster, which was probably created for this restore. */

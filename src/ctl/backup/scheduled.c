@@ -8,7 +8,7 @@
 #include <sys/param.h>
 
 #include "base/check.h"
-#include "ctl/archive/from_archive.h"
+#include "ctl/backup/from_archive.h"
 #include "ctl/client/fields.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
@@ -138,7 +138,7 @@ json_t *scheduled_find(struct ctl *ctl)
 {
     struct search s = {.ctl = ctl, .backups = json_array(), .responded = json_object()};
 
-    members_request_or_exit(&ctl->client, "/cluster");
+    client_request_members_or_exit(&ctl->client, "/cluster");
     json_auto_t *cluster = fields_parse(&ctl->client.body);
     s.cluster = field_number(cluster, "cluster");
     s.get.limit_ms = client_probe_ms(&ctl->client);

@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "ctl/client/advice.h"
+#include "ctl/client/fields.h"
 #include "ctl/client/password.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/shell.h"
@@ -366,4 +367,31 @@ void client_request_or_exit(struct client *c, const struct request *r)
 
     if (outcome != OUTCOME_DONE)
         client_exit(c, outcome);
+}
+
+static bool names_members(const struct bytes *body)
+{
+    json_auto_t *response = fields_parse(body);
+
+    return json_array_size(json_object_get(response, "members")) > 0;
+}
+
+void client_request_members_or_exit(struct client *c, const char *path)
+{
+    const struct request get = {.http.path = path};
+    unsigned fallback = c->current;
+
+    for (unsigned asked = 0; asked < c->options.server_count; asked++) {
+        const enum outcome outcome = client_request(c, &get);
+
+        if (outcome == OUTCOME_DONE && names_members(&c->body))
+            return;
+        if (outcome == OUTCOME_DONE)
+            fallback = c->current;
+        else if (c->response.status != HTTP_NOT_FOUND)
+            client_exit(c, outcome);
+        client_next_server(c);
+    }
+    c->current = fallback;
+    client_request_or_exit(c, &get);
 }

@@ -87,6 +87,10 @@ enum outcome client_request(struct client *c, const struct request *r);
 _Noreturn void client_exit(const struct client *c, enum outcome outcome);
 /* Calls client_request, and then client_exit unless the outcome is OUTCOME_DONE. */
 void client_request_or_exit(struct client *c, const struct request *r);
+/* Requests `path`, which must be a route that lists the members, and exits on failure. A server
+ * that is waiting to join knows no members, and one that still runs etcd lacks the route. In both
+ * cases the other servers are tried. */
+void client_request_members_or_exit(struct client *c, const char *path);
 /* Makes the next request start with a different server. */
 void client_next_server(struct client *c);
 

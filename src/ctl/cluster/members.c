@@ -12,37 +12,10 @@
 #include "ctl/io/output.h"
 #include "ctl/limits.h"
 
-static bool names_members(const struct bytes *body)
-{
-    json_auto_t *response = fields_parse(body);
-
-    return json_array_size(json_object_get(response, "members")) > 0;
-}
-
-void members_request_or_exit(struct client *client, const char *path)
-{
-    const struct request get = {.http.path = path};
-    unsigned fallback = client->current;
-
-    for (unsigned asked = 0; asked < client->options.server_count; asked++) {
-        const enum outcome outcome = client_request(client, &get);
-
-        if (outcome == OUTCOME_DONE && names_members(&client->body))
-            return;
-        if (outcome == OUTCOME_DONE)
-            fallback = client->current;
-        else if (client->response.status != HTTP_NOT_FOUND)
-            client_exit(client, outcome);
-        client_next_server(client);
-    }
-    client->current = fallback;
-    client_request_or_exit(client, &get);
-}
-
 /* The caller owns the response, which ctl->client.body has as text. */
 static json_t *ask_for_members(struct ctl *ctl)
 {
-    members_request_or_exit(&ctl->client, "/cluster/members");
+    client_request_members_or_exit(&ctl->client, "/cluster/members");
     return fields_parse(&ctl->client.body);
 }
 

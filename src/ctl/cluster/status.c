@@ -187,7 +187,7 @@ static void ask_listed_servers(struct status_poll *poll, struct client *client)
 
 static void poll_init(struct status_poll *poll, struct client *client)
 {
-    members_request_or_exit(client, "/cluster");
+    client_request_members_or_exit(client, "/cluster");
     *poll = (struct status_poll){.first = fields_parse(&client->body), .joining = json_array()};
     bytes_init(&poll->warning, BYTES_NO_LIMIT);
     add_statuses(client, members_of(poll->first));

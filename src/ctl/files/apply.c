@@ -11,7 +11,7 @@
 #include "ctl/files/directory.h"
 #include "ctl/files/gitignore.h"
 #include "ctl/io/exit_status.h"
-#include "ctl/keys/difference.h"
+#include "ctl/key_sets/difference.h"
 #include "wire/key.h"
 
 struct files {

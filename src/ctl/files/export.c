@@ -17,11 +17,11 @@
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
 #include "ctl/io/progress.h"
-#include "ctl/jobs/follow.h"
-#include "ctl/jobs/reload.h"
-#include "ctl/keys/listing.h"
-#include "ctl/keys/preview.h"
+#include "ctl/key_sets/listing.h"
+#include "ctl/key_sets/preview.h"
 #include "ctl/limits.h"
+#include "ctl/process/follow.h"
+#include "ctl/process/reload.h"
 #include "wire/key.h"
 
 enum entry_state {

@@ -10,7 +10,7 @@
 #include "ctl/io/diff.h"
 #include "ctl/io/output.h"
 #include "ctl/io/visible.h"
-#include "ctl/keys/preview.h"
+#include "ctl/key_sets/preview.h"
 #include "ctl/limits.h"
 #include "wire/base64.h"
 #include "wire/key.h"

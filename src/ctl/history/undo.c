@@ -13,11 +13,11 @@
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
 #include "ctl/history/history_table.h"
-#include "ctl/history/undo_offer.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
 #include "ctl/io/shell.h"
 #include "ctl/io/visible.h"
+#include "ctl/key_sets/undo_offer.h"
 #include "ctl/limits.h"
 
 struct undoing {

@@ -1,6 +1,6 @@
 /* Parses the output of consul kv export: [{"key":"app/port","flags":0,"value":"ODA="}, ...]. */
 #include "ctl/import/import.h"
-#include "ctl/keys/listing.h"
+#include "ctl/key_sets/listing.h"
 #include "wire/base64.h"
 
 #define ADVICE "use the output of consul kv export, or -format json for other JSON files"

@@ -12,8 +12,8 @@
 #include "ctl/args/operand.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
-#include "ctl/keys/difference.h"
-#include "ctl/keys/large_txn.h"
+#include "ctl/key_sets/difference.h"
+#include "ctl/key_sets/large_txn.h"
 #include "wire/key.h"
 
 static const struct format {

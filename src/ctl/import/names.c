@@ -7,8 +7,8 @@
 #include "base/text.h"
 #include "ctl/import/definitions.h"
 #include "ctl/import/import.h"
-#include "ctl/jobs/variable_name.h"
 #include "ctl/limits.h"
+#include "ctl/process/variable_name.h"
 
 struct rejections {
     const struct source *source;

@@ -14,9 +14,9 @@
 #include "base/clock.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
-#include "ctl/jobs/variable_name.h"
-#include "ctl/keys/listing.h"
+#include "ctl/key_sets/listing.h"
 #include "ctl/limits.h"
+#include "ctl/process/variable_name.h"
 #include "wire/key.h"
 
 #define INHERITED (-1)

@@ -14,11 +14,11 @@
 #include "ctl/args/operand.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
-#include "ctl/jobs/job.h"
 #include "ctl/jobs/lock_guard.h"
 #include "ctl/jobs/lock_ticket.h"
-#include "ctl/jobs/process_tree.h"
 #include "ctl/limits.h"
+#include "ctl/process/job.h"
+#include "ctl/process/process_tree.h"
 #include "wire/lock_key.h"
 
 #define VALUE_MAX 128

@@ -11,7 +11,7 @@
 
 #include "base/clock.h"
 #include "ctl/io/exit_status.h"
-#include "ctl/jobs/process_tree.h"
+#include "ctl/process/process_tree.h"
 
 static void kill_family_of(pid_t job)
 {

@@ -15,9 +15,9 @@
 
 #include "base/clock.h"
 #include "ctl/io/exit_status.h"
-#include "ctl/jobs/job.h"
-#include "ctl/jobs/process_tree.h"
 #include "ctl/limits.h"
+#include "ctl/process/job.h"
+#include "ctl/process/process_tree.h"
 
 /* Requests are real-time signals, which the kernel queues. The value of a forwarding request is the
  * signal to forward. */

@@ -9,11 +9,11 @@
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/jobs/environment.h"
-#include "ctl/jobs/follow.h"
-#include "ctl/jobs/job.h"
 #include "ctl/jobs/reaper.h"
-#include "ctl/jobs/variable_name.h"
 #include "ctl/limits.h"
+#include "ctl/process/follow.h"
+#include "ctl/process/job.h"
+#include "ctl/process/variable_name.h"
 
 enum program_state {
     PROGRAM_NOT_STARTED,

@@ -11,9 +11,9 @@
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
-#include "ctl/jobs/job.h"
-#include "ctl/jobs/watch_stream.h"
 #include "ctl/limits.h"
+#include "ctl/process/job.h"
+#include "ctl/process/watch_stream.h"
 
 struct watch {
     const struct arguments *args;

@@ -6,12 +6,12 @@
 #include <sys/param.h>
 
 #include "ctl/args/operand.h"
-#include "ctl/backup/backup_file.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
 #include "ctl/io/visible.h"
+#include "ctl/key_sets/backup_file.h"
 #include "ctl/limits.h"
 #include "wire/limits.h"
 #include "wire/sizes.h"

@@ -6,11 +6,11 @@
 #include <unistd.h>
 
 #include "ctl/args/operand.h"
-#include "ctl/backup/from.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
+#include "ctl/key_sets/from.h"
 #include "ctl/limits.h"
 #include "wire/jsonl/jsonl.h"
 #include "wire/record.h"

@@ -5,13 +5,13 @@
 
 #include "ctl/args/confirm.h"
 #include "ctl/args/operand.h"
-#include "ctl/backup/from.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
-#include "ctl/history/undo_offer.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
-#include "ctl/keys/listing.h"
+#include "ctl/key_sets/from.h"
+#include "ctl/key_sets/listing.h"
+#include "ctl/key_sets/undo_offer.h"
 #include "ctl/limits.h"
 
 /* ---- get ---- */

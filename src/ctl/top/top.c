@@ -8,10 +8,10 @@
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
+#include "ctl/io/grid.h"
 #include "ctl/io/output.h"
 #include "ctl/io/visible.h"
 #include "ctl/limits.h"
-#include "ctl/top/top_grid.h"
 #include "ctl/top/top_screen.h"
 #include "ctl/top/top_tables.h"
 

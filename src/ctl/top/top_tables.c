@@ -8,8 +8,8 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "ctl/client/fields.h"
+#include "ctl/io/grid.h"
 #include "ctl/top/top_cells.h"
-#include "ctl/top/top_grid.h"
 
 #define AIRY_HEIGHT_MIN 40 /* a lower screen has no empty lines between tables */
 #define WIDE_WIDTH_MIN  99 /* a narrower one lacks some columns */

@@ -6,9 +6,9 @@
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
+#include "ctl/io/grid.h"
 #include "ctl/io/output.h"
 #include "ctl/io/visible.h"
-#include "ctl/top/top_grid.h"
 #include "ctl/users/user.h"
 
 /* The permissions come last, because they can have any length. */

@@ -1,0 +1,220 @@
+#include "ctl/archive_files/catalogue.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "base/check.h"
+#include "store/disk/file.h"
+
+/* ---- entries ---- */
+
+static void append_entry(struct catalogue *c, const struct archive_name *name)
+{
+    if (c->count == c->capacity) {
+        c->capacity += c->capacity / 2 + 1;
+        c->entries = xrealloc(c->entries, c->capacity * sizeof *c->entries);
+    }
+    c->entries[c->count++] =
+        (struct catalogue_entry){.name = *name, .reach = name->last, .has_data = name->count > 0, .fd = -1};
+}
+
+static int compare_entries(const void *first, const void *second)
+{
+    const struct catalogue_entry *a = first;
+    const struct catalogue_entry *b = second;
+
+    return archive_name_compare(&a->name, &b->name);
+}
+
+static int read_names(struct catalogue *c, DIR *directory)
+{
+    for (;;) {
+        struct archive_name name;
+
+        errno = 0;
+        const struct dirent *file = readdir(directory);
+        if (file == NULL)
+            return errno == 0 ? 0 : err_from_errno(errno);
+        if (archive_name_parse(file->d_name, &name))
+            append_entry(c, &name);
+    }
+}
+
+int catalogue_read(struct catalogue *c, struct why *why)
+{
+    struct catalogue fresh = {.directory = c->directory};
+    DIR *directory = opendir(c->directory);
+
+    if (directory == NULL)
+        return file_failed(why, "open", c->directory);
+
+    const int err = file_explain(why, read_names(&fresh, directory), "read", c->directory);
+    closedir(directory);
+    if (err != 0) {
+        catalogue_clear(&fresh);
+        return err;
+    }
+    if (fresh.count > 0)
+        qsort(fresh.entries, fresh.count, sizeof *fresh.entries, compare_entries);
+    catalogue_clear(c);
+    *c = fresh;
+    return 0;
+}
+
+void catalogue_add(struct catalogue *c, const struct archive_name *name)
+{
+    append_entry(c, name);
+
+    const struct catalogue_entry added = c->entries[c->count - 1];
+    size_t at = c->count - 1;
+    while (at > 0 && compare_entries(&c->entries[at - 1], &added) > 0) {
+        c->entries[at] = c->entries[at - 1];
+        at--;
+    }
+    c->entries[at] = added;
+}
+
+struct catalogue_entry *catalogue_find(struct catalogue *c, const struct archive_name *name)
+{
+    for (size_t i = c->count; i-- > 0;) {
+        const int order = archive_name_compare(&c->entries[i].name, name);
+
+        if (order == 0)
+            return &c->entries[i];
+        if (order < 0)
+            break;
+    }
+    return NULL;
+}
+
+void catalogue_remove(struct catalogue *c, const struct archive_name *name)
+{
+    struct catalogue_entry *e = catalogue_find(c, name);
+
+    if (e == NULL)
+        return;
+    CHECK(e->fd < 0);
+    c->count--;
+    memmove(e, e + 1, (size_t)(c->entries + c->count - e) * sizeof *e);
+}
+
+void catalogue_clear(struct catalogue *c)
+{
+    for (size_t i = 0; i < c->count; i++) {
+        if (c->entries[i].fd >= 0)
+            close(c->entries[i].fd);
+    }
+    free(c->entries);
+    *c = (struct catalogue){.directory = c->directory};
+}
+
+/* ---- periods ---- */
+
+struct walk {
+    const struct catalogue *catalogue;
+    struct periods periods;
+    /* The change file so far that leads furthest in its series, or NULL. A base is taken while a
+     * change file is open, so that file sorts before the base, but also continues it. */
+    const struct catalogue_entry *furthest;
+};
+
+static const struct archive_name *name_of_period(const struct walk *w, const struct period *p)
+{
+    return &w->catalogue->entries[p->first_base].name;
+}
+
+/* Returns the period that the file begins in, or NULL. */
+static struct period *find_continued(const struct walk *w, const struct catalogue_entry *e)
+{
+    if (w->periods.count == 0)
+        return NULL;
+
+    struct period *last = &w->periods.all[w->periods.count - 1];
+    if (!archive_name_shares_series(name_of_period(w, last), &e->name))
+        return NULL;
+    return e->name.first <= last->end.revision ? last : NULL;
+}
+
+static void extend(struct period *p, struct archive_point reach)
+{
+    if (reach.revision < p->end.revision)
+        return;
+    p->end.revision = reach.revision;
+    p->end.time_ms = MAX(p->end.time_ms, reach.time_ms);
+}
+
+static enum gap_cause cause_of_gap(const struct walk *w, const struct archive_name *base)
+{
+    if (w->periods.count == 0)
+        return GAP_NONE;
+
+    const struct archive_name *earlier = name_of_period(w, &w->periods.all[w->periods.count - 1]);
+    if (earlier->cluster != base->cluster)
+        return GAP_OTHER_CLUSTER;
+    return earlier->series_ms == base->series_ms ? GAP_OF_FILE : GAP_OF_WATCH;
+}
+
+static struct period *begin_period(struct walk *w, size_t index)
+{
+    const struct archive_name *base = &w->catalogue->entries[index].name;
+    const struct period period = {.cluster = base->cluster,
+                                  .begin = {base->first, base->last.time_ms},
+                                  .end = base->last,
+                                  .first_base = index,
+                                  .gap = cause_of_gap(w, base)};
+
+    w->periods.all = xrealloc(w->periods.all, (w->periods.count + 1) * sizeof period);
+    w->periods.all[w->periods.count] = period;
+    return &w->periods.all[w->periods.count++];
+}
+
+static void take_base(struct walk *w, size_t index)
+{
+    const struct catalogue_entry *base = &w->catalogue->entries[index];
+    struct period *p = find_continued(w, base);
+
+    if (p == NULL)
+        p = begin_period(w, index);
+    p->last_base = index;
+    extend(p, base->reach);
+    if (w->furthest != NULL)
+        extend(p, w->furthest->reach);
+}
+
+static bool is_further(struct archive_point a, struct archive_point b)
+{
+    return a.revision != b.revision ? a.revision > b.revision : a.time_ms > b.time_ms;
+}
+
+static void take_changes(struct walk *w, const struct catalogue_entry *changes)
+{
+    struct period *p = find_continued(w, changes);
+
+    if (p != NULL)
+        extend(p, changes->reach);
+    if (w->furthest == NULL || is_further(changes->reach, w->furthest->reach))
+        w->furthest = changes;
+}
+
+struct periods catalogue_periods(const struct catalogue *c)
+{
+    struct walk w = {.catalogue = c};
+
+    for (size_t i = 0; i < c->count; i++) {
+        const struct catalogue_entry *e = &c->entries[i];
+
+        if (w.furthest != NULL && !archive_name_shares_series(&w.furthest->name, &e->name))
+            w.furthest = NULL;
+        if (e->health == FILE_UNUSABLE)
+            continue;
+        if (e->name.kind == ARCHIVE_BASE)
+            take_base(&w, i);
+        else
+            take_changes(&w, e);
+    }
+    return w.periods;
+}

@@ -1,0 +1,308 @@
+/* An archiver may be writing to the directory meanwhile. It only adds to its open file, so all that
+ * was valid when the directory was read stays so, unless it expires. */
+#include "ctl/backup/from_archive.h"
+
+#include <err.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "base/text.h"
+#include "base/timestamp.h"
+#include "ctl/archive_files/catalogue.h"
+#include "ctl/archive_files/change_file.h"
+#include "ctl/backup/draft.h"
+#include "ctl/backup/moment.h"
+#include "ctl/backup/rebuild.h"
+#include "ctl/io/exit_status.h"
+#include "ctl/io/output.h"
+#include "ctl/limits.h"
+
+/* ---- the directory ---- */
+
+static bool has_changed_since(const char *directory, const struct stat *before)
+{
+    struct stat now;
+
+    if (stat(directory, &now) != 0)
+        return false;
+    return now.st_mtim.tv_sec != before->st_mtim.tv_sec || now.st_mtim.tv_nsec != before->st_mtim.tv_nsec;
+}
+
+/* Returns false if a file was closed or added meanwhile, which readdir may or may not show. */
+static bool read_names(struct catalogue *c)
+{
+    struct stat before;
+    struct why why;
+
+    if (stat(c->directory, &before) != 0)
+        err(EXIT_LOCAL_ERROR, "%s", c->directory);
+    if (catalogue_read(c, &why) != 0)
+        errx(EXIT_LOCAL_ERROR, "%s", why.text);
+    for (struct catalogue_entry *e = c->entries; e < c->entries + c->count; e++) {
+        if (e->name.kind != ARCHIVE_OPEN)
+            continue;
+
+        const struct path path = archive_name_path(c->directory, &e->name);
+        e->fd = open(path.text, O_RDONLY | O_CLOEXEC);
+        if (e->fd < 0 && errno != ENOENT)
+            err(EXIT_LOCAL_ERROR, "%s", path.text);
+    }
+    return !has_changed_since(c->directory, &before);
+}
+
+/* The name of an open file does not say how far it leads. */
+static void measure_open_file(const struct catalogue *c, struct catalogue_entry *e)
+{
+    struct change_file file;
+
+    change_file_init(&file, e->fd, &e->name);
+    change_file_verify(&file);
+    if (file.in->err != 0)
+        warnx("%s, %s", archive_name_path(c->directory, &e->name).text, file.in->why.text);
+    if (file.in->err == ERR_CORRUPT)
+        e->hides_changes = change_file_continues_after_corruption(&file);
+    else
+        e->hides_changes = file.in->err != 0;
+    if (file.verified.end != 0)
+        e->reach = file.verified.point;
+    e->has_data = file.verified.changes > 0 || e->hides_changes;
+    change_file_clear(&file);
+}
+
+static void open_archive(struct catalogue *c, const char *directory)
+{
+    bool is_consistent = false;
+
+    *c = (struct catalogue){.directory = directory};
+    for (unsigned attempt = 0; attempt < REBUILD_LISTINGS_MAX && !is_consistent; attempt++)
+        is_consistent = read_names(c);
+    if (c->count == 0)
+        errx(EXIT_UNMET, "%s is not an archive: it has no files of raftctl archive", directory);
+    for (struct catalogue_entry *e = c->entries; e < c->entries + c->count; e++) {
+        if (e->fd >= 0)
+            measure_open_file(c, e);
+    }
+}
+
+/* ---- a backup ---- */
+
+static struct when_words time_in_words(uint64_t ms)
+{
+    return when_with_zone(timestamp_of(ms).text);
+}
+
+static struct moment moment_of(const struct arguments *args)
+{
+    const char *before = args->before_when.text;
+    uint64_t value = 0;
+
+    if (before[0] != '\0' && args->revision != 0)
+        errx(EXIT_USAGE, "-before and -revision cannot be combined");
+    if (args->revision != 0)
+        return (struct moment){MOMENT_REVISION, args->revision};
+    if (before[0] == '\0')
+        return (struct moment){.kind = MOMENT_NEWEST};
+    if (text_u64(before, INT64_MAX, &value) == 0)
+        return (struct moment){MOMENT_REVISION, value - 1};
+    CHECK(timestamp_parse(view_of_text(before), &value, NULL) == 0);
+    value = MIN(value, clock_wall_ms()); /* as when_warn_if_future has said */
+    return (struct moment){MOMENT_TIME, MAX(value, 1) - 1};
+}
+
+static const char *words_for_gap(enum gap_cause cause)
+{
+    switch (cause) {
+    case GAP_NONE:
+        return "the archive begins later";
+    case GAP_OF_FILE:
+        return "a file is missing or corrupt";
+    case GAP_OF_WATCH:
+        return "the watch could not resume";
+    case GAP_OTHER_CLUSTER:
+        return "the cluster was replaced";
+    }
+    abort();
+}
+
+static const char *explain_absence(const struct moment_choice *choice)
+{
+    if (choice->later != NULL && choice->earlier != NULL)
+        return words_for_gap(choice->later->gap != GAP_NONE ? choice->later->gap : GAP_OTHER_CLUSTER);
+    if (choice->later != NULL)
+        return "its first usable base is later";
+    if (choice->earlier == NULL)
+        return "it has no usable base";
+    return choice->has_stranded_files ? words_for_gap(GAP_OF_FILE) : "it ends earlier";
+}
+
+/* The suggestion has a time, because clusters can have the same revisions. */
+static void suggest_moment(const char *side, struct archive_point point)
+{
+    warnx("the nearest %s moment is %s, revision %" PRIu64 ": use -before %s", side, time_in_words(point.time_ms).text,
+          point.revision, timestamp_of(point.time_ms + 1).text);
+}
+
+static void report_absence(const struct catalogue *c, struct moment wanted, const struct moment_choice *choice)
+{
+    struct why moment = {"its newest moment"};
+
+    if (wanted.kind == MOMENT_REVISION)
+        why_set(&moment, 0, "revision %" PRIu64, wanted.value);
+    if (wanted.kind == MOMENT_TIME)
+        why_set(&moment, 0, "%s", time_in_words(wanted.value + 1).text);
+    warnx("the archive %s cannot provide %s: %s", c->directory, moment.text, explain_absence(choice));
+    if (choice->earlier != NULL)
+        suggest_moment("earlier", choice->earlier->end);
+    if (choice->later != NULL)
+        suggest_moment("later", choice->later->begin);
+}
+
+/* A time identifies its cluster, but a revision or "the newest" may not mean the one intended. */
+static void warn_of_other_cluster(const struct periods *periods, const struct period *chosen)
+{
+    const struct period *other = NULL;
+
+    for (const struct period *p = periods->all; p < chosen; p++) {
+        if (p->cluster != chosen->cluster)
+            other = p;
+    }
+    if (other != NULL)
+        warnx("the archive also has the earlier cluster %" PRIu64 ", until %s: for that, use -before %s",
+              other->cluster, time_in_words(other->end.time_ms).text, timestamp_of(other->end.time_ms + 1).text);
+}
+
+static void print_rebuilt(const struct arguments *args, const struct period *period, const struct rebuilt *result,
+                          FILE *out)
+{
+    const struct archive_point point = result->point;
+
+    if (result->guessed_leases > 0)
+        warnx("the archive lacks the TTL of %" PRIu64 " lease%s, so %s is used", result->guessed_leases,
+              text_plural(result->guessed_leases), output_time(REBUILD_GUESSED_TTL_MS / 1000).text);
+    if (args->json)
+        fprintf(out, "{\"cluster\":%" PRIu64 ",\"revision\":%" PRIu64 ",\"time\":\"%s\",\"keys\":%" PRIu64 "}\n",
+                period->cluster, point.revision, timestamp_of(point.time_ms).text, result->keys);
+    else
+        fprintf(out, "saved the backup of %s: revision %" PRIu64 ", %s\n", time_in_words(point.time_ms).text,
+                point.revision, output_keys(result->keys).text);
+}
+
+static void print_needed_files(const struct catalogue *c, struct rebuild_plan plan)
+{
+    for (size_t i = 0; i < c->count; i++) {
+        if (i == plan.base || moment_needs_changes(c, plan, i))
+            puts(archive_name_format(&c->entries[i].name).text);
+    }
+}
+
+enum attempt { ATTEMPT_SAVED, ATTEMPT_FOUND_CORRUPTION, ATTEMPT_IMPOSSIBLE };
+
+static enum attempt try_to_save(const struct arguments *args, struct catalogue *c, const struct periods *periods,
+                                const char *target)
+{
+    const struct moment wanted = moment_of(args);
+    const struct moment_choice choice = moment_choose(c, periods, wanted);
+    struct rebuilt result = {.keys = 0};
+
+    if (choice.period == NULL) {
+        report_absence(c, wanted, &choice);
+        return ATTEMPT_IMPOSSIBLE;
+    }
+    if (args->dry_run)
+        print_needed_files(c, choice.plan);
+    else if (!rebuild_backup(c, choice.plan, target, &result))
+        return ATTEMPT_FOUND_CORRUPTION;
+    if (choice.skips_empty_series)
+        warnx("the newest part of the archive has no keys, and is skipped");
+    if (wanted.kind != MOMENT_TIME)
+        warn_of_other_cluster(periods, choice.period);
+    if (!args->dry_run)
+        print_rebuilt(args, choice.period, &result, backup_report_stream(target));
+    return ATTEMPT_SAVED;
+}
+
+/* After a corrupt file, an earlier base may still lead to the moment. Each attempt that finds
+ * corruption lowers the health of a file, so the attempts end. */
+int from_archive_save(const struct arguments *args, const char *target)
+{
+    enum attempt attempt = ATTEMPT_FOUND_CORRUPTION;
+    struct archive_name name;
+    struct catalogue c;
+
+    if (archive_name_parse(basename(target), &name))
+        errx(EXIT_USAGE, "%s has the name of a file of an archive: choose another name", target);
+    if (args->lines || args->stale)
+        errx(EXIT_USAGE, "-archive cannot be combined with -lines or -stale");
+    open_archive(&c, args->archive);
+    while (attempt == ATTEMPT_FOUND_CORRUPTION) {
+        const struct periods periods = catalogue_periods(&c);
+
+        attempt = try_to_save(args, &c, &periods, target);
+        free(periods.all);
+    }
+    catalogue_clear(&c);
+    return attempt == ATTEMPT_SAVED ? EXIT_DONE : EXIT_UNMET;
+}
+
+/* ---- the periods ---- */
+
+static const char *const gap_codes[] = {[GAP_NONE] = "null",
+                                        [GAP_OF_FILE] = "\"missing_file\"",
+                                        [GAP_OF_WATCH] = "\"watch_ended\"",
+                                        [GAP_OTHER_CLUSTER] = "\"other_cluster\""};
+
+static void print_period_as_json(const struct period *p)
+{
+    printf("{\"cluster\":%" PRIu64 ",\"first_revision\":%" PRIu64 ",\"first_time\":\"%s\",\"last_revision\":%" PRIu64
+           ",\"last_time\":\"%s\",\"gap_before\":%s}\n",
+           p->cluster, p->begin.revision, timestamp_of(p->begin.time_ms).text, p->end.revision,
+           timestamp_of(p->end.time_ms).text, gap_codes[p->gap]);
+}
+
+static void print_periods_as_table(const struct periods *periods)
+{
+    int width = (int)strlen("FIRST REVISION");
+
+    for (size_t i = 0; i < periods->count; i++)
+        width = MAX(width, snprintf(NULL, 0, "%" PRIu64, periods->all[i].end.revision));
+    printf("%-19s  %-19s  %*s  %*s  CLUSTER\n", "FROM", "TO", width, "FIRST REVISION", width, "LAST REVISION");
+    for (const struct period *p = periods->all; p < periods->all + periods->count; p++) {
+        if (p->gap != GAP_NONE)
+            printf("(gap: %s)\n", words_for_gap(p->gap));
+        printf("%-19s  %-19s  %*" PRIu64 "  %*" PRIu64 "  %" PRIu64 "\n",
+               when_in_local_time(timestamp_of(p->begin.time_ms).text).text,
+               when_in_local_time(timestamp_of(p->end.time_ms).text).text, width, p->begin.revision, width,
+               p->end.revision, p->cluster);
+    }
+}
+
+int from_archive_list(const struct arguments *args)
+{
+    struct catalogue c;
+
+    if (moment_of(args).kind != MOMENT_NEWEST)
+        errx(EXIT_USAGE, "-archive with -list shows all periods, and takes no -before or -revision");
+    open_archive(&c, args->archive);
+
+    const struct periods periods = catalogue_periods(&c);
+    if (!args->json)
+        print_periods_as_table(&periods);
+    for (size_t i = 0; args->json && i < periods.count; i++)
+        print_period_as_json(&periods.all[i]);
+    output_flush();
+    if (periods.count == 0)
+        warnx("the archive has no base yet");
+    else if (moment_choose(&c, &periods, moment_of(args)).has_stranded_files)
+        warnx("the newest files cannot be used, because their base or a file before them is missing");
+    free(periods.all);
+    catalogue_clear(&c);
+    return EXIT_DONE;
+}

@@ -1,0 +1,38 @@
+/* listing.h -- fetches the keys and values of a prefix from the cluster, as of one revision. */
+#ifndef CTL_KEY_SETS_LISTING_H
+#define CTL_KEY_SETS_LISTING_H
+
+#include <stdbool.h>
+
+#include "ctl/args/operand.h"
+#include "ctl/ctl.h"
+#include "ctl/io/spool.h"
+#include "wire/reader.h"
+#include "wire/record.h"
+
+struct listing {
+    struct spool lines; /* the keys as JSON Lines (wire/jsonl/jsonl.h) */
+    struct reader *reader;
+};
+
+/* Fetches the whole listing, honouring -at and -stale. */
+void listing_open(struct listing *l, struct ctl *ctl, const struct operand *prefix);
+/* Like listing_open, but reads the keys as of the revision or time `at`. If the request fails, this
+ * function returns the outcome instead of exiting. It still exits if the listing is interrupted
+ * partway. The listing is open only if the result is OUTCOME_DONE. */
+enum outcome listing_open_at(struct listing *l, struct ctl *ctl, const struct operand *prefix, const struct when *at);
+/* Sets *out to the next key, in key order, or returns false at the end. The record is valid until
+ * the next call. For a key with a lease, ttl_ms is the lease's TTL. */
+bool listing_next(struct listing *l, struct record *out);
+void listing_rewind(struct listing *l);
+void listing_close(struct listing *l);
+
+/* Returns whether the key ends with a slash and has an empty value. Consul's UI creates such a key
+ * for each directory. */
+bool listing_is_directory_marker(const struct record *r);
+/* Prints a line with the percent-encoded key, and the whole value in quotes. */
+void listing_print_pair(const struct record *pair);
+/* Reports that no key has the prefix, and exits with EXIT_UNMET. */
+_Noreturn void listing_exit_without_keys(const struct operand *prefix);
+
+#endif

@@ -1,0 +1,13 @@
+/* sensitive.h -- recognizes key names that suggest a secret value.
+ *
+ * The console applies the same rules (console/mask.js). tests/e2e/ctl/masks.sh checks both. */
+#ifndef CTL_KEY_SETS_SENSITIVE_H
+#define CTL_KEY_SETS_SENSITIVE_H
+
+#include <stdbool.h>
+
+#include "base/bytes.h"
+
+bool sensitive_key(struct view key);
+
+#endif
