@@ -86,7 +86,7 @@ static int compare_with_name(const void *key, const void *child)
 static bool is_imported(const struct tree_node *keys, struct view encoded_key)
 {
     uint8_t decoded[COMMAND_KEY_MAX];
-    struct view key = view_of(decoded, 0);
+    struct view key = {.data = decoded};
 
     (void)text_percent_decode(encoded_key, decoded, sizeof decoded, &key.size);
     return bsearch(&key, keys->children, keys->count, sizeof *keys->children, compare_with_name) != NULL;
