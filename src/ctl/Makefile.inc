@@ -3,10 +3,10 @@ raftctl_SOURCES = \
 	src/ctl/archive/archive.c \
 	src/ctl/archive/archiver.h \
 	src/ctl/archive/bases.c \
+	src/ctl/archive/change_stream.c \
 	src/ctl/archive/change_writer.c \
 	src/ctl/archive/change_writer.h \
 	src/ctl/archive/continuity.c \
-	src/ctl/archive/follower.c \
 	src/ctl/archive/metrics.c \
 	src/ctl/archive/retention.c \
 	src/ctl/archive/retention.h \

@@ -263,13 +263,13 @@ _Static_assert(RECORD_TTL_MIN_MS <= LOCK_DEFAULT_TTL_MS, "a member takes the def
 #define ARCHIVE_DEFAULT_KEEP_MS  (30 * ARCHIVE_DAY_MS)
 /* Minimum of -every. */
 #define ARCHIVE_EVERY_MIN_MS 1000
-/* Age of the newest base at which the next one is taken, if a key has changed. */
+/* Age of the newest base backup at which the next one is taken, if a key has changed. */
 #define ARCHIVE_BASE_EVERY_MS ARCHIVE_DAY_MS
 /* Maximum time for which the main loop waits for input. */
 #define ARCHIVE_TICK_MS 100
 /* Minimum interval between two flushes of the change file. */
 #define ARCHIVE_FLUSH_MS 200
-/* Interval at which the archiver checks for due bases, uploads and expired files. */
+/* Interval at which the archiver checks for due base backups, uploads and expired files. */
 #define ARCHIVE_CHORES_MS 250
 /* Maximum time that one such check spends on removing files, besides one large file. */
 #define ARCHIVE_REMOVAL_MS 50
@@ -279,10 +279,10 @@ _Static_assert(RECORD_TTL_MIN_MS <= LOCK_DEFAULT_TTL_MS, "a member takes the def
 #define ARCHIVE_RESCAN_MS (10 * 60 * 1000)
 /* Maximum time for which the watch may receive nothing before the archiver reconnects. */
 #define ARCHIVE_SILENCE_MAX_MS CLIENT_RESPONSE_MS
-/* Delay before the next watch after a failure, and between two bases. */
+/* Delay before the next watch after a failure, and between two base backups. */
 #define ARCHIVE_RETRY_MS 1000
-/* First delay after a failed base or upload, and after a base for a change of users. Each further
- * one doubles it, up to the three maximums below. */
+/* First delay after a failed base backup or upload, and after a base backup for a change of users.
+ * Each further one doubles it, up to the three maximums below. */
 #define ARCHIVE_BACKOFF_MIN_MS       5000
 #define ARCHIVE_BASE_RETRY_MAX_MS    (10 * 60 * 1000)
 #define ARCHIVE_COMMAND_RETRY_MAX_MS 60000
@@ -295,8 +295,8 @@ _Static_assert(RECORD_TTL_MIN_MS <= LOCK_DEFAULT_TTL_MS, "a member takes the def
 #define ARCHIVE_OTHER_LINE_BYTES 4096
 /* Bytes of changes in memory at which they are written to the file, even within a revision. */
 #define ARCHIVE_PENDING_BYTES (1u << 20)
-/* A base fails rather than leave less space for changes than this many bytes, or than the disk's
- * size divided by the second number. */
+/* A base backup fails rather than leave less space for changes than this many bytes, or than the
+ * disk's size divided by the second number. */
 #define ARCHIVE_RESERVE_BYTES (256u << 20)
 #define ARCHIVE_RESERVE_SHARE 20
 

@@ -51,8 +51,9 @@ START_TEST(a_name_has_one_spelling)
 
 /* ---- catalogues ---- */
 
-/* A word is a base "bFIRST-LAST@HOUR", a change file "cFIRST-LAST@HOUR", an empty base "e...", or
- * an open file "oFIRST-FIRST@0". "/" begins a new series, and "//" one of another cluster. */
+/* A word is a base backup "bFIRST-LAST@HOUR", a change file "cFIRST-LAST@HOUR", an empty base
+ * backup "e...", or an open file "oFIRST-FIRST@0". "/" begins a new series, and "//" one of another
+ * cluster. */
 static struct catalogue catalogue_of(const char *words)
 {
     struct catalogue c = {.directory = "."};
@@ -97,9 +98,9 @@ static void expect_text(struct bytes *text, const char *expected)
 static const char *const period_cases[][2] = {
     {"c5-9@1 o9-9@0", ""},
     {"b10-12@1", "p10-12@1"},
-    {"c8-20@2 b10-12@1 c20-30@3", "p10-30@3"},  /* the first file began before the base */
-    {"b10-12@1 c12-20@2", "p10-20@2"},          /* or at the base's last entry */
-    {"c1-5@1 c8-20@3 b10-12@2", "p10-20@3"},    /* files before the base do not matter */
+    {"c8-20@2 b10-12@1 c20-30@3", "p10-30@3"},  /* the first file began before the base backup */
+    {"b10-12@1 c12-20@2", "p10-20@2"},          /* or at the base backup's last entry */
+    {"c1-5@1 c8-20@3 b10-12@2", "p10-20@3"},    /* files before the base backup do not matter */
     {"b10-12@1 c13-20@2", "p10-12@1"},          /* the first file is missing */
     {"b10-10@1 c10-20@2 c30-40@4", "p10-20@2"}, /* a later one is */
     {"b10-10@1 c10-20@2 c30-40@4 b35-35@3", "p10-20@2 f35-40@4"},
@@ -123,7 +124,8 @@ START_TEST(periods_follow_from_names)
 }
 
 #define DAYS "b10-12@1 c10-20@2 c20-30@3 b25-25@3 c30-40@4 / c60-70@7 b62-62@6 o70-70@0"
-/* The result is the base with the revision at which the changes end, or the nearest periods. */
+/* The result is the base backup with the revision at which the changes end, or the nearest
+ * periods. */
 static const struct {
     const char *files;
     struct moment wanted;

@@ -29,7 +29,7 @@ struct archiver {
     int lock;
     int signals;
     uint64_t keep_ms;
-    struct follower follower;
+    struct change_stream stream;
     struct bases bases;
     struct uploads uploads;
 
@@ -138,9 +138,9 @@ static bool remove_file(struct archiver *a, const struct archive_name *name)
  * may be impossible, but a restart with a shorter -keep must still free space. */
 static bool may_remove(const struct archiver *a, const struct period *newest)
 {
-    if (a->follower.write_problem.text[0] != '\0')
+    if (a->stream.write_problem.text[0] != '\0')
         return true;
-    return a->follower.has_begun && follower_continues(&a->follower, newest);
+    return a->stream.has_begun && change_stream_continues(&a->stream, newest);
 }
 
 /* The earlier of two clocks counts, so one that jumps ahead expires nothing. Neither does time in
@@ -171,12 +171,12 @@ static void do_chores(struct archiver *a)
     exit_if_lock_is_lost(a);
     if (bases_collect(&a->bases) || clock_now_ms() >= a->rescan_ms)
         rescan(a);
-    change_writer_update_catalogue(&a->follower.writer);
+    change_writer_update_catalogue(&a->stream.writer);
 
     const struct periods periods = catalogue_periods(&a->catalogue);
     const struct period *newest = periods.count > 0 ? &periods.all[periods.count - 1] : NULL;
     const struct archive_metrics metrics = measure(a, &periods);
-    bases_tend(&a->bases, &a->follower, newest);
+    bases_tend(&a->bases, &a->stream, newest);
     uploads_tend(&a->uploads);
     publish(a, &metrics);
     if (may_remove(a, newest))
@@ -204,15 +204,15 @@ static int run_until_signal(struct archiver *a)
     int ending = 0;
 
     while (ending == 0) {
-        follower_tend(&a->follower);
+        change_stream_tend(&a->stream);
         if (clock_now_ms() >= a->chores_ms)
             do_chores(a);
 
-        struct pollfd inputs[] = {{.fd = a->follower.pipe, .events = POLLIN}, {.fd = a->signals, .events = POLLIN}};
+        struct pollfd inputs[] = {{.fd = a->stream.pipe, .events = POLLIN}, {.fd = a->signals, .events = POLLIN}};
         if (poll(inputs, sizeof inputs / sizeof *inputs, ARCHIVE_TICK_MS) <= 0)
             continue;
         if (inputs[0].revents != 0)
-            follower_receive(&a->follower);
+            change_stream_receive(&a->stream);
         if (inputs[1].revents != 0)
             ending = take_signal(a);
     }
@@ -252,13 +252,13 @@ int run_archive(struct ctl *ctl)
     setlinebuf(stderr); /* the messages of several processes must not interleave */
     a.lock = lock_directory(a.catalogue.directory);
     a.signals = open_signals();
-    follower_init(&a.follower, &ctl->client, &a.catalogue,
-                  args->every_ms != 0 ? args->every_ms : ARCHIVE_DEFAULT_EVERY_MS);
+    change_stream_init(&a.stream, &ctl->client, &a.catalogue,
+                       args->every_ms != 0 ? args->every_ms : ARCHIVE_DEFAULT_EVERY_MS);
     bases_init(&a.bases, &ctl->client, &a.catalogue);
     uploads_init(&a.uploads, &a.catalogue, args->upload_command);
 
     const int ending = run_until_signal(&a);
-    follower_stop(&a.follower);
+    change_stream_stop(&a.stream);
     bases_stop(&a.bases);
     uploads_stop(&a.uploads);
     catalogue_clear(&a.catalogue);

@@ -1,7 +1,7 @@
 /* archiver.h -- the parts of raftctl archive, which archive.c runs in one loop.
  *
  * The main process never waits for the network. Child processes receive the watch, download a
- * base, and run -command, so none of these delays another. The directory is the only durable
+ * base backup, and run -command, so none of these delays another. The directory is the only durable
  * state: after any failure, a part waits, and then continues as a new archiver would. */
 #ifndef CTL_ARCHIVE_ARCHIVER_H
 #define CTL_ARCHIVE_ARCHIVER_H
@@ -37,11 +37,11 @@ enum continuity {
 /* It waits for the network. The writer's file must be open, and have no unfinished revision. */
 enum continuity continuity_check(const struct change_writer *w, struct client *client);
 
-/* ---- follower.c: from the watch to the change files ---- */
+/* ---- change_stream.c: from the watch to the change files ---- */
 
 struct watch_report;
 
-struct follower {
+struct change_stream {
     struct client *client;
     struct change_writer writer;
     uint64_t every_ms;
@@ -53,7 +53,7 @@ struct follower {
     bool is_in_change;                      /* the writer has the beginning of a long change */
     bool has_begun;                         /* the watch's first line has been accepted */
     bool must_restart;                      /* the watch is of no further use */
-    bool has_followed;                      /* a watch has begun since the start */
+    bool has_watched;                       /* a watch has begun since the start */
     bool needs_series;                      /* the next watch begins a new series */
     uint64_t servers_behind;                /* a bit for each server that is behind the archive */
     unsigned refusals;                      /* consecutive servers that have refused the request */
@@ -71,26 +71,26 @@ static inline uint64_t archiver_users_state(uint64_t auth_revision, bool is_enab
     return 2 * auth_revision + (is_enabled ? 1 : 0);
 }
 
-void follower_init(struct follower *f, struct client *client, struct catalogue *catalogue, uint64_t every_ms);
-/* Reads from f->pipe, which must be readable. */
-void follower_receive(struct follower *f);
+void change_stream_init(struct change_stream *s, struct client *client, struct catalogue *catalogue, uint64_t every_ms);
+/* Reads from s->pipe, which must be readable. */
+void change_stream_receive(struct change_stream *s);
 /* Does what is due. Exits if every server refuses the first watch. */
-void follower_tend(struct follower *f);
+void change_stream_tend(struct change_stream *s);
 /* Returns whether the open change file continues `period`, which may be NULL. */
-bool follower_continues(const struct follower *f, const struct period *period);
+bool change_stream_continues(const struct change_stream *s, const struct period *period);
 /* Ends the watch, closes the change file, and frees all memory. */
-void follower_stop(struct follower *f);
+void change_stream_stop(struct change_stream *s);
 
-/* ---- bases.c: takes a base when one is due ---- */
+/* ---- bases.c: takes a base backup when one is due ---- */
 
 struct bases {
     struct client *client;
     struct catalogue *catalogue;
-    pid_t child;       /* downloads a base; 0: none */
+    pid_t child;       /* downloads a base backup; 0: none */
     unsigned failures; /* since the last success */
     struct backoff retry;
-    struct backoff users; /* limits the rate of bases for changes of users */
-    /* The newest base has at least this state of the users, and the running download the second. */
+    struct backoff users; /* limits the rate of base backups for changes of users */
+    /* Lower bounds of archiver_users_state in the newest base backup and the running download. */
     uint64_t saved_users_state, pending_users_state;
 };
 
@@ -99,7 +99,7 @@ void bases_init(struct bases *b, struct client *client, struct catalogue *catalo
 /* Returns whether a download has just succeeded, so that the catalogue must be read again. */
 bool bases_collect(struct bases *b);
 /* `newest` is the newest period of the archive, or NULL. */
-void bases_tend(struct bases *b, const struct follower *f, const struct period *newest);
+void bases_tend(struct bases *b, const struct change_stream *s, const struct period *newest);
 void bases_stop(struct bases *b);
 
 /* ---- uploads.c: passes each closed file to -command ---- */
@@ -109,8 +109,8 @@ enum { UPLOAD_KINDS = ARCHIVE_CLOSED + 1 };
 struct uploads {
     const struct catalogue *catalogue;
     struct backup_command command; /* without a program, nothing is uploaded */
-    /* The last uploaded file of each kind. A base sorts before the change files that were closed
-     * during its download, so one position would not suffice. */
+    /* The last uploaded file of each kind. A base backup sorts before the change files that were
+     * closed during its download, so one position would not suffice. */
     struct archive_name done[UPLOAD_KINDS];
     struct archive_name running;
     struct backoff retry[UPLOAD_KINDS];
@@ -129,7 +129,7 @@ void uploads_stop(struct uploads *u);
 
 struct archive_metrics {
     struct archive_point newest; /* the newest moment that can be rebuilt; all zeros: none */
-    uint64_t oldest_ms, base_ms; /* the times of the oldest moment and the newest base */
+    uint64_t oldest_ms, base_ms; /* the times of the oldest moment and the newest base backup */
     uint64_t gaps, base_failures;
     uint64_t uploads_waiting;
     uint64_t oldest_waiting_ms; /* the time of the oldest of those files; 0: there is none */

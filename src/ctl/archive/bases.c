@@ -1,4 +1,4 @@
-/* A base is an ordinary backup. A child process downloads, verifies and names it. */
+/* A base backup is an ordinary backup. A child process downloads, verifies and names it. */
 #include <err.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -56,7 +56,7 @@ static void take_piece(void *download, struct view piece)
         fail_unless_written(d, dump_file_append(d->file, &d->piece, NULL));
 }
 
-/* The reserve keeps a base that does not fit from taking the space of the change files. */
+/* The reserve keeps a base backup that does not fit from taking the space of the change files. */
 static void download(struct download *d, struct client *client)
 {
     const struct request get = {
@@ -89,15 +89,15 @@ static void verify(const struct download *d, struct archive_name *name)
     reader_free(in);
 }
 
-static _Noreturn void run_child(const struct bases *b, const struct follower *f)
+static _Noreturn void run_child(const struct bases *b, const struct change_stream *s)
 {
     struct download d = {.directory = b->catalogue->directory,
                          .file = dump_file_new(path_of_draft(b).text),
                          .piece.limit = BYTES_NO_LIMIT};
     struct archive_name name = {.kind = ARCHIVE_BASE,
-                                .series_ms = f->writer.name.series_ms,
-                                .cluster = f->writer.name.cluster,
-                                .last.time_ms = f->time_ms};
+                                .series_ms = s->writer.name.series_ms,
+                                .cluster = s->writer.name.cluster,
+                                .last.time_ms = s->time_ms};
 
     for (unsigned i = 0; i < b->failures % b->client->options.server_count; i++)
         client_next_server(b->client);
@@ -110,9 +110,9 @@ static _Noreturn void run_child(const struct bases *b, const struct follower *f)
     _exit(EXIT_DONE);
 }
 
-/* ---- when a base is due ---- */
+/* ---- when a base backup is due ---- */
 
-/* Returns 0 if the base cannot be read. A backup without users shows no auth revision. */
+/* Returns 0 if the base backup cannot be read. A backup without users shows no auth revision. */
 static uint64_t read_users_state(const struct bases *b, const struct archive_name *base)
 {
     struct dump_file *file = dump_file_new(archive_name_path(b->catalogue->directory, base).text);
@@ -130,15 +130,15 @@ static uint64_t read_users_state(const struct bases *b, const struct archive_nam
     return state;
 }
 
-/* While the users keep changing, the pause doubles, or the bases would fill the disk. */
-static bool is_due_for_users(struct bases *b, const struct follower *f, const struct archive_name *base)
+/* While the users keep changing, the pause doubles, or the base backups would fill the disk. */
+static bool is_due_for_users(struct bases *b, const struct change_stream *s, const struct archive_name *base)
 {
     const uint64_t now_ms = clock_now_ms();
 
-    if (f->users_state <= b->saved_users_state || now_ms < b->users.due_ms)
+    if (s->users_state <= b->saved_users_state || now_ms < b->users.due_ms)
         return false;
     b->saved_users_state = MAX(b->saved_users_state, read_users_state(b, base));
-    if (f->users_state <= b->saved_users_state)
+    if (s->users_state <= b->saved_users_state)
         return false;
 
     const bool were_quiet = now_ms > b->users.due_ms + ARCHIVE_USERS_PAUSE_MAX_MS;
@@ -148,11 +148,11 @@ static bool is_due_for_users(struct bases *b, const struct follower *f, const st
     return true;
 }
 
-static bool has_changes_after(const struct follower *f, const struct archive_name *base)
+static bool has_changes_after(const struct change_stream *s, const struct archive_name *base)
 {
-    const struct catalogue *c = f->writer.catalogue;
+    const struct catalogue *c = s->writer.catalogue;
 
-    if (f->writer.flushed.changes > 0 && f->writer.flushed.point.revision > base->last.revision)
+    if (s->writer.flushed.changes > 0 && s->writer.flushed.point.revision > base->last.revision)
         return true;
     for (size_t i = 0; i < c->count; i++) {
         const struct archive_name *name = &c->entries[i].name;
@@ -164,21 +164,22 @@ static bool has_changes_after(const struct follower *f, const struct archive_nam
     return false;
 }
 
-/* A base whose time is far ahead comes from a wrong clock, and must not postpone the next one. */
-static bool is_due_by_age(const struct follower *f, const struct archive_name *base)
+/* A base backup whose time is far ahead comes from a wrong clock, and must not postpone the next
+ * one. */
+static bool is_due_by_age(const struct change_stream *s, const struct archive_name *base)
 {
-    const uint64_t distance_ms = MAX(f->time_ms, base->last.time_ms) - MIN(f->time_ms, base->last.time_ms);
+    const uint64_t distance_ms = MAX(s->time_ms, base->last.time_ms) - MIN(s->time_ms, base->last.time_ms);
 
-    return distance_ms >= ARCHIVE_BASE_EVERY_MS && has_changes_after(f, base);
+    return distance_ms >= ARCHIVE_BASE_EVERY_MS && has_changes_after(s, base);
 }
 
-static bool is_due(struct bases *b, const struct follower *f, const struct period *newest)
+static bool is_due(struct bases *b, const struct change_stream *s, const struct period *newest)
 {
-    if (!follower_continues(f, newest))
+    if (!change_stream_continues(s, newest))
         return true;
 
     const struct archive_name *base = &b->catalogue->entries[newest->last_base].name;
-    return is_due_by_age(f, base) || is_due_for_users(b, f, base);
+    return is_due_by_age(s, base) || is_due_for_users(b, s, base);
 }
 
 /* ---- the parent ---- */
@@ -213,19 +214,19 @@ bool bases_collect(struct bases *b)
     return true;
 }
 
-void bases_tend(struct bases *b, const struct follower *f, const struct period *newest)
+void bases_tend(struct bases *b, const struct change_stream *s, const struct period *newest)
 {
-    const bool knows_cluster_time = f->has_begun && f->time_ms != 0;
+    const bool knows_cluster_time = s->has_begun && s->time_ms != 0;
 
     if (b->child != 0 || !knows_cluster_time || clock_now_ms() < b->retry.due_ms)
         return;
-    if (!is_due(b, f, newest))
+    if (!is_due(b, s, newest))
         return;
-    b->pending_users_state = f->users_state;
+    b->pending_users_state = s->users_state;
 
     const pid_t child = job_fork();
     if (child == 0)
-        run_child(b, f);
+        run_child(b, s);
     if (child > 0) {
         b->child = child;
         return;

@@ -1,5 +1,6 @@
-/* The "anchor" is the base from which the oldest kept moment is rebuilt. Only files before it
- * expire, so nothing does until a newer base has aged, however long the archiver was stopped. */
+/* The "anchor" is the base backup from which the oldest kept moment is rebuilt. Only files before
+ * it expire, so nothing does until a newer base backup has aged, however long the archiver was
+ * stopped. */
 #include "ctl/archive/retention.h"
 
 #include <stddef.h>
@@ -37,8 +38,8 @@ static void mark_lineage(const struct catalogue *c, bool *is_own)
     }
 }
 
-/* The search ends at the first recent base, so a later one with a wrong, early time is no anchor.
- * A base from the far future would end the search for years, and is skipped. */
+/* The search ends at the first recent base backup, so a later one with a wrong, early time is no
+ * anchor. A base backup from the far future would end the search for years, and is skipped. */
 static const struct archive_name *find_anchor(const struct catalogue *c, struct retention rule, const bool *is_own)
 {
     const struct archive_name *anchor = NULL;

@@ -1,5 +1,5 @@
-/* The file archive.uploaded names the last uploaded base and change file, each in a line. If it is
- * lost or outdated, files are only uploaded again. */
+/* The file archive.uploaded names the last uploaded base backup and change file, each in a line. If
+ * it is lost or outdated, files are only uploaded again. */
 #include <err.h>
 #include <errno.h>
 #include <stdio.h>
@@ -73,7 +73,7 @@ void uploads_describe(const struct uploads *u, struct archive_metrics *m)
 }
 
 /* Returns the oldest waiting file, or NULL. Each kind has its own delay after a failure, so a base
- * that is too large for the destination does not hold up the changes. */
+ * backup that is too large for the destination does not hold up the changes. */
 static const struct archive_name *find_next(const struct uploads *u)
 {
     const uint64_t now_ms = clock_now_ms();

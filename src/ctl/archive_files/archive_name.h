@@ -25,8 +25,8 @@ struct archive_name {
     enum archive_kind kind;
     uint64_t series_ms; /* Unix time, in whole seconds */
     uint64_t cluster;
-    /* A base shows the keys at every revision from `first` to last.revision. A change file leads
-     * from the revision `first` to last.revision. */
+    /* A base backup shows the keys at every revision from `first` to last.revision. A change file
+     * leads from the revision `first` to last.revision. */
     uint64_t first;
     struct archive_point last; /* for an open file: `first`, and the time 0 */
     uint64_t count;            /* of keys or of changes; 0 for an open file */

@@ -117,8 +117,9 @@ void catalogue_clear(struct catalogue *c)
 struct walk {
     const struct catalogue *catalogue;
     struct periods periods;
-    /* The change file so far that leads furthest in its series, or NULL. A base is taken while a
-     * change file is open, so that file sorts before the base, but also continues it. */
+    /* The change file so far that leads furthest in its series, or NULL. A base backup is taken
+     * while a change file is open, so that file sorts before the base backup, but also continues
+     * it. */
     const struct catalogue_entry *furthest;
 };
 

@@ -47,8 +47,8 @@ enum gap_cause {
     GAP_OTHER_CLUSTER /* the previous period is of another cluster */
 };
 
-/* A base, and all that follows it without a gap. Each moment from `begin` to `end`, inclusive, can
- * be rebuilt. */
+/* A base backup, and all that follows it without a gap. Each moment from `begin` to `end`,
+ * inclusive, can be rebuilt. */
 struct period {
     uint64_t cluster;
     struct archive_point begin, end;

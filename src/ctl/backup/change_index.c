@@ -213,7 +213,8 @@ void change_index_build(struct change_index *x, struct catalogue *c, struct rebu
     for (size_t i = 0; i < c->count && !x->has_reached_limit && !x->is_corrupt; i++) {
         if (!is_needed(x, i))
             continue;
-        /* The period continues only through a later base, so no key has changed in between. */
+        /* The period continues only through a later base backup, so no key has changed in
+         * between. */
         if (c->entries[i].name.first > x->position)
             break;
         add_file(x, i);

@@ -1,5 +1,6 @@
-/* change_index.h -- the changes between a base and a moment, sorted by key, of which it yields the
- * last one for each key. Only the keys and the locations of their lines are sorted, on disk.
+/* change_index.h -- the changes between a base backup and a moment, sorted by key, of which it
+ * yields the last one for each key. Only the keys and the locations of their lines are sorted, on
+ * disk.
  *
  * A function that finds a corrupt file reports it, and updates its entry in the catalogue. Errors
  * of the temporary files end the process. */
@@ -23,12 +24,12 @@ struct change_index {
     struct sorter *locations;
     struct lease_index *leases;
     bool is_corrupt;
-    /* The last change that was added, or the base's revision and time. */
+    /* The last change that was added, or the base backup's revision and time. */
     struct archive_point last;
 
     /* While changes are added: */
     struct rebuild_plan plan;
-    uint64_t position; /* the changes up to this revision have been added, or are in the base */
+    uint64_t position; /* changes up to this revision are in the index or the base backup */
     bool has_reached_limit;
     struct progress progress;
 

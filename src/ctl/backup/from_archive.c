@@ -229,8 +229,8 @@ static enum attempt try_to_save(const struct arguments *args, struct catalogue *
     return ATTEMPT_SAVED;
 }
 
-/* After a corrupt file, an earlier base may still lead to the moment. Each attempt that finds
- * corruption lowers the health of a file, so the attempts end. */
+/* After a corrupt file, an earlier base backup may still lead to the moment. Each attempt that
+ * finds corruption lowers the health of a file, so the attempts end. */
 int from_archive_save(const struct arguments *args, const char *target)
 {
     enum attempt attempt = ATTEMPT_FOUND_CORRUPTION;

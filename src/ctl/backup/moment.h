@@ -1,5 +1,5 @@
-/* moment.h -- finds the period and the base for the moment that a user asks for. It performs no
- * I/O. */
+/* moment.h -- finds the period and the base backup for the moment that a user asks for. It performs
+ * no I/O. */
 #ifndef CTL_BACKUP_MOMENT_H
 #define CTL_BACKUP_MOMENT_H
 
@@ -35,7 +35,7 @@ struct moment_choice {
 
 /* If several periods have the moment, as a revision of different clusters, the newest is chosen. */
 struct moment_choice moment_choose(const struct catalogue *c, const struct periods *periods, struct moment wanted);
-/* Returns whether a rebuild may have to read this entry, besides its base. */
+/* Returns whether a rebuild may have to read this entry, besides its base backup. */
 bool moment_needs_changes(const struct catalogue *c, struct rebuild_plan plan, size_t entry);
 
 #endif

@@ -1,5 +1,5 @@
-/* The base and the sorted changes are merged in one pass. Only the end of the base shows that it
- * is intact, so the result is a draft until then. */
+/* The base backup and the sorted changes are merged in one pass. Only the end of the base backup
+ * shows that it is intact, so the result is a draft until then. */
 #include "ctl/backup/rebuild.h"
 
 #include <err.h>
@@ -23,7 +23,7 @@ struct merge {
     struct lease_index leases;
 
     struct reader *base;
-    struct record old; /* the base's next record, if `has_old` */
+    struct record old; /* the base backup's next record, if `has_old` */
     bool has_old;
 
     struct backup_draft draft;

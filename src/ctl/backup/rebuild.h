@@ -1,5 +1,5 @@
-/* rebuild.h -- writes a backup of one moment, from a base and the change files after it. Its memory
- * does not depend on the number of keys or changes. */
+/* rebuild.h -- writes a backup of one moment, from a base backup and the change files after it. Its
+ * memory does not depend on the number of keys or changes. */
 #ifndef CTL_BACKUP_REBUILD_H
 #define CTL_BACKUP_REBUILD_H
 
@@ -12,12 +12,12 @@
 struct rebuild_plan {
     size_t base; /* the index of its entry */
     /* The backup has the changes up to this revision, as far as the first one that is later than
-     * this time. The base's period must reach that revision. */
+     * this time. The base backup's period must reach that revision. */
     struct archive_point limit;
 };
 
 struct rebuilt {
-    struct archive_point point; /* the last change in the backup, or the base */
+    struct archive_point point; /* the last change in the backup, or the base backup */
     uint64_t keys;
     uint64_t guessed_leases; /* leases whose TTL and owner the archive lacks */
 };

@@ -73,7 +73,7 @@ static enum watch_end watch_since(struct client *client, uint64_t revision, int 
     return end_of(client, outcome);
 }
 
-/* A new series begins at the present revision, and its base follows. In the other order, a
+/* A new series begins at the present revision, and its base backup follows. In the other order, a
  * compaction during a long download could keep the watch from ever beginning. */
 static enum watch_end watch_from_now(struct client *client, int pipe)
 {
@@ -84,9 +84,9 @@ static enum watch_end watch_from_now(struct client *client, int pipe)
     return watch_since(client, client->response.index, pipe);
 }
 
-static enum watch_end resume_watch(const struct follower *f, int pipe)
+static enum watch_end resume_watch(const struct change_stream *s, int pipe)
 {
-    switch (continuity_check(&f->writer, f->client)) {
+    switch (continuity_check(&s->writer, s->client)) {
     case CONTINUITY_PRESUMED:
         break;
     case CONTINUITY_BROKEN:
@@ -94,16 +94,16 @@ static enum watch_end resume_watch(const struct follower *f, int pipe)
     case CONTINUITY_UNCHECKED:
         return WATCH_UNAVAILABLE;
     }
-    return watch_since(f->client, f->writer.flushed.point.revision, pipe);
+    return watch_since(s->client, s->writer.flushed.point.revision, pipe);
 }
 
-static _Noreturn void run_child(const struct follower *f, int pipe)
+static _Noreturn void run_child(const struct change_stream *s, int pipe)
 {
-    const enum watch_end end = f->needs_series ? watch_from_now(f->client, pipe) : resume_watch(f, pipe);
+    const enum watch_end end = s->needs_series ? watch_from_now(s->client, pipe) : resume_watch(s, pipe);
 
-    f->report->response = f->client->response;
-    f->report->server = f->client->current;
-    f->report->end = end;
+    s->report->response = s->client->response;
+    s->report->server = s->client->current;
+    s->report->end = end;
     _exit(EXIT_DONE);
 }
 
@@ -130,27 +130,27 @@ static struct archive_name find_open_name(const struct catalogue *c)
     return open;
 }
 
-static void resume_from_directory(struct follower *f)
+static void resume_from_directory(struct change_stream *s)
 {
-    struct change_writer *w = &f->writer;
+    struct change_writer *w = &s->writer;
 
     w->err = catalogue_read(w->catalogue, &w->why);
     if (w->err != 0)
         return;
     if (w->catalogue->count == 0) {
-        f->needs_series = true;
+        s->needs_series = true;
         return;
     }
 
     const struct archive_name name = find_open_name(w->catalogue);
     change_writer_open(w, &name);
     /* An archiver that is restarted often must still close its files. */
-    f->rotate_ms = w->flushed.changes > 0 ? 0 : clock_now_ms() + f->every_ms;
+    s->rotate_ms = w->flushed.changes > 0 ? 0 : clock_now_ms() + s->every_ms;
 }
 
-static void begin_series(struct follower *f, uint64_t cluster, uint64_t revision)
+static void begin_series(struct change_stream *s, uint64_t cluster, uint64_t revision)
 {
-    struct change_writer *w = &f->writer;
+    struct change_writer *w = &s->writer;
     const struct catalogue *c = w->catalogue;
     struct archive_name name = {.kind = ARCHIVE_OPEN,
                                 .series_ms = clock_wall_ms() / 1000 * 1000,
@@ -167,35 +167,35 @@ static void begin_series(struct follower *f, uint64_t cluster, uint64_t revision
     if (w->err != 0)
         return;
     change_writer_open(w, &name);
-    f->needs_series = false;
-    f->rotate_ms = clock_now_ms() + f->every_ms;
+    s->needs_series = false;
+    s->rotate_ms = clock_now_ms() + s->every_ms;
 }
 
-static void give_up_series(struct follower *f, const char *cause)
+static void give_up_series(struct change_stream *s, const char *cause)
 {
-    if (f->needs_series)
+    if (s->needs_series)
         return;
     warnx("the archive has a gap after revision %" PRIu64 ", and continues with a new base: %s",
-          f->writer.flushed.point.revision, cause);
-    f->needs_series = true;
+          s->writer.flushed.point.revision, cause);
+    s->needs_series = true;
 }
 
 /* One such server may be a stray one, such as a member that has lost its data, while the real
  * cluster is only down. A restored or recovered cluster has a higher revision instead. */
-static void note_server_behind(struct follower *f)
+static void note_server_behind(struct change_stream *s)
 {
-    const struct client_options *options = &f->client->options;
+    const struct client_options *options = &s->client->options;
 
-    f->servers_behind |= UINT64_C(1) << f->report->server;
-    if (f->servers_behind == (UINT64_C(1) << options->server_count) - 1) {
-        give_up_series(f, "the servers belong to a new cluster, or were rolled back");
+    s->servers_behind |= UINT64_C(1) << s->report->server;
+    if (s->servers_behind == (UINT64_C(1) << options->server_count) - 1) {
+        give_up_series(s, "the servers belong to a new cluster, or were rolled back");
         return;
     }
     archiver_report(
-        &f->problem,
+        &s->problem,
         "some servers belong to a new cluster, so the archive waits for the others; to archive the new cluster, "
         "give -servers only its members");
-    f->watch_ms = clock_now_ms() + ARCHIVE_RETRY_MS;
+    s->watch_ms = clock_now_ms() + ARCHIVE_RETRY_MS;
 }
 
 /* ---- lines ---- */
@@ -203,41 +203,41 @@ static void note_server_behind(struct follower *f)
 enum { REVISION, CLUSTER, TIME, AUTH_REVISION, AUTH_ENABLED, FIELDS };
 static const char *const field_names[FIELDS] = {"revision", "cluster", "time", "auth_revision", "auth_enabled"};
 
-static void take_first_line(struct follower *f, uint64_t cluster, uint64_t revision)
+static void take_first_line(struct change_stream *s, uint64_t cluster, uint64_t revision)
 {
-    if (!f->needs_series && cluster != f->writer.name.cluster)
-        give_up_series(f, "the cluster was replaced");
+    if (!s->needs_series && cluster != s->writer.name.cluster)
+        give_up_series(s, "the cluster was replaced");
 
-    const bool is_news = !f->has_followed || f->needs_series || f->problem.text[0] != '\0';
-    if (f->needs_series)
-        begin_series(f, cluster, revision);
-    if (f->writer.err != 0)
+    const bool is_news = !s->has_watched || s->needs_series || s->problem.text[0] != '\0';
+    if (s->needs_series)
+        begin_series(s, cluster, revision);
+    if (s->writer.err != 0)
         return;
     if (is_news)
         warnx("following cluster %" PRIu64 " from revision %" PRIu64, cluster, revision);
-    f->problem.text[0] = '\0';
-    f->has_begun = true;
-    f->has_followed = true;
-    f->servers_behind = 0;
-    f->refusals = 0;
+    s->problem.text[0] = '\0';
+    s->has_begun = true;
+    s->has_watched = true;
+    s->servers_behind = 0;
+    s->refusals = 0;
 }
 
-static void take_revision(struct follower *f, const struct json_line_field *fields, uint64_t revision)
+static void take_revision(struct change_stream *s, const struct json_line_field *fields, uint64_t revision)
 {
-    const bool has_new_changes = f->writer.changes > f->writer.flushed.changes;
+    const bool has_new_changes = s->writer.changes > s->writer.flushed.changes;
 
-    if (revision < f->writer.flushed.point.revision) {
-        f->must_restart = true;
+    if (revision < s->writer.flushed.point.revision) {
+        s->must_restart = true;
         return;
     }
     if (fields[TIME].kind == LINE_STRING)
-        (void)timestamp_parse(fields[TIME].text, &f->time_ms, NULL);
-    if (f->time_ms != 0 || has_new_changes)
-        change_writer_mark(&f->writer, (struct archive_point){revision, f->time_ms});
+        (void)timestamp_parse(fields[TIME].text, &s->time_ms, NULL);
+    if (s->time_ms != 0 || has_new_changes)
+        change_writer_mark(&s->writer, (struct archive_point){revision, s->time_ms});
 }
 
 /* Other lines, such as "gone", need no action: the next attempt learns the cause. */
-static void take_other_line(struct follower *f, struct view line)
+static void take_other_line(struct change_stream *s, struct view line)
 {
     struct json_line_field fields[FIELDS] = {{.kind = LINE_ABSENT}};
     uint8_t texts[ARCHIVE_OTHER_LINE_BYTES];
@@ -249,225 +249,225 @@ static void take_other_line(struct follower *f, struct view line)
     if (!json_line_parse(&json, text_trim(line, "\n")) || !json_line_number(&fields[REVISION], &revision))
         return;
     if (json_line_number(&fields[AUTH_REVISION], &number))
-        f->users_state = archiver_users_state(number, view_equal(fields[AUTH_ENABLED].text, view_of_text("true")));
-    if (f->has_begun)
-        take_revision(f, fields, revision);
+        s->users_state = archiver_users_state(number, view_equal(fields[AUTH_ENABLED].text, view_of_text("true")));
+    if (s->has_begun)
+        take_revision(s, fields, revision);
     else if (json_line_number(&fields[CLUSTER], &number))
-        take_first_line(f, number, revision);
+        take_first_line(s, number, revision);
     else
-        f->must_restart = true;
+        s->must_restart = true;
 }
 
 /* `part` ends at a newline, or where the received bytes do. */
-static void take_part_of_line(struct follower *f, struct view part)
+static void take_part_of_line(struct change_stream *s, struct view part)
 {
     const bool ends_line = part.data[part.size - 1] == '\n';
 
-    if (f->is_in_change) {
-        change_writer_add(&f->writer, part);
-        f->is_in_change = !ends_line;
+    if (s->is_in_change) {
+        change_writer_add(&s->writer, part);
+        s->is_in_change = !ends_line;
         return;
     }
-    bytes_append(&f->line, part.data, part.size);
+    bytes_append(&s->line, part.data, part.size);
 
-    const struct view line = bytes_view(&f->line);
-    if (f->has_begun && change_file_is_change(line)) {
-        change_writer_add(&f->writer, line);
-        f->is_in_change = !ends_line;
+    const struct view line = bytes_view(&s->line);
+    if (s->has_begun && change_file_is_change(line)) {
+        change_writer_add(&s->writer, line);
+        s->is_in_change = !ends_line;
     } else if (line.size > ARCHIVE_OTHER_LINE_BYTES || change_file_is_change(line)) {
-        f->must_restart = true;
+        s->must_restart = true;
     } else if (ends_line) {
-        take_other_line(f, line);
+        take_other_line(s, line);
     } else {
         return;
     }
-    bytes_reset(&f->line);
+    bytes_reset(&s->line);
 }
 
-static void take_piece(struct follower *f, struct view piece)
+static void take_piece(struct change_stream *s, struct view piece)
 {
-    while (piece.size > 0 && !f->must_restart && f->writer.err == 0) {
+    while (piece.size > 0 && !s->must_restart && s->writer.err == 0) {
         const uint8_t *newline = memchr(piece.data, '\n', piece.size);
         const size_t size = newline != NULL ? (size_t)(newline - piece.data) + 1 : piece.size;
 
-        take_part_of_line(f, view_of(piece.data, size));
+        take_part_of_line(s, view_of(piece.data, size));
         piece = view_of(piece.data + size, piece.size - size);
     }
 }
 
 /* ---- the attempts ---- */
 
-static void start_watch(struct follower *f)
+static void start_watch(struct change_stream *s)
 {
     int ends[2];
 
-    f->watch_ms = clock_now_ms() + ARCHIVE_RETRY_MS;
+    s->watch_ms = clock_now_ms() + ARCHIVE_RETRY_MS;
     if (pipe2(ends, O_CLOEXEC) != 0) {
-        archiver_report(&f->problem, "cannot create a pipe for the watch; retrying");
+        archiver_report(&s->problem, "cannot create a pipe for the watch; retrying");
         return;
     }
-    (void)client_reread_credentials(&f->client->options);
-    f->report->end = WATCH_INTERRUPTED;
+    (void)client_reread_credentials(&s->client->options);
+    s->report->end = WATCH_INTERRUPTED;
 
     const pid_t child = job_fork();
     if (child == 0)
-        run_child(f, ends[1]);
+        run_child(s, ends[1]);
     close(ends[1]);
     if (child < 0) {
-        archiver_report(&f->problem, "cannot start a process for the watch; retrying");
+        archiver_report(&s->problem, "cannot start a process for the watch; retrying");
         close(ends[0]);
         return;
     }
-    f->child = child;
-    f->pipe = ends[0];
+    s->child = child;
+    s->pipe = ends[0];
 }
 
-static void end_watch(struct follower *f)
+static void end_watch(struct change_stream *s)
 {
-    if (f->child == 0)
+    if (s->child == 0)
         return;
-    job_stop_child(f->child);
-    close(f->pipe);
-    f->child = 0;
-    f->pipe = -1;
-    bytes_reset(&f->line);
-    f->is_in_change = false;
-    f->has_begun = false;
-    f->must_restart = false;
-    f->time_ms = 0;
-    f->users_state = 0;
-    if (change_writer_is_open(&f->writer))
-        change_writer_discard_partial(&f->writer);
-    if (f->report->end != WATCH_INTERRUPTED)
-        f->client->current = f->report->server;
-    client_next_server(f->client);
-    f->watch_ms = clock_now_ms() + WATCH_RESUME_PAUSE_US / 1000;
+    job_stop_child(s->child);
+    close(s->pipe);
+    s->child = 0;
+    s->pipe = -1;
+    bytes_reset(&s->line);
+    s->is_in_change = false;
+    s->has_begun = false;
+    s->must_restart = false;
+    s->time_ms = 0;
+    s->users_state = 0;
+    if (change_writer_is_open(&s->writer))
+        change_writer_discard_partial(&s->writer);
+    if (s->report->end != WATCH_INTERRUPTED)
+        s->client->current = s->report->server;
+    client_next_server(s->client);
+    s->watch_ms = clock_now_ms() + WATCH_RESUME_PAUSE_US / 1000;
 }
 
-static void report_failure(struct follower *f)
+static void report_failure(struct change_stream *s)
 {
     struct why message;
 
-    why_set(&message, 0, "cannot watch, and will keep trying: %s", f->report->response.why.text);
-    archiver_report(&f->problem, message.text);
-    f->watch_ms = clock_now_ms() + ARCHIVE_RETRY_MS;
+    why_set(&message, 0, "cannot watch, and will keep trying: %s", s->report->response.why.text);
+    archiver_report(&s->problem, message.text);
+    s->watch_ms = clock_now_ms() + ARCHIVE_RETRY_MS;
 }
 
 /* Later refusals are retried, because the credentials may be in the middle of a rotation. */
-static void note_refusal(struct follower *f)
+static void note_refusal(struct change_stream *s)
 {
-    struct http_response *response = &f->report->response;
+    struct http_response *response = &s->report->response;
 
     if (response->status == HTTP_BAD_REQUEST)
         why_set(&response->why, 0, "an archive requires raftd 0.8.0 or later on the members");
-    if (f->has_followed) {
-        report_failure(f);
+    if (s->has_watched) {
+        report_failure(s);
         return;
     }
-    f->refusals++;
-    if (f->refusals < f->client->options.server_count)
+    s->refusals++;
+    if (s->refusals < s->client->options.server_count)
         return;
-    f->client->response = *response;
-    client_exit(f->client, OUTCOME_REFUSED);
+    s->client->response = *response;
+    client_exit(s->client, OUTCOME_REFUSED);
 }
 
 /* The new series begins at the server that has ended the old one. */
-static void note_gap(struct follower *f, const char *cause)
+static void note_gap(struct change_stream *s, const char *cause)
 {
-    f->client->current = f->report->server;
-    give_up_series(f, cause);
+    s->client->current = s->report->server;
+    give_up_series(s, cause);
 }
 
-static void note_end(struct follower *f)
+static void note_end(struct change_stream *s)
 {
-    switch (f->report->end) {
+    switch (s->report->end) {
     case WATCH_INTERRUPTED:
     case WATCH_ENDED:
         break;
     case WATCH_UNAVAILABLE:
-        f->refusals = 0;
-        report_failure(f);
+        s->refusals = 0;
+        report_failure(s);
         break;
     case WATCH_REFUSED:
-        note_refusal(f);
+        note_refusal(s);
         break;
     case WATCH_COMPACTED:
-        note_gap(f, "the cluster's history does not have the next changes, after a compaction or a restore");
+        note_gap(s, "the cluster's history does not have the next changes, after a compaction or a restore");
         break;
     case WATCH_SERVER_BEHIND:
-        note_server_behind(f);
+        note_server_behind(s);
         break;
     case WATCH_OTHER_HISTORY:
-        note_gap(f, "the cluster lacks the archive's last change, so it was rolled back or replaced");
+        note_gap(s, "the cluster lacks the archive's last change, so it was rolled back or replaced");
         break;
     }
 }
 
-void follower_receive(struct follower *f)
+void change_stream_receive(struct change_stream *s)
 {
     uint8_t piece[ARCHIVE_PIECE_BYTES];
-    const ssize_t size = TEMP_FAILURE_RETRY(read(f->pipe, piece, sizeof piece));
+    const ssize_t size = TEMP_FAILURE_RETRY(read(s->pipe, piece, sizeof piece));
 
     if (size > 0) {
-        take_piece(f, view_of(piece, (size_t)size));
+        take_piece(s, view_of(piece, (size_t)size));
         return;
     }
-    end_watch(f);
-    note_end(f);
+    end_watch(s);
+    note_end(s);
 }
 
-static void tend_file(struct follower *f)
+static void tend_file(struct change_stream *s)
 {
-    struct change_writer *w = &f->writer;
+    struct change_writer *w = &s->writer;
     const uint64_t now_ms = clock_now_ms();
 
-    if (w->has_mark && now_ms >= f->flush_ms) {
+    if (w->has_mark && now_ms >= s->flush_ms) {
         const bool has_changes = w->mark.changes > w->flushed.changes;
 
         change_writer_flush(w);
-        f->flush_ms = now_ms + ARCHIVE_FLUSH_MS;
-        if (has_changes && w->err == 0 && f->write_problem.text[0] != '\0') {
+        s->flush_ms = now_ms + ARCHIVE_FLUSH_MS;
+        if (has_changes && w->err == 0 && s->write_problem.text[0] != '\0') {
             warnx("changes are being written again");
-            f->write_problem.text[0] = '\0';
+            s->write_problem.text[0] = '\0';
         }
     }
-    if (w->flushed.changes > 0 && now_ms >= f->rotate_ms && change_writer_rotate(w))
-        f->rotate_ms = now_ms + f->every_ms;
+    if (w->flushed.changes > 0 && now_ms >= s->rotate_ms && change_writer_rotate(w))
+        s->rotate_ms = now_ms + s->every_ms;
 }
 
-static void recover_from_write_error(struct follower *f)
+static void recover_from_write_error(struct change_stream *s)
 {
     struct why message;
 
-    if (f->writer.err == ERR_FORMAT)
-        errx(EXIT_REFUSED, "%s", f->writer.why.text);
-    why_set(&message, 0, "%s; retrying", f->writer.why.text);
-    archiver_report(&f->write_problem, message.text);
-    end_watch(f);
-    change_writer_abandon(&f->writer);
-    f->watch_ms = clock_now_ms() + ARCHIVE_RETRY_MS;
+    if (s->writer.err == ERR_FORMAT)
+        errx(EXIT_REFUSED, "%s", s->writer.why.text);
+    why_set(&message, 0, "%s; retrying", s->writer.why.text);
+    archiver_report(&s->write_problem, message.text);
+    end_watch(s);
+    change_writer_abandon(&s->writer);
+    s->watch_ms = clock_now_ms() + ARCHIVE_RETRY_MS;
 }
 
-void follower_tend(struct follower *f)
+void change_stream_tend(struct change_stream *s)
 {
-    struct change_writer *w = &f->writer;
-    const bool wants_watch = f->child == 0 && clock_now_ms() >= f->watch_ms;
+    struct change_writer *w = &s->writer;
+    const bool wants_watch = s->child == 0 && clock_now_ms() >= s->watch_ms;
 
-    if (f->must_restart)
-        end_watch(f);
+    if (s->must_restart)
+        end_watch(s);
     if (wants_watch && !change_writer_is_open(w) && w->err == 0)
-        resume_from_directory(f);
+        resume_from_directory(s);
     if (change_writer_is_open(w))
-        tend_file(f);
+        tend_file(s);
     if (w->err != 0)
-        recover_from_write_error(f);
+        recover_from_write_error(s);
     else if (wants_watch)
-        start_watch(f);
+        start_watch(s);
 }
 
-bool follower_continues(const struct follower *f, const struct period *period)
+bool change_stream_continues(const struct change_stream *s, const struct period *period)
 {
-    const struct change_writer *w = &f->writer;
+    const struct change_writer *w = &s->writer;
 
     if (period == NULL || !change_writer_is_open(w))
         return false;
@@ -476,24 +476,24 @@ bool follower_continues(const struct follower *f, const struct period *period)
     return w->name.first <= period->end.revision;
 }
 
-void follower_init(struct follower *f, struct client *client, struct catalogue *catalogue, uint64_t every_ms)
+void change_stream_init(struct change_stream *s, struct client *client, struct catalogue *catalogue, uint64_t every_ms)
 {
-    void *shared = mmap(NULL, sizeof *f->report, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    void *shared = mmap(NULL, sizeof *s->report, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 
     CHECK_ALLOC(shared != MAP_FAILED);
-    *f = (struct follower){
+    *s = (struct change_stream){
         .client = client, .every_ms = every_ms, .pipe = -1, .report = shared, .line.limit = BYTES_NO_LIMIT};
-    change_writer_init(&f->writer, catalogue);
+    change_writer_init(&s->writer, catalogue);
 }
 
-void follower_stop(struct follower *f)
+void change_stream_stop(struct change_stream *s)
 {
-    end_watch(f);
-    if (change_writer_is_open(&f->writer))
-        (void)change_writer_rotate(&f->writer);
-    if (f->writer.err != 0)
-        warnx("%s", f->writer.why.text);
-    change_writer_clear(&f->writer);
-    bytes_clear(&f->line);
-    munmap(f->report, sizeof *f->report);
+    end_watch(s);
+    if (change_writer_is_open(&s->writer))
+        (void)change_writer_rotate(&s->writer);
+    if (s->writer.err != 0)
+        warnx("%s", s->writer.why.text);
+    change_writer_clear(&s->writer);
+    bytes_clear(&s->line);
+    munmap(s->report, sizeof *s->report);
 }
