@@ -20,6 +20,8 @@ raftctl_SOURCES = \
 	src/ctl/archive_files/change_file.h \
 	src/ctl/archive_files/change_line.c \
 	src/ctl/archive_files/change_line.h \
+	src/ctl/args/arguments.c \
+	src/ctl/args/arguments.h \
 	src/ctl/args/command_line.c \
 	src/ctl/args/command_line.h \
 	src/ctl/args/confirm.c \
@@ -30,6 +32,7 @@ raftctl_SOURCES = \
 	src/ctl/args/login.h \
 	src/ctl/args/operand.c \
 	src/ctl/args/operand.h \
+	src/ctl/args/option_rows.h \
 	src/ctl/args/options.c \
 	src/ctl/args/options.h \
 	src/ctl/args/subcommand.h \

@@ -5,7 +5,7 @@
 #ifndef CTL_CTL_H
 #define CTL_CTL_H
 
-#include "ctl/args/command_line.h"
+#include "ctl/args/arguments.h"
 #include "ctl/client/client.h"
 
 struct ctl {

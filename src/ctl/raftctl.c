@@ -2,6 +2,7 @@
 #include <limits.h>
 #include <stddef.h>
 
+#include "ctl/args/command_line.h"
 #include "ctl/args/options.h"
 #include "ctl/args/subcommand.h"
 #include "ctl/ctl.h"

@@ -1,4 +1,4 @@
-/* The meaning of the command line: the choice of the subcommand, and the values of options. */
+/* The meaning of the command line: the choice of the subcommand, and the client's options. */
 #include "ctl/args/command_line.h"
 
 #include <ctype.h>
@@ -22,9 +22,6 @@
 #include "ctl/io/output.h"
 #include "ctl/io/shell.h"
 #include "ctl/limits.h"
-
-#define DEFAULT_SERVERS "localhost"
-#define DEFAULT_TIMEOUT "10s"
 
 /* ---- the name ---- */
 
@@ -209,22 +206,13 @@ static void add_words_after_dashes(struct user_input *typed)
         typed->words[typed->word_count++] = *word;
 }
 
-/* The arguments take over the arrays of `typed`. */
+/* The arguments take over typed->words. */
 static void take_operands(const struct subcommand *named, struct user_input *typed, struct arguments *args)
 {
     const int skipped = words_in_name(named);
 
     *args = (struct arguments){.operands = typed->words, .operand_count = typed->word_count - skipped};
     typed->words = NULL;
-    args->prefixes = typed->prefixes;
-    args->prefix_count = typed->prefix_count;
-    typed->prefixes = NULL;
-    args->is_prefix_optional = typed->is_prefix_optional;
-    typed->is_prefix_optional = NULL;
-    args->allowed_names = typed->allowed_names;
-    typed->allowed_names = NULL;
-    args->excludes = typed->excludes;
-    typed->excludes = NULL;
     memmove(args->operands, args->operands + skipped, (size_t)args->operand_count * sizeof *args->operands);
     args->operands[args->operand_count] = NULL;
     if (runs_command(named, typed) && typed->after_dashes[0] != NULL)
@@ -333,82 +321,15 @@ static void check_prefix_count(const struct subcommand *s, const struct argument
         warnx("%s takes one -prefix, so only the last is used", s->name);
 }
 
-/* ---- the values of options ---- */
-
-static uint64_t parse_time_ms(const struct user_input *typed, enum option_id id)
-{
-    const char *text = typed->values[id];
-    uint64_t ms = 0;
-
-    if (text_seconds_to_ms(text, INPUT_TIME_MAX_S * 1000, &ms) != 0 || (ms == 0 && id != OPTION_SPLAY))
-        errx(EXIT_USAGE, "-%s takes a time such as 30s, 1.5s, 1h30m or 7d, not \"%s\"", ctl_options[id].name, text);
-    return ms;
-}
-
-/* 0: the option is not given. */
-static uint64_t parse_number(const struct user_input *typed, enum option_id id)
-{
-    const char *text = typed->values[id];
-    uint64_t number = 0;
-
-    if (!option_is_given(typed, id))
-        return 0;
-    if (text_u64(text, INT64_MAX, &number) != 0 || number == 0)
-        errx(EXIT_USAGE, "-%s takes a number above 0, not \"%s\"", ctl_options[id].name, text);
-    return number;
-}
-
-static struct amount parse_count(const struct user_input *typed, enum option_id id)
-{
-    struct amount count = {.is_given = option_is_given(typed, id)};
-
-    if (count.is_given && text_u64(typed->values[id], INT64_MAX, &count.value) != 0)
-        errx(EXIT_USAGE, "-%s takes a whole number, or 0 for no limit, not \"%s\"", ctl_options[id].name,
-             typed->values[id]);
-    return count;
-}
-
-static struct amount parse_size(const struct user_input *typed, enum option_id id)
-{
-    struct amount size = {.is_given = option_is_given(typed, id)};
-
-    if (size.is_given && text_size(typed->values[id], INT64_MAX, &size.value) != 0)
-        errx(EXIT_USAGE, "-%s takes a size such as 512K or 1M, or 0 for no limit, not \"%s\"", ctl_options[id].name,
-             typed->values[id]);
-    return size;
-}
-
-static struct when parse_when(const struct user_input *typed, enum option_id id)
-{
-    struct when when = {""};
-    struct why why;
-
-    if (option_is_given(typed, id) && when_parse(typed->values[id], &when, &why) != 0)
-        errx(EXIT_USAGE, "-%s %s, not \"%s\"", ctl_options[id].name, why.text, typed->values[id]);
-    when_warn_if_future(&when);
-    return when;
-}
-
-/* The member checks the rest. */
-static const char *parse_before(const struct user_input *typed)
-{
-    const char *text = typed->values[OPTION_BEFORE];
-
-    if (text == NULL)
-        return NULL;
-    if (!text_consists_of(text, "0123456789.") || strlen(text) >= ARGUMENT_BEFORE_SIZE)
-        errx(EXIT_USAGE, "-before takes a revision, or a position that raftctl history printed, not \"%s\"", text);
-    return text;
-}
-
-static const char *parse_from(const struct user_input *typed)
+static void check_from(const struct user_input *typed)
 {
     if (!option_is_given(typed, OPTION_FROM))
-        return NULL;
+        return;
     if (option_is_given(typed, OPTION_AT) || option_is_given(typed, OPTION_STALE))
         errx(EXIT_USAGE, "a backup contains one revision: -from cannot be combined with -at or -stale");
-    return typed->values[OPTION_FROM];
 }
+
+/* ---- the client ---- */
 
 /* Whether another option has displaced the value of the option's variable. */
 static bool is_overridden(const struct user_input *typed, enum option_id id)
@@ -441,14 +362,6 @@ static char *quote_invocation(const struct user_input *typed)
     bytes_append_text(&words, "raftctl");
     bytes_append_char(&words, '\0');
     return (char *)words.data;
-}
-
-/* An empty value may be a variable that was not set, and must not mean all. */
-static const char *parse_word(const struct user_input *typed, enum option_id id)
-{
-    if (option_is_given(typed, id) && typed->values[id][0] == '\0')
-        errx(EXIT_USAGE, "-%s takes %s, but the value is empty", ctl_options[id].name, ctl_options[id].value);
-    return typed->values[id];
 }
 
 /* False: `item` is no address, or there are too many. */
@@ -490,34 +403,6 @@ static void replace_servers(const struct arguments *args, struct client_options 
             errx(EXIT_USAGE, "%s takes HOST:PORT, not \"%s\"", args->name, args->operands[i]);
 }
 
-static void parse_flags(const struct user_input *typed, struct arguments *args)
-{
-    args->prune = option_is_given(typed, OPTION_PRUNE);
-    args->keep_case = option_is_given(typed, OPTION_KEEP_CASE);
-    args->follow = option_is_given(typed, OPTION_FOLLOW);
-    args->restart = option_is_given(typed, OPTION_RESTART);
-    args->include_ttl = option_is_given(typed, OPTION_INCLUDE_TTL);
-    args->missing = option_is_given(typed, OPTION_MISSING);
-    args->in_parts = option_is_given(typed, OPTION_IN_PARTS);
-    args->once = option_is_given(typed, OPTION_ONCE);
-    args->fair = option_is_given(typed, OPTION_FAIR);
-    args->round_trips = option_is_given(typed, OPTION_ROUND_TRIPS);
-    args->finish = option_is_given(typed, OPTION_FINISH);
-    args->cancel = option_is_given(typed, OPTION_CANCEL);
-    args->json = option_is_given(typed, OPTION_JSON);
-    args->stale = option_is_given(typed, OPTION_STALE);
-    args->if_absent = option_is_given(typed, OPTION_IF_ABSENT);
-    args->yes = option_is_given(typed, OPTION_YES);
-    args->force = option_is_given(typed, OPTION_FORCE);
-    args->all = option_is_given(typed, OPTION_ALL);
-    args->dry_run = option_is_given(typed, OPTION_DRY_RUN);
-    args->lines = option_is_given(typed, OPTION_LINES);
-    args->diff = option_is_given(typed, OPTION_DIFF);
-    args->gitignore = option_is_given(typed, OPTION_GITIGNORE);
-    args->check = option_is_given(typed, OPTION_CHECK);
-    args->show_secrets = option_is_given(typed, OPTION_SHOW_SECRETS);
-}
-
 static bool asks_server(const struct subcommand *s, const struct user_input *typed)
 {
     if ((s->traits & NEEDS_NO_SERVER) != 0)
@@ -525,74 +410,27 @@ static bool asks_server(const struct subcommand *s, const struct user_input *typ
     return !option_is_given(typed, OPTION_FROM) && !option_is_given(typed, OPTION_ARCHIVE);
 }
 
-static void parse_archive_options(const struct user_input *typed, struct arguments *args)
-{
-    args->archive = parse_word(typed, OPTION_ARCHIVE);
-    args->upload_command = parse_word(typed, OPTION_COMMAND);
-    if (option_is_given(typed, OPTION_EVERY))
-        args->every_ms = parse_time_ms(typed, OPTION_EVERY);
-    if (!option_is_given(typed, OPTION_KEEP))
-        return;
-    /* "30" and "1M" are more likely meant as days and months, and would remove the archive. */
-    if (text_consists_of(typed->values[OPTION_KEEP], "0123456789. M"))
-        errx(EXIT_USAGE, "-keep takes a time with a unit, such as 30d or 12h, not \"%s\"", typed->values[OPTION_KEEP]);
-    args->keep_ms = parse_time_ms(typed, OPTION_KEEP);
-}
-
-static void parse_values(const struct subcommand *s, const struct user_input *typed, struct arguments *args,
-                         struct client_options *client)
+static void configure_client(const struct subcommand *s, const struct user_input *typed, const struct arguments *args,
+                             struct client_options *client)
 {
     *client = (struct client_options){
-        .token_file = typed->values[OPTION_TOKEN_FILE],
-        .ca_file = typed->values[OPTION_CA],
-        .cert_file = typed->values[OPTION_CERT],
-        .key_file = typed->values[OPTION_KEY],
-        .only_tls = option_is_given(typed, OPTION_CA) || option_is_given(typed, OPTION_CERT),
+        .token_file = args->token_file,
+        .ca_file = args->ca_file,
+        .cert_file = args->cert_file,
+        .key_file = args->key_file,
+        .only_tls = args->ca_file != NULL || args->cert_file != NULL,
         .invocation = args->invocation,
-        .timeout_ms = parse_time_ms(typed, OPTION_TIMEOUT),
+        .timeout_ms = args->timeout_ms,
         .suggests_stale = subcommand_takes(s, OPTION_STALE),
     };
-    if (option_is_given(typed, OPTION_TTL))
-        args->ttl_ms = parse_time_ms(typed, OPTION_TTL);
-    if (option_is_given(typed, OPTION_SPLAY))
-        args->splay_ms = parse_time_ms(typed, OPTION_SPLAY);
-    parse_servers(typed->values[OPTION_SERVERS], client);
+    parse_servers(args->servers, client);
     if ((s->traits & NAMES_SERVERS) != 0 && args->operand_count > 0)
         replace_servers(args, client);
-    if (option_is_given(typed, OPTION_TOKEN_FILE) && asks_server(s, typed))
-        token_read(typed->values[OPTION_TOKEN_FILE], client->token);
-    if (asks_server(s, typed))
-        tls_files_check(client);
-    args->if_etag = parse_number(typed, OPTION_IF_ETAG);
-    args->limit = parse_number(typed, OPTION_LIMIT);
-    args->depth = parse_number(typed, OPTION_DEPTH);
-    args->revision = parse_number(typed, OPTION_REVISION);
-    args->at = parse_when(typed, OPTION_AT);
-    args->to = parse_when(typed, OPTION_TO);
-    args->since = parse_when(typed, OPTION_SINCE);
-    args->until = parse_when(typed, OPTION_UNTIL);
-    args->user = parse_word(typed, OPTION_USER);
-    args->kind = parse_word(typed, OPTION_KIND);
-    args->by = parse_word(typed, OPTION_BY);
-    if ((s->traits & BEFORE_IS_WHEN) != 0)
-        args->before_when = parse_when(typed, OPTION_BEFORE);
-    else
-        args->before = parse_before(typed);
-    args->prefix = typed->values[OPTION_PREFIX];
-    args->from = parse_from(typed);
-    args->format = parse_word(typed, OPTION_FORMAT);
-    args->document = parse_number(typed, OPTION_DOCUMENT);
-    args->separator = typed->values[OPTION_SEPARATOR];
-    if (args->separator != NULL && !text_consists_of(args->separator, "_.:-"))
-        errx(EXIT_USAGE, "-separator takes one or more of the characters _ . : -");
-    args->sort = typed->values[OPTION_SORT];
-    args->out = typed->values[OPTION_OUT];
-    args->dir = typed->values[OPTION_DIR];
-    args->alias = typed->values[OPTION_ALIAS];
-    args->learner = option_is_given(typed, OPTION_LEARNER);
-    args->requests = parse_count(typed, OPTION_REQUESTS);
-    args->write_bytes = parse_size(typed, OPTION_WRITE_BYTES);
-    args->watches = parse_count(typed, OPTION_WATCHES);
+    if (!asks_server(s, typed))
+        return;
+    if (args->token_file != NULL)
+        token_read(args->token_file, client->token);
+    tls_files_check(client);
 }
 
 /* This comes last, so that no request or prompt precedes a usage error. */
@@ -600,12 +438,13 @@ static void parse_login(const struct subcommand *s, struct user_input *typed, st
                         struct client_options *client)
 {
     if (login_replace_filter(typed, client)) {
+        args->login = args->user;
         args->user = NULL;
         free(args->invocation);
         args->invocation = quote_invocation(typed);
         client->invocation = args->invocation;
     }
-    client->user = typed->values[OPTION_LOGIN];
+    client->user = args->login;
     password_take_from_environment(client->password);
     if (client->user != NULL && asks_server(s, typed))
         login_read_password(s, typed, client);
@@ -638,32 +477,18 @@ const struct subcommand *command_line_parse(int argc, char **argv, const struct 
     keep_meaning_of_to(form, &typed);
     login_resolve_options(form, &typed);
     check_options(table, form, &typed);
-    args->invocation = quote_invocation(&typed);
-    check_prefix_count(form, args);
-    if (!option_is_given(&typed, OPTION_SERVERS))
-        typed.values[OPTION_SERVERS] = DEFAULT_SERVERS;
-    if (!option_is_given(&typed, OPTION_TIMEOUT))
-        typed.values[OPTION_TIMEOUT] = DEFAULT_TIMEOUT;
     args->name = form->name;
-    parse_flags(&typed, args);
-    parse_values(form, &typed, args, client);
-    parse_archive_options(&typed, args);
-    parse_login(form, &typed, args, client);
-    return form;
-}
+    args->invocation = quote_invocation(&typed);
+    arguments_collect_prefixes(args, &typed);
+    check_prefix_count(form, args);
 
-void arguments_clear(struct arguments *args)
-{
-    free(args->operands);
-    args->operands = NULL;
-    free(args->invocation);
-    args->invocation = NULL;
-    free(args->prefixes);
-    args->prefixes = NULL;
-    free(args->is_prefix_optional);
-    args->is_prefix_optional = NULL;
-    free(args->allowed_names);
-    args->allowed_names = NULL;
-    free(args->excludes);
-    args->excludes = NULL;
+    options_add_defaults(&typed);
+    arguments_store(args, form, &typed, STAGE_BEFORE_CLIENT);
+    configure_client(form, &typed, args, client);
+    arguments_store(args, form, &typed, STAGE_AFTER_CLIENT);
+    arguments_store(args, form, &typed, STAGE_LAST);
+    check_from(&typed);
+    parse_login(form, &typed, args, client);
+    free(typed.uses);
+    return form;
 }

@@ -2,7 +2,7 @@
 #ifndef CTL_ARGS_CONFIRM_H
 #define CTL_ARGS_CONFIRM_H
 
-#include "ctl/args/command_line.h"
+#include "ctl/args/arguments.h"
 
 /* Asks the user the question, and returns only if the change is confirmed. The user confirms it
  * with -yes, or by typing y on a terminal. Otherwise raftctl exits with EXIT_NOT_APPLIED, or with

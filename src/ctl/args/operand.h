@@ -6,7 +6,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "ctl/args/command_line.h"
+#include "ctl/args/arguments.h"
+#include "ctl/client/http.h"
 #include "wire/key.h"
 
 #define OPERAND_ENCODED_MAX (3 * COMMAND_KEY_MAX + 1) /* "%XX" for each byte, and a NUL */

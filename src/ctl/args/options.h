@@ -1,5 +1,5 @@
-/* options.h -- defines raftctl's options, and reads the command line and the environment without
- * validating the values. command_line.h interprets them. */
+/* options.h -- describes the options of option_rows.h, and reads the command line and the
+ * environment without validating the values. arguments.h interprets them. */
 #ifndef CTL_ARGS_OPTIONS_H
 #define CTL_ARGS_OPTIONS_H
 
@@ -7,78 +7,10 @@
 
 #include "base/bytes.h"
 
-/* The options, in the order of the help. The global options, which every subcommand accepts, come
- * first. */
 enum option_id {
-    OPTION_SERVERS,
-    OPTION_TOKEN_FILE,
-    OPTION_LOGIN, /* -user before the subcommand; see login.h */
-    OPTION_PASSWORD_FILE,
-    OPTION_CA,
-    OPTION_CERT,
-    OPTION_KEY,
-    OPTION_TIMEOUT,
-    OPTION_JSON,
-    OPTION_HELP,
-    OPTION_VERSION,
-    OPTION_PREFIX,
-    OPTION_OPTIONAL_PREFIX,
-    OPTION_ALL,
-    OPTION_AT,
-    OPTION_TO,
-    OPTION_STALE,
-    OPTION_FROM,
-    OPTION_FORMAT,
-    OPTION_DOCUMENT,
-    OPTION_GITIGNORE,
-    OPTION_EXCLUDE,
-    OPTION_INCLUDE_TTL,
-    OPTION_ALLOW,
-    OPTION_KEEP_CASE,
-    OPTION_SEPARATOR,
-    OPTION_FOLLOW,
-    OPTION_RESTART,
-    OPTION_SPLAY,
-    OPTION_PRUNE,
-    OPTION_MISSING,
-    OPTION_IN_PARTS,
-    OPTION_TTL,
-    OPTION_FAIR,
-    OPTION_IF_ETAG,
-    OPTION_IF_ABSENT,
-    OPTION_REVISION,
-    OPTION_SINCE,
-    OPTION_UNTIL,
-    OPTION_USER, /* -user after the subcommand */
-    OPTION_KIND,
-    OPTION_BY,
-    OPTION_DIFF,
-    OPTION_SHOW_SECRETS,
-    OPTION_LIMIT,
-    OPTION_DEPTH,
-    OPTION_BEFORE,
-    OPTION_SORT,
-    OPTION_ONCE,
-    OPTION_ROUND_TRIPS,
-    OPTION_OUT,
-    OPTION_LINES,
-    OPTION_LIST,
-    OPTION_ARCHIVE,
-    OPTION_EVERY,
-    OPTION_KEEP,
-    OPTION_COMMAND,
-    OPTION_DIR,
-    OPTION_ALIAS,
-    OPTION_LEARNER,
-    OPTION_FINISH,
-    OPTION_CANCEL,
-    OPTION_REQUESTS,
-    OPTION_WRITE_BYTES,
-    OPTION_WATCHES,
-    OPTION_YES,
-    OPTION_DRY_RUN,
-    OPTION_CHECK,
-    OPTION_FORCE,
+#define OPTION(id, ...) id,
+#include "ctl/args/option_rows.h"
+#undef OPTION
     OPTION_COUNT,
     OPTION_NONE = OPTION_COUNT
 };
@@ -88,11 +20,37 @@ static inline bool option_is_global(enum option_id id)
     return id <= OPTION_VERSION;
 }
 
+/* The syntax of an option's value. arguments.h has the type of each kind's destination. */
+enum option_kind {
+    KIND_FLAG,      /* no value */
+    KIND_TEXT,      /* any text */
+    KIND_WORD,      /* any text that is not empty */
+    KIND_LIST,      /* any text; the option is repeatable */
+    KIND_SEPARATOR, /* punctuation for the name of a variable */
+    KIND_NUMBER,    /* a number above 0 */
+    KIND_COUNT,     /* a number, or 0 for no limit */
+    KIND_SIZE,      /* a number of bytes, or 0 for no limit */
+    KIND_TIME,      /* a time above 0; without a unit, in seconds */
+    KIND_DELAY,     /* the same, but it may be 0 */
+    KIND_LONG_TIME, /* a time above 0 that requires a unit */
+    KIND_WHEN,      /* a revision or a point in time (when.h) */
+    KIND_BEFORE     /* a history position, or KIND_WHEN with the trait BEFORE_IS_WHEN */
+};
+
+/* When a value is checked, relative to the servers and the token and TLS files of the client. This
+ * decides which of several errors is reported. Within a stage, the order of the rows applies. A new
+ * option needs no stage, and global options always have STAGE_BEFORE_CLIENT. */
+enum option_stage { STAGE_LAST, STAGE_BEFORE_CLIENT, STAGE_AFTER_CLIENT };
+
 struct ctl_option {
+    enum option_kind kind;
     const char *name;
-    const char *value;    /* the value's name in the help; NULL if the option takes no value */
-    const char *text;     /* the description in the help */
-    const char *variable; /* the equivalent environment variable, or NULL */
+    const char *value;        /* the value's name in the help; NULL if the option takes no value */
+    const char *text;         /* the description in the help */
+    const char *variable;     /* the equivalent environment variable, or NULL */
+    const char *default_text; /* the value if the option is not given, or NULL */
+    const char *choices;      /* the values that the shells complete, separated by spaces, or NULL */
+    enum option_stage stage;
     /* True if the option existed in an earlier release. If an abbreviation matches both this option
      * and a newer one, this option is chosen. Existing scripts thus keep working. */
     bool keeps_abbreviations;
@@ -102,17 +60,18 @@ extern const struct ctl_option ctl_options[OPTION_COUNT];
 
 enum option_error { OPTION_ERROR_NONE, OPTION_ERROR_UNKNOWN, OPTION_ERROR_LACKS_VALUE, OPTION_ERROR_HAS_VALUE };
 
+/* One occurrence of an option on the command line. */
+struct option_use {
+    enum option_id id;
+    const char *value;
+};
+
 /* The user's unvalidated input. The strings point into argv and the environment. */
 struct user_input {
-    /* The value of each option: NULL if the option is not given, and "" if it takes no value. */
+    /* The last value of each option: NULL if it is not given, and "" if it takes no value. */
     const char *values[OPTION_COUNT];
-    const char **prefixes;    /* each -prefix and -optional-prefix; the caller frees the array */
-    bool *is_prefix_optional; /* for each prefix; the caller frees the array */
-    int prefix_count;
-    const char **excludes; /* the value of each -exclude; the caller frees the array */
-    int exclude_count;
-    const char **allowed_names; /* the value of each -allow; the caller frees the array */
-    int allowed_count;
+    struct option_use *uses; /* in the order of the command line; the caller frees the array */
+    int use_count;
     char **words; /* the non-option words, NULL-terminated; the caller frees the array */
     int word_count;
     char **after_dashes; /* the words after "--", NULL-terminated */
@@ -131,6 +90,8 @@ struct user_input {
 /* Reads the command line. Options may appear anywhere before "--", with one or two dashes, and may
  * be abbreviated. */
 void options_read(int argc, char **argv, struct user_input *input);
+/* Supplies the `default_text` of each option that is not given. */
+void options_add_defaults(struct user_input *input);
 /* Returns the NAME in -NAME or --NAME, without any =VALUE. */
 struct view option_name_in(const char *word);
 

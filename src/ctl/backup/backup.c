@@ -171,7 +171,7 @@ int run_backup(struct ctl *ctl)
         check_target(target);
     if (ctl->args.archive != NULL)
         return from_archive_save(&ctl->args, target);
-    if (ctl->args.before_when.text[0] != '\0' || ctl->args.revision != 0)
+    if (ctl->args.before.when.text[0] != '\0' || ctl->args.revision != 0)
         return save_scheduled(ctl, target);
     save_present(ctl, target);
     return EXIT_DONE;

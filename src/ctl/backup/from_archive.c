@@ -101,7 +101,7 @@ static struct when_words time_in_words(uint64_t ms)
 
 static struct moment moment_of(const struct arguments *args)
 {
-    const char *before = args->before_when.text;
+    const char *before = args->before.when.text;
     uint64_t value = 0;
 
     if (before[0] != '\0' && args->revision != 0)

@@ -3,7 +3,7 @@
 #ifndef CTL_BACKUP_FROM_ARCHIVE_H
 #define CTL_BACKUP_FROM_ARCHIVE_H
 
-#include "ctl/args/command_line.h"
+#include "ctl/args/arguments.h"
 
 int from_archive_save(const struct arguments *args, const char *target);
 int from_archive_list(const struct arguments *args);

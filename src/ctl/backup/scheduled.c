@@ -143,8 +143,8 @@ json_t *scheduled_find(struct ctl *ctl)
     s.cluster = field_number(cluster, "cluster");
     s.get.limit_ms = client_probe_ms(&ctl->client);
     http_set_path(&s.get, "/backups");
-    if (ctl->args.before_when.text[0] != '\0')
-        http_add_to_path(&s.get, "?before=%s", ctl->args.before_when.text);
+    if (ctl->args.before.when.text[0] != '\0')
+        http_add_to_path(&s.get, "?before=%s", ctl->args.before.when.text);
     ask_all(&s, json_object_get(cluster, "members"));
     warn_of_gaps(&s);
 

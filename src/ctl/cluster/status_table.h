@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 
-#include "ctl/args/command_line.h"
+#include "ctl/args/arguments.h"
 
 /* Whether the list of members came from the leader. Only the leader knows how far each member is
  * behind. */

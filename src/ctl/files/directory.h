@@ -15,7 +15,7 @@
 #include <sys/types.h>
 
 #include "base/bytes.h"
-#include "ctl/args/command_line.h"
+#include "ctl/args/arguments.h"
 #include "ctl/args/operand.h"
 
 struct directory_entry {

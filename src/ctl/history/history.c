@@ -154,8 +154,8 @@ int run_history(struct ctl *ctl)
     };
     bool has_more = true;
 
-    if (args->before != NULL)
-        snprintf(h.before, sizeof h.before, "%s", args->before);
+    if (args->before.position != NULL)
+        snprintf(h.before, sizeof h.before, "%s", args->before.position);
     while (has_more && h.row_count < limit)
         has_more = print_page(&h, &ctl->client, MIN(limit - h.row_count, HISTORY_PAGE_ROWS));
     if (h.row_count == 0)

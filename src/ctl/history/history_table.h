@@ -6,7 +6,7 @@
 #include <jansson.h>
 #include <stdbool.h>
 
-#include "ctl/args/command_line.h"
+#include "ctl/args/arguments.h"
 
 enum history_rows {
     HISTORY_OF_KEY,   /* changes of one key; each line also has the "previous" record */

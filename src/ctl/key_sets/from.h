@@ -6,7 +6,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
-#include "ctl/args/command_line.h"
+#include "ctl/args/arguments.h"
 #include "ctl/args/operand.h"
 
 /* from_read_key appends the key's value to *value, and returns the key's revision. from_print_pairs

@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
-#include "ctl/args/command_line.h"
+#include "ctl/args/arguments.h"
 #include "wire/record.h"
 
 #define PREVIEW_HAS_TIME "it has a TTL or a lease"

@@ -4,7 +4,7 @@
 
 #include <jansson.h>
 
-#include "ctl/args/command_line.h"
+#include "ctl/args/arguments.h"
 #include "ctl/client/client.h"
 
 /* Sends a request for /users or a path below it, with the usual retries (client_request). If the
