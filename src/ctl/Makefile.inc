@@ -208,8 +208,19 @@ raftctl_LDADD = libetcd_files.a libstore.a libwire.a libbase.a $(CURL_LIBS) $(XX
 	$(YAML_LIBS)
 dist_bin_SCRIPTS = scripts/offsite/raftd-offsite
 dist_man1_MANS = man/raftctl.1 man/raftd-offsite.1
-bashdir = $(datadir)/bash-completion/completions
-dist_bash_DATA = scripts/completion/raftctl
-zshdir = $(datadir)/zsh/site-functions
-dist_zsh_DATA = scripts/completion/_raftctl
 EXTRA_DIST += src/ctl/README
+
+# The completions get their word lists from the tables of options and subcommands.
+bashdir = $(datadir)/bash-completion/completions
+bash_DATA = scripts/completion/raftctl
+zshdir = $(datadir)/zsh/site-functions
+zsh_DATA = scripts/completion/_raftctl
+completion_generator = $(srcdir)/scripts/completion/generate.awk
+completion_tables = $(srcdir)/src/ctl/args/option_rows.h $(srcdir)/src/ctl/raftctl.c
+scripts/completion/raftctl: $(srcdir)/scripts/completion/raftctl.in
+scripts/completion/_raftctl: $(srcdir)/scripts/completion/_raftctl.in
+$(bash_DATA) $(zsh_DATA): $(completion_generator) $(completion_tables)
+	$(AM_V_at)$(MKDIR_P) scripts/completion
+	$(AM_V_GEN)$(AWK) -f $(completion_generator) $(completion_tables) $(srcdir)/$@.in >$@.new && mv $@.new $@
+CLEANFILES += $(bash_DATA) $(zsh_DATA)
+EXTRA_DIST += scripts/completion/_raftctl.in scripts/completion/generate.awk scripts/completion/raftctl.in

@@ -9,8 +9,8 @@
 #include "ctl/io/output.h"
 #include "ctl/limits.h"
 
-/* In the order of the help. A new subcommand also belongs into man/raftctl.1 and
- * scripts/completion. */
+/* In the order of the help. A new subcommand also belongs in man/raftctl.1.
+ * scripts/completion/generate.awk reads this table as text: .name must precede .options. */
 static const struct subcommand subcommands[] = {
     {.group = "Monitoring",
      .name = "status",

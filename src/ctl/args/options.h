@@ -49,7 +49,7 @@ struct ctl_option {
     const char *text;         /* the description in the help */
     const char *variable;     /* the equivalent environment variable, or NULL */
     const char *default_text; /* the value if the option is not given, or NULL */
-    const char *choices;      /* the values that the shells complete, separated by spaces, or NULL */
+    const char *choices;      /* space-separated values for the completions, or NULL */
     enum option_stage stage;
     /* True if the option existed in an earlier release. If an abbreviation matches both this option
      * and a newer one, this option is chosen. Existing scripts thus keep working. */

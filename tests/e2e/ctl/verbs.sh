@@ -7,13 +7,14 @@ begin 30
 . "$top/tests/e2e/ctl/lib.sh"
 exec </dev/null
 start_named
+completions=$build/scripts/completion
 
 # ---- usage ----
 
 gives 0 '^usage: raftctl status' -help
 # shellcheck disable=SC2013 # a list of words
 for word in $(grep -oE '[ []-[a-z][a-z-]*|raftctl [a-z]+' <<<"$said" | sed -E 's/^(.-|raftctl )//' | sort -u); do
-    equals "manual and completions have $word" "" "$(grep -Lw "$word" "$top"/{man/raftctl.1,scripts/completion/*})"
+    equals "manual and completions have $word" "" "$(grep -Lw "$word" "$top/man/raftctl.1" "$completions"/{,_}raftctl 2>&1)"
 done
 for wrong in '' stauts get 'get a b' 'lock a' 'lock a true' 'put a b -if-etag 1 -if-absent' 'put a b -ttl' \
     'put a b -if-absent=0' 'put a b -if' 'members remove'; do
@@ -171,6 +172,25 @@ equals "which ends below its heading" 1 \
 
 # ---- completion ----
 
+# offered WORD...: the options that bash offers after these words, sorted.
+offered() (
+    # shellcheck source=/dev/null
+    . "$completions/raftctl"
+    COMP_LINE="raftctl $* -"
+    COMP_POINT=${#COMP_LINE}
+    _raftctl raftctl - "${*: -1}"
+    printf '%s\n' "${COMPREPLY[@]}" | sort -u
+)
+
+# The help and the completions read the same tables, the first as C and the second as text. The help
+# of "user" also covers "user add", so each first word is compared with all names that it begins.
+names=$(ctl help | sed -nE 's/^  ([a-z]+( [a-z]+)?) +[A-Z].*\.$/\1/p')
+for first in $(cut -d ' ' -f 1 <<<"$names" | uniq); do
+    equals "bash offers the options in the help of $first" \
+        "$({ ctl help && ctl help "$first"; } | awk '/^  -/ && $1 != "-version" { print $1 }' | sort -u)" \
+        "$(grep -E "^$first( |$)" <<<"$names" | while read -r name; do offered "$name"; done | sort -u)"
+done
+
 # completed SHELL SETUP TEXT: the arguments that raftctl gets after TEXT and a tab.
 completed() {
     rm -f completed prompt
@@ -185,10 +205,12 @@ completed() {
 
 for line in 'sta|tus' '-servers localhost:1 members pro|mote' 'put a -if-a|bsent' 'backup all.d|ump' \
     'ls -ca all.d|ump' 'history -prefix a -di|ff' 'restore all.d|ump' 'help impo|rt' 'und|o' \
-    'top -sort by|tes' 'user rot|ate' 'user limit web -wr|ite-bytes' 'lock a -- sha256s|um'; do
-    equals "bash completes $line" "${line/|/}" "$(completed 'bash --norc' ". '$top/scripts/completion/raftctl'" "${line%|*}")"
+    'top -sort by|tes' 'user rot|ate' 'user limit web -wr|ite-bytes' 'lock a -- sha256s|um' \
+    'members -yes remove kv1 -f|orce' 'init add a -l|earner' 'run -allow A -al|low' 'run -sep|arator' \
+    'import -format ya|ml' 'user checks of|f' 'backup -lis|t'; do
+    equals "bash completes $line" "${line/|/}" "$(completed 'bash --norc' ". '$completions/raftctl'" "${line%|*}")"
     command -v zsh >/dev/null || { skip_part "zsh is not installed" && continue; }
     equals "so does zsh" "${line/|/}" \
-        "$(completed 'zsh -f' "fpath=('$top/scripts/completion' \$fpath); autoload compinit; compinit -u" "${line%|*}")"
+        "$(completed 'zsh -f' "fpath=('$completions' \$fpath); autoload compinit; compinit -u" "${line%|*}")"
 done
 finish
