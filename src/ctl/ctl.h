@@ -5,7 +5,7 @@
 #ifndef CTL_CTL_H
 #define CTL_CTL_H
 
-#include "ctl/args/command_line.h"
+#include "ctl/args/arguments.h"
 #include "ctl/client/client.h"
 
 struct ctl {
@@ -61,10 +61,5 @@ int run_init_add(struct ctl *ctl);      /* init.c */
 int run_init_remove(struct ctl *ctl);   /* init.c */
 int run_init_client(struct ctl *ctl);   /* init.c */
 int run_init_renew(struct ctl *ctl);    /* init.c */
-
-/* Requests `path`, which must be a route that lists the members, and exits on failure. A server
- * that is waiting to join knows no members, and one that still runs etcd lacks the route. In both
- * cases the other servers are tried. */
-void members_request_or_exit(struct client *client, const char *path);
 
 #endif
