@@ -12,6 +12,7 @@ disk=$build/machine
 version=$("$raftd" -version | awk '{ print $2; exit }')
 slow=15
 patience=$((20 * slow))
+load_interval=1 # each write has a TLS handshake, which is costly under emulation
 declare -A emulators=() # the process of each machine
 
 # ---- machines ----

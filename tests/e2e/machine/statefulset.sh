@@ -52,7 +52,7 @@ start_part changes "$(type -P kubectl)" get pods --all-namespaces --watch \
 steps_since() {
     awk -v first="$1" '
         $3 == "true" && !ready[$2]++ && NR > first { print "ready", $1 }
-        $4 != "" && !stopped[$2]++ && NR > first { print "stopped", $1 }' $changes | xargs
+        $4 != "" && !stopped[$2]++ && NR > first { print "stopped", $1 }' "$changes" | xargs
 }
 
 # ---- the first start, in the order 2, 0, 1 ----

@@ -95,6 +95,7 @@ await_cluster() {
 
 # ---- a client that keeps writing ----
 
+load_interval=0.1 # seconds between two writes
 write_numbered_keys() {
     local n=0
     while [ ! -e "$dir/enough" ]; do
@@ -102,7 +103,7 @@ write_numbered_keys() {
         if raftctl put "load/$n" $n >/dev/null 2>>"$dir/load.log"; then
             echo "load/$n" >>"$dir/acked.load"
         fi
-        pause 0.1
+        pause $load_interval
     done
 }
 
