@@ -173,7 +173,9 @@ int datadir_keep_store(struct datadir *d, const char *copy, bool *is_kept, struc
  * Use it in commands that root may run in a service's directory. It does nothing unless the process
  * runs as root. On failure, *why names a remedy. */
 int datadir_give_to_owner(const struct datadir *d, struct why *why);
-bool datadir_belongs_to_root(const struct datadir *d);
+/* Returns whether root owns the files, judging by the identity file. The directory's owner proves
+ * nothing: a Kubernetes volume belongs to root, and the pod's user writes to it through a group. */
+bool datadir_files_belong_to_root(const struct datadir *d);
 /* Removes the log and the store, which must be closed, before an unused member joins another
  * cluster or a removed member rejoins. It first saves the identity `fresh`, whose cluster must be
  * 0, with a flag for the removal. If a crash interrupts the call, the next open sees that flag and

@@ -75,11 +75,13 @@ static int give_contents(int directory, const struct stat *top, unsigned depth)
     return err;
 }
 
-bool datadir_belongs_to_root(const struct datadir *d)
+bool datadir_files_belong_to_root(const struct datadir *d)
 {
-    struct stat top;
+    struct stat identity;
 
-    return fstat(d->directory, &top) == 0 && top.st_uid == ROOT;
+    if (fstatat(d->directory, IDENTITY_FILE, &identity, AT_SYMLINK_NOFOLLOW) != 0)
+        return false;
+    return identity.st_uid == ROOT;
 }
 
 int datadir_give_to_owner(const struct datadir *d, struct why *why)

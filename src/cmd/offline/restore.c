@@ -184,11 +184,11 @@ static void settle_owner(const struct restoration *r)
 {
     struct why why = {""};
 
-    if (datadir_belongs_to_root(r->datadir))
+    if (datadir_give_to_owner(r->datadir, &why) != 0)
+        fprintf(stderr, "raftd: %s\n", why.text);
+    else if (datadir_files_belong_to_root(r->datadir))
         printf("The files belong to root. If the server runs as another user, first: chown -R USER: %s\n",
                r->order->path);
-    else if (datadir_give_to_owner(r->datadir, &why) != 0)
-        fprintf(stderr, "raftd: %s\n", why.text);
 }
 
 static void print_users(const struct restoration *r)

@@ -150,6 +150,16 @@ if [ "$(id -u)" = 0 ] && chown 4711:4712 "$dir/node.3"; then
 
     make_cluster restore 2
     matches "a directory that root has made comes with advice" 'belong to root.*chown -R' "$(cat "$dir/said")"
+
+    # Kubernetes leaves a volume to root, and lets the pod's group write to it.
+    mkdir -m 755 "$dir/pod"
+    install -m 755 "$raftd" "$dir/pod/raftd"
+    install -d -g 4712 -m 2775 "$dir/pod/volume"
+    env -C "$dir/pod" setpriv --reuid 4711 --regid 4712 --clear-groups ./raftd restore - volume \
+        <"$dir/backup" >"$dir/said" 2>&1
+    equals "the service restores into a directory of root" 0 $?
+    equals "and owns the files" 4711 "$(find "$dir/pod/volume" -mindepth 1 -printf '%U\n' | sort -u)"
+    matches "so no advice follows the next step" '^Start it: ' "$(tail -n 1 "$dir/said")"
 else
     skip_part "the owners of files, which need root"
 fi
