@@ -20,7 +20,7 @@ wire:   base/* raft/raft.h raft/field.h raft/input.h
 net:    base/* raft/raft.h wire/*
 store:  base/* raft/raft.h wire/*
 etcd_files: base/* wire/* store/disk/dump_file.h store/disk/file.h store/disk/mapped_file.h
-server/state:   base/* raft/raft.h wire/* net/secret.h store/kv/kv_store.h store/kv/auth_mirror.h server/service/service.h server/service/condition.h server/service/service_events.h
+server/state:   base/* raft/raft.h wire/* net/secret.h store/kv/kv_store.h store/kv/auth_mirror.h server/service/service_types.h server/service/condition.h server/service/service_events.h
 server/tasks:   base/* raft/raft.h raft/input.h wire/* net/* store/log/log_store.h store/kv/kv_store.h store/kv/auth_mirror.h store/kv/kv_cost.h store/kv/history/kv_history.h store/disk/dump_file.h store/disk/file.h store/backup_directory.h server/task.h server/event.h server/state/*
 server/service: base/* raft/raft.h wire/* etcd_files/export.h etcd_files/import.h net/* store/log/log_store.h store/kv/kv_store.h store/kv/auth_mirror.h store/kv/kv_cost.h store/kv/history/kv_history.h store/kv/history/kv_catch_up.h store/kv/history/kv_pages.h store/kv/kv_overlay.h store/kv/kv_range.h store/disk/dump_file.h store/disk/file.h store/backup_directory.h store/datadir.h server/node.h server/event.h server/state/* server/join/join.h
 server/join:    base/* raft/raft.h wire/* net/* store/datadir.h server/node.h server/task.h server/state/shared.h server/service/service.h server/service/service_auth.h server/service/service_json.h
@@ -192,6 +192,14 @@ check_gate() {
     [ "$(wc -l <<<"$calls")" = 1 ] || refuse "only service_open_store may open the store:"$'\n'"$calls"
 }
 
+# The service's headers that server/state may include must not lead it to the rest of the service.
+check_service_types() {
+    local includes
+    includes=$(grep -n '#include "server/' src/server/service/{service_types,service_events,condition}.h |
+        grep -v '"server/service/condition.h"') || return 0
+    refuse "server/state uses these headers, so of the server's they may include only condition.h:"$'\n'"$includes"
+}
+
 # raftd preflight uses the code of a start as etcd. Shared code belongs in cmd/rehearsal.
 check_preflight() {
     local includes
@@ -224,6 +232,7 @@ for file in src/*.[ch] src/*/*.[ch] src/*/*/*.[ch] src/*/*/*/*.[ch]; do
 done
 
 check_gate
+check_service_types
 check_preflight
 [ -z "${top_builddir:-}" ] || check_symbols
 [ -z "${top_builddir:-}" ] || check_circles

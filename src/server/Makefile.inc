@@ -57,6 +57,7 @@ libserver_a_SOURCES = \
 	src/server/service/service_status.c \
 	src/server/service/service_survey.c \
 	src/server/service/service_survey.h \
+	src/server/service/service_types.h \
 	src/server/service/service_undo.c \
 	src/server/start.c \
 	src/server/start.h \

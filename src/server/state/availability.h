@@ -7,7 +7,7 @@
 #ifndef SERVER_STATE_AVAILABILITY_H
 #define SERVER_STATE_AVAILABILITY_H
 
-#include "server/service/service.h"
+#include "server/service/service_types.h"
 
 struct shared;
 

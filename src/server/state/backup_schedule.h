@@ -11,7 +11,8 @@
 
 #include "base/err.h"
 #include "raft/raft.h"
-#include "server/service/service.h"
+#include "server/service/condition.h"
+#include "server/service/service_types.h"
 
 struct shared;
 

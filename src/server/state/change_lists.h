@@ -8,7 +8,7 @@
 #ifndef SERVER_STATE_CHANGE_LISTS_H
 #define SERVER_STATE_CHANGE_LISTS_H
 
-#include "server/service/service.h"
+#include "server/service/service_types.h"
 #include "wire/changes.h"
 
 struct shared;

@@ -17,7 +17,7 @@
 #define SERVER_STATE_FORMAT_UPGRADE_H
 
 #include "raft/raft.h"
-#include "server/service/service.h"
+#include "wire/metadata.h"
 
 #define FORMAT_WINDOW_MIN FORMAT_PACKED /* the format of the previous release, 0.6.0 */
 

@@ -25,7 +25,7 @@
 
 #include <stdbool.h>
 
-#include "server/service/service.h"
+#include "server/service/service_types.h"
 #include "server/state/limits.h"
 #include "store/kv/kv_store.h"
 #include "wire/frame.h"

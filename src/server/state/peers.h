@@ -17,7 +17,7 @@
 
 #include "base/address.h"
 #include "raft/raft.h"
-#include "server/service/service.h"
+#include "server/service/service_types.h"
 #include "server/state/clocks.h"
 #include "server/state/integrity.h"
 #include "server/state/priority.h"

@@ -6,7 +6,7 @@
 #ifndef SERVER_STATE_RECONFIG_H
 #define SERVER_STATE_RECONFIG_H
 
-#include "server/service/service.h"
+#include "server/service/service_types.h"
 #include "server/state/shared.h"
 
 struct reconfig {

@@ -36,7 +36,8 @@
 #include <stdbool.h>
 
 #include "base/err.h"
-#include "server/service/service.h"
+#include "server/service/condition.h"
+#include "server/service/service_types.h"
 #include "wire/frame.h"
 
 struct shared;
