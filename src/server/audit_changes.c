@@ -21,6 +21,14 @@ static void add_line(struct audit_changes *a, raft_index revision)
     audit_log_add(audit_line_end(&a->line), AUDIT_HIGH, revision);
 }
 
+static struct command command_of(const struct entry *e)
+{
+    struct command c;
+
+    CHECK(command_decode(entry_payload(e), &c) == 0);
+    return c;
+}
+
 /* ---- keys and leases ---- */
 
 static void record_change(void *context, const struct observed_change *change)
@@ -53,7 +61,7 @@ static void record_change(void *context, const struct observed_change *change)
 static const struct {
     const char *event;
     const char *subject; /* the field for the change's name; NULL: it has none */
-} auth_events[AUTH_CHANGE_KIND_LAST + 1] = {
+} auth_events[] = {
     [AUTH_ENABLE] = {"auth_enable", NULL},
     [AUTH_ENABLE_ANY_ADMIN] = {"auth_enable", NULL},
     [AUTH_DISABLE] = {"auth_disable", NULL},
@@ -71,6 +79,8 @@ static const struct {
     [AUTH_ROLE_REVOKE] = {"role_revoke", "role"},
     [AUTH_SET_RATE_LIMITS] = {"user_limit", "name"},
 };
+_Static_assert(sizeof auth_events / sizeof *auth_events == AUTH_CHANGE_KIND_LAST + 1,
+               "a new kind of change has an event in the audit log");
 
 static void begin_auth_line(struct audit_changes *a, raft_index index, const struct command *c,
                             const struct auth_change *change)
@@ -87,21 +97,23 @@ static void append_limit(struct audit_changes *a, const char *name, uint64_t lim
 }
 
 /* Each role and each permission has its own line. No hash of a password or token is recorded. */
-static void record_auth(struct audit_changes *a, raft_index index, const struct command *c)
+static void record_auth(struct audit_changes *a, const struct entry *e)
 {
     static const char *const accesses[] = {
         [AUTH_READ] = "read", [AUTH_WRITE] = "write", [AUTH_READWRITE] = "readwrite"};
+    const raft_index index = entry_pos(e).index;
+    const struct command c = command_of(e);
     struct auth_change change = {.kind = AUTH_ENABLE};
     struct auth_permission p;
 
-    CHECK(auth_change_decode(c->value, &change) == 0);
+    CHECK(auth_change_decode(c.value, &change) == 0);
     for (struct view rest = change.roles, role; auth_names_take(&rest, &role);) {
-        begin_auth_line(a, index, c, &change);
+        begin_auth_line(a, index, &c, &change);
         audit_line_text(&a->line, "role", role);
         add_line(a, index);
     }
     for (struct view rest = change.permissions; auth_permissions_take(&rest, &p);) {
-        begin_auth_line(a, index, c, &change);
+        begin_auth_line(a, index, &c, &change);
         if (change.kind != AUTH_ROLE_REVOKE) /* which names only the range */
             audit_line_text(&a->line, "access", view_of_text(accesses[p.access]));
         audit_line_range(&a->line, (struct key_span){p.key, p.end});
@@ -109,7 +121,7 @@ static void record_auth(struct audit_changes *a, raft_index index, const struct 
     }
     if (change.roles.size > 0 || change.permissions.size > 0)
         return;
-    begin_auth_line(a, index, c, &change);
+    begin_auth_line(a, index, &c, &change);
     if (change.kind == AUTH_SET_RATE_LIMITS) {
         append_limit(a, "requests", change.limits.requests);
         append_limit(a, "write_bytes", change.limits.write_bytes);
@@ -120,42 +132,85 @@ static void record_auth(struct audit_changes *a, raft_index index, const struct 
 
 /* ---- whole entries ---- */
 
-static bool has_own_line(const struct entry *e, const struct command_result *result)
+static void record_undo(struct audit_changes *a, const struct entry *e)
 {
-    if (entry_type(e) != RAFT_COMMAND)
-        return false;
-    const enum command_op op = command_op_of(e);
-    if (op == COMMAND_AUTH || op == COMMAND_UNDO || op == COMMAND_COMPACT)
-        return result->outcome == COMMAND_DONE;
-    return result->outcome == COMMAND_RESTORED;
+    const raft_index index = entry_pos(e).index;
+    const struct command c = command_of(e);
+
+    audit_line_begin(&a->line, "undo", &c.envelope.origin, index);
+    audit_line_number(&a->line, c.undo.scope == UNDO_REVISION ? "undone" : "to", c.undo.revision);
+    add_line(a, index);
+}
+
+static void record_compaction(struct audit_changes *a, const struct entry *e)
+{
+    const raft_index index = entry_pos(e).index;
+    const struct command c = command_of(e);
+
+    audit_line_begin(&a->line, "compact", &c.envelope.origin, index);
+    audit_line_number(&a->line, "to", c.compact_revision);
+    add_line(a, index);
+}
+
+static void record_restore(struct audit_changes *a, const struct entry *e)
+{
+    const raft_index index = entry_pos(e).index;
+    const struct command c = command_of(e);
+
+    audit_line_begin(&a->line, "restore", &c.envelope.origin, index);
+    add_line(a, index);
+}
+
+static void record_command(struct audit_changes *a, const struct entry *e, enum command_outcome outcome)
+{
+    switch (command_op_of(e)) {
+    case COMMAND_AUTH:
+        if (outcome == COMMAND_DONE)
+            record_auth(a, e);
+        break;
+    case COMMAND_UNDO:
+        if (outcome == COMMAND_DONE)
+            record_undo(a, e);
+        break;
+    case COMMAND_COMPACT:
+        if (outcome == COMMAND_DONE)
+            record_compaction(a, e);
+        break;
+    case COMMAND_RESTORE_END:
+        if (outcome == COMMAND_RESTORED)
+            record_restore(a, e);
+        break;
+    /* record_change has recorded each key and lease that these have changed. */
+    case COMMAND_SET:
+    case COMMAND_SET_TTL:
+    case COMMAND_SET_MANY:
+    case COMMAND_DELETE:
+    case COMMAND_TXN:
+    case COMMAND_EXPIRE:
+    /* These change no value and no user. */
+    case COMMAND_RESTORE_BEGIN:
+    case COMMAND_RESTORE_PART:
+    case COMMAND_RESTORE_ABANDON:
+    case COMMAND_FORMAT:
+    case COMMAND_AUTO_COMPACT:
+    case COMMAND_RENEW:
+    case COMMAND_RENEW_LEASE:
+    case COMMAND_ELAPSED:
+    case COMMAND_BUMP:
+        break;
+    }
 }
 
 static void record_entry(void *context, const struct entry *e, const struct command_result *result)
 {
     struct audit_changes *a = context;
     const raft_index index = entry_pos(e).index;
-    struct command c;
 
     if (index < a->next.revision)
         return;
     a->next = (struct history_position){.revision = index + 1};
-    if (!has_own_line(e, result))
-        return;
-    CHECK(command_decode(entry_payload(e), &c) == 0);
-    if (c.op == COMMAND_AUTH) {
-        record_auth(a, index, &c);
-        return;
-    }
-    if (c.op == COMMAND_UNDO) {
-        audit_line_begin(&a->line, "undo", &c.envelope.origin, index);
-        audit_line_number(&a->line, c.undo.scope == UNDO_REVISION ? "undone" : "to", c.undo.revision);
-    } else if (c.op == COMMAND_COMPACT) {
-        audit_line_begin(&a->line, "compact", &c.envelope.origin, index);
-        audit_line_number(&a->line, "to", c.compact_revision);
-    } else {
-        audit_line_begin(&a->line, "restore", &c.envelope.origin, index);
-    }
-    add_line(a, index);
+    if (entry_type(e) == RAFT_COMMAND)
+        record_command(a, e, result->outcome);
 }
 
 /* This member never sees the entries that the snapshot covers. */

@@ -83,10 +83,51 @@ static bool has_steps(enum command_op op)
     return op == COMMAND_TXN || op == COMMAND_EXPIRE;
 }
 
+/* Returns the format that a format upgrade names, or that a command needs if FORMAT_HISTORY does
+ * not suffice. Otherwise it returns 0. */
+static unsigned special_format(enum command_op op, struct view payload)
+{
+    struct command c;
+
+    switch (op) {
+    case COMMAND_FORMAT:
+        if (command_decode(payload, &c) == 0 && c.format > FORMAT_ATTRIBUTES)
+            return (unsigned)c.format;
+        break;
+    case COMMAND_BUMP:
+    case COMMAND_AUTH:
+        return FORMAT_USERS;
+    case COMMAND_TXN:
+    case COMMAND_EXPIRE:
+        if (command_decode(payload, &c) == 0 && txn_needs_format_users(c.value))
+            return FORMAT_USERS;
+        break;
+    case COMMAND_UNDO:
+        if (command_decode(payload, &c) == 0 && c.undo.planned != 0)
+            return FORMAT_USERS;
+        break;
+    /* FORMAT_HISTORY supports these in every form. A new command never belongs here. */
+    case COMMAND_SET:
+    case COMMAND_SET_TTL:
+    case COMMAND_SET_MANY:
+    case COMMAND_DELETE:
+    case COMMAND_RESTORE_BEGIN:
+    case COMMAND_RESTORE_PART:
+    case COMMAND_RESTORE_END:
+    case COMMAND_RESTORE_ABANDON:
+    case COMMAND_AUTO_COMPACT:
+    case COMMAND_COMPACT:
+    case COMMAND_RENEW:
+    case COMMAND_RENEW_LEASE:
+    case COMMAND_ELAPSED:
+        break;
+    }
+    return 0;
+}
+
 unsigned command_format(const struct entry *e)
 {
     const struct view payload = entry_payload(e);
-    struct command c;
 
     if (entry_type(e) == RAFT_CONFIG)
         return members_format(payload);
@@ -94,15 +135,10 @@ unsigned command_format(const struct entry *e)
         return FORMAT_OLDEST;
 
     const enum command_op op = command_op_of(e);
+    const unsigned special = special_format(op, payload);
 
-    if (op == COMMAND_FORMAT && command_decode(payload, &c) == 0 && c.format > FORMAT_ATTRIBUTES)
-        return (unsigned)c.format;
-    if (op == COMMAND_BUMP || op == COMMAND_AUTH)
-        return FORMAT_USERS;
-    if (has_steps(op) && command_decode(payload, &c) == 0 && txn_needs_format_users(c.value))
-        return FORMAT_USERS;
-    if (op == COMMAND_UNDO && command_decode(payload, &c) == 0 && c.undo.planned != 0)
-        return FORMAT_USERS;
+    if (special != 0)
+        return special;
     if ((payload.data[0] & ENVELOPED) != 0)
         return FORMAT_HISTORY;
     return op >= COMMAND_FORMAT ? FORMAT_ATTRIBUTES : FORMAT_OLDEST;

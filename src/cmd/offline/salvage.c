@@ -145,33 +145,76 @@ static bool touches_lost_key(const struct salvage_report *r, const struct txn_st
     return false;
 }
 
-static bool tests_lost_key(const struct salvage_report *r, const struct command *c)
+static bool has_lost_records(const struct salvage_report *r)
 {
-    struct txn_step step = {.key = c->key};
+    return (r->kinds & LOST_RECORDS) != 0;
+}
 
-    if (c->op != COMMAND_TXN)
-        return c->condition != COMMAND_ALWAYS && touches_lost_key(r, &step);
-    for (struct view rest = c->value; txn_take(&rest, &step);)
+/* Any entry that was refused is uncertain: the cause may be a key whose name is corrupt, or an
+ * earlier entry with a different result. */
+static bool is_refusal(enum command_outcome outcome)
+{
+    return outcome == COMMAND_FAILED_CONDITION || outcome == COMMAND_ABSENT;
+}
+
+static bool is_txn_uncertain(const struct salvage_report *r, struct view steps, enum command_outcome outcome)
+{
+    struct txn_step step;
+
+    if (has_lost(r, KV_LOSS_HISTORY) && outcome == COMMAND_ABSENT)
+        return true;
+    if (!has_lost_records(r))
+        return false;
+    if (is_refusal(outcome))
+        return true;
+    for (struct view rest = steps; txn_take(&rest, &step);)
         if (step.kind == TXN_COMPARE && touches_lost_key(r, &step))
             return true;
     return false;
 }
 
-/* Any entry that was refused counts: the cause may be a key whose name is corrupt, or an earlier
- * entry with a different result. */
+/* For a command that, if it succeeds, can depend on a lost record only through its condition. */
+static bool is_simple_command_uncertain(const struct salvage_report *r, const struct command *c,
+                                        enum command_outcome outcome)
+{
+    if (!has_lost_records(r))
+        return false;
+    if (is_refusal(outcome))
+        return true;
+    if (c->condition == COMMAND_ALWAYS)
+        return false;
+    return touches_lost_key(r, &(struct txn_step){.key = c->key});
+}
+
 static bool is_uncertain(const struct salvage_report *r, const struct command *c, enum command_outcome outcome)
 {
-    const bool is_refused = outcome == COMMAND_FAILED_CONDITION || outcome == COMMAND_ABSENT;
-
-    if (c->op == COMMAND_AUTH)
+    switch (c->op) {
+    case COMMAND_AUTH:
         return has_lost(r, KV_LOSS_AUTH);
-    if (c->op == COMMAND_RESTORE_END)
+    case COMMAND_RESTORE_END:
         return has_lost(r, KV_LOSS_RESTORE);
-    if (has_lost(r, KV_LOSS_HISTORY) && (c->op == COMMAND_UNDO || (c->op == COMMAND_TXN && outcome == COMMAND_ABSENT)))
-        return true;
-    if ((r->kinds & LOST_RECORDS) == 0)
-        return false;
-    return is_refused || c->op == COMMAND_UNDO || tests_lost_key(r, c);
+    case COMMAND_UNDO:
+        return has_lost(r, KV_LOSS_HISTORY) || has_lost_records(r);
+    case COMMAND_TXN:
+        return is_txn_uncertain(r, c->value, outcome);
+    case COMMAND_SET:
+    case COMMAND_SET_TTL:
+    case COMMAND_SET_MANY:
+    case COMMAND_DELETE:
+    case COMMAND_EXPIRE:
+    case COMMAND_RENEW:
+    case COMMAND_RENEW_LEASE:
+    case COMMAND_RESTORE_BEGIN:
+    case COMMAND_RESTORE_PART:
+    case COMMAND_RESTORE_ABANDON:
+    case COMMAND_FORMAT:
+    case COMMAND_AUTO_COMPACT:
+    case COMMAND_COMPACT:
+    case COMMAND_ELAPSED:
+    case COMMAND_BUMP:
+        break;
+    }
+    return is_simple_command_uncertain(r, c, outcome);
 }
 
 /* Authentication cannot be enabled without an administrator, whose record may be lost. */

@@ -135,7 +135,7 @@ static void audit_restore(const struct entry *e)
 static const struct {
     const char *event;
     const char *subject; /* the field for the name; NULL: it has none */
-} auth_deeds[AUTH_CHANGE_KIND_LAST + 1] = {
+} auth_deeds[] = {
     [AUTH_ENABLE] = {"checks of clients switched on", NULL},
     [AUTH_ENABLE_ANY_ADMIN] = {"checks of clients switched on", NULL},
     [AUTH_DISABLE] = {"checks of clients switched off", NULL},
@@ -153,6 +153,8 @@ static const struct {
     [AUTH_ROLE_REVOKE] = {"rights revoked", "role"},
     [AUTH_SET_RATE_LIMITS] = {"limits set", "name"},
 };
+_Static_assert(sizeof auth_deeds / sizeof *auth_deeds == AUTH_CHANGE_KIND_LAST + 1,
+               "a new kind of change has an event in the server log");
 
 static void append_permission(struct bytes *details, const struct auth_change *change, const struct auth_permission *p)
 {
@@ -225,19 +227,46 @@ static void audit_auth(const struct entry *e)
 
 void audit_entry(const struct entry *e, const struct command_result *result)
 {
-    enum command_op op;
-
     if (entry_type(e) != RAFT_COMMAND)
         return;
-    op = command_op_of(e);
-    if (op == COMMAND_TXN && result->deleted > 1)
-        audit_deletion(e, result);
-    else if (op == COMMAND_UNDO && result->outcome == COMMAND_DONE)
-        audit_undo(e, result);
-    else if (op == COMMAND_COMPACT && result->outcome == COMMAND_DONE)
-        audit_compaction(e);
-    else if (op == COMMAND_AUTH && result->outcome == COMMAND_DONE)
-        audit_auth(e);
-    else if (result->outcome == COMMAND_RESTORED)
-        audit_restore(e);
+    switch (command_op_of(e)) {
+    case COMMAND_TXN:
+        if (result->deleted > 1)
+            audit_deletion(e, result);
+        break;
+    case COMMAND_UNDO:
+        if (result->outcome == COMMAND_DONE)
+            audit_undo(e, result);
+        break;
+    case COMMAND_COMPACT:
+        if (result->outcome == COMMAND_DONE)
+            audit_compaction(e);
+        break;
+    case COMMAND_AUTH:
+        if (result->outcome == COMMAND_DONE)
+            audit_auth(e);
+        break;
+    case COMMAND_RESTORE_END:
+        if (result->outcome == COMMAND_RESTORED)
+            audit_restore(e);
+        break;
+    /* Routine writes would flood the server log. */
+    case COMMAND_SET:
+    case COMMAND_SET_TTL:
+    case COMMAND_SET_MANY:
+    case COMMAND_DELETE:
+    case COMMAND_RENEW:
+    case COMMAND_RENEW_LEASE:
+    /* A restore is logged once, when it takes effect. */
+    case COMMAND_RESTORE_BEGIN:
+    case COMMAND_RESTORE_PART:
+    case COMMAND_RESTORE_ABANDON:
+    case COMMAND_BUMP:
+    /* No client has requested these. */
+    case COMMAND_EXPIRE:
+    case COMMAND_AUTO_COMPACT:
+    case COMMAND_FORMAT:
+    case COMMAND_ELAPSED:
+        break;
+    }
 }

@@ -119,17 +119,11 @@ static void put(struct kv_recent *r, const struct key_change *change)
         r->store_revision = change->record.revision;
 }
 
-/* Whether all changes of the entry can be listed. They begin at `offset`. */
-static bool fits(const struct kv_recent *r, const struct entry *e, const struct changes *changes, size_t offset)
+static bool changes_fit(const struct kv_recent *r, const struct entry *e, const struct changes *changes, size_t offset)
 {
-    enum command_op op = command_op_of(e);
     uint64_t bytes = r->bytes, count = 0;
     struct key_change change;
 
-    if (op == COMMAND_SET_MANY)
-        return false;
-    if (op != COMMAND_TXN && op != COMMAND_EXPIRE && op != COMMAND_UNDO)
-        return bytes + e->size <= KV_RECENT_BYTES_MAX; /* it changes one key */
     while (changes_next(changes, &offset, &change) && change.record.revision == entry_pos(e).index) {
         bytes += size_of(&change.record);
         count++;
@@ -137,6 +131,37 @@ static bool fits(const struct kv_recent *r, const struct entry *e, const struct 
             return false;
     }
     return true;
+}
+
+/* Whether all changes of the entry can be listed. They begin at `offset`. */
+static bool fits(const struct kv_recent *r, const struct entry *e, const struct changes *changes, size_t offset)
+{
+    switch (command_op_of(e)) {
+    case COMMAND_SET_MANY:
+        return false;
+    case COMMAND_TXN:
+    case COMMAND_EXPIRE:
+    case COMMAND_UNDO:
+        return changes_fit(r, e, changes, offset);
+    /* These add at most one key to the change list. */
+    case COMMAND_SET:
+    case COMMAND_SET_TTL:
+    case COMMAND_DELETE:
+    case COMMAND_RENEW:
+    case COMMAND_RENEW_LEASE:
+    case COMMAND_RESTORE_BEGIN:
+    case COMMAND_RESTORE_PART:
+    case COMMAND_RESTORE_END:
+    case COMMAND_RESTORE_ABANDON:
+    case COMMAND_FORMAT:
+    case COMMAND_AUTO_COMPACT:
+    case COMMAND_COMPACT:
+    case COMMAND_ELAPSED:
+    case COMMAND_BUMP:
+    case COMMAND_AUTH:
+        break;
+    }
+    return r->bytes + e->size <= KV_RECENT_BYTES_MAX;
 }
 
 /* Whether the changes go on where the list ends, and reach at least as far. */
