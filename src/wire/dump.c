@@ -7,6 +7,7 @@
 #include "base/codec.h"
 #include "base/err.h"
 #include "wire/auth/auth.h"
+#include "wire/command.h"
 #include "wire/content.h"
 #include "wire/entry.h"
 #include "wire/limits.h"
@@ -55,6 +56,8 @@ static void walk_prefix(struct codec *c, struct prefix *p)
 
 /* The number of a dump's format is one less than that of its store's. */
 #define STORE_FORMAT_AHEAD 1u
+_Static_assert(DUMP_FORMAT_OLDEST + STORE_FORMAT_AHEAD == FORMAT_OLDEST, "a dump of the oldest store can be read");
+_Static_assert(DUMP_FORMAT + STORE_FORMAT_AHEAD == COMMAND_FORMAT_NEWEST, "a dump of the newest store can be read");
 
 static void walk_auth_mode(struct codec *c, struct dump_header *h)
 {
