@@ -86,3 +86,5 @@ tests_server_test_tail_LDADD = $(server_test_libs)
 check_PROGRAMS += tests/server/test_tasks
 tests_server_test_tasks_LDADD = $(server_test_libs)
 tests_server_test_tasks_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=kv_store_apply_for
+check_PROGRAMS += tests/server/test_uploads
+tests_server_test_uploads_LDADD = $(CHECK_LIBS)

@@ -175,15 +175,6 @@ static bool is_before(const struct backup_name *name, struct service_as_of momen
     return true;
 }
 
-/* After an upload has failed, only the newest of the later ones is known. An empty backup may have
- * been skipped. */
-static bool is_uploaded(const struct backup_name *name, const struct service_uploads *uploads)
-{
-    if (name->serial == uploads->newest.serial)
-        return name->time_ms == uploads->newest.time_ms;
-    return name->serial <= uploads->sent && name->keys > 0;
-}
-
 static json_t *item_of(const struct backup_file *file, const char *self, const struct service_uploads *uploads)
 {
     json_t *item = json_pack("{s:s, s:s, s:s}", "name", backup_name_format(&file->name).text, "member",
@@ -193,7 +184,7 @@ static json_t *item_of(const struct backup_file *file, const char *self, const s
     json_add_number(item, "keys", file->name.keys);
     json_add_number(item, "size", file->size);
     if (uploads->has_command && strcmp(file->name.member, self) == 0)
-        json_add_flag(item, "uploaded", is_uploaded(&file->name, uploads));
+        json_add_flag(item, "uploaded", service_uploads_include(uploads, &file->name));
     return item;
 }
 

@@ -238,6 +238,21 @@ struct service_uploads {
     struct backup_name newest; /* the newest uploaded backup; its serial is 0 if there is none */
 };
 
+/* Returns whether this member's backup `name` is known to be uploaded. After an upload has failed,
+ * only the newest of the later uploads is known. */
+static inline bool service_uploads_include(const struct service_uploads *u, const struct backup_name *name)
+{
+    if (name->serial == u->newest.serial)
+        return name->time_ms == u->newest.time_ms;
+    if (name->serial > u->sent)
+        return false;
+    if (name->keys > 0)
+        return true;
+    /* An empty backup may have been skipped (server/tasks/backup_queue.h). It counts only as the
+     * last upload before a restart, which is known by `sent` alone. */
+    return name->serial == u->sent && name->serial > u->newest.serial;
+}
+
 /* The status of this member's scheduled backups. */
 struct service_backups {
     /* The interval between backups. It is 0 if the member makes no scheduled backups, and the other

@@ -145,14 +145,20 @@ static int list(struct backup_task_job *j)
     return 0;
 }
 
-/* An empty backup below the saved serial number may have been skipped (backup_queue_update). */
+static struct service_uploads uploads_of(const struct backup_task_job *j)
+{
+    return (struct service_uploads){
+        .has_command = j->command.program != NULL, .sent = j->queue.sent, .newest = j->uploaded};
+}
+
 static void find_newest_upload(struct backup_task_job *j)
 {
+    const struct service_uploads uploads = uploads_of(j);
+
     for (size_t i = 0; i < j->own.count; i++) {
         const struct backup_name *name = &j->own.all[i].name;
-        const bool is_uploaded = name->serial == j->queue.sent || (name->serial < j->queue.sent && name->keys > 0);
 
-        if (is_uploaded && name->serial > j->uploaded.serial)
+        if (service_uploads_include(&uploads, name) && name->serial > j->uploaded.serial)
             j->uploaded = *name;
     }
 }
@@ -315,8 +321,7 @@ static void note_files(struct backup_schedule *b, const struct backup_task_job *
     b->newest_revision = newest != NULL ? newest->revision : 0;
     b->oldest_time_ms = oldest != NULL ? oldest->time_ms : 0;
     b->oldest_revision = oldest != NULL ? oldest->revision : 0;
-    b->uploads = (struct service_uploads){
-        .has_command = j->command.program != NULL, .sent = j->queue.sent, .newest = j->uploaded};
+    b->uploads = uploads_of(j);
 }
 
 static void wake_command(struct backup_schedule *b, raft_time now, const struct backup_task_job *j)
