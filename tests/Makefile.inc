@@ -67,4 +67,4 @@ tests/seeds.log: tests/sim/raftsim$(EXEEXT)
 
 # Checks of the tree itself.
 dist_check_SCRIPTS += scripts/check/alerts.sh scripts/check/catalogue.sh scripts/check/layers.sh scripts/check/man.sh \
-	scripts/check/options.sh scripts/check/purity.sh scripts/check/runs.sh
+	scripts/check/conditions.sh scripts/check/options.sh scripts/check/purity.sh scripts/check/runs.sh

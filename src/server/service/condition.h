@@ -2,8 +2,8 @@
  * therefore in raftctl status, the console and alerts.
  *
  * A new condition needs a name here, a row in condition.c, and an item in raftd-operations(7),
- * CONDITIONS. server/state/conditions.h describes how to raise it. A condition's code never changes
- * its meaning. */
+ * CONDITIONS; scripts/check/conditions.sh compares the three. server/state/conditions.h describes
+ * how to raise it. A condition's code never changes its meaning. */
 #ifndef SERVER_SERVICE_CONDITION_H
 #define SERVER_SERVICE_CONDITION_H
 
