@@ -27,7 +27,8 @@ static bool member_was_deleted(const struct start_directory *d)
     case PLACE_OF_LONE_IMPORT:
         break;
     }
-    /* Release 0.5.0 took over only single members, and its procedure ended with that deletion. */
+    /* A lone import (plan.h, note B) keeps its data while its member is the only one. Release 0.5.0
+     * took over only single members, and its procedure ended with the deletion of `member`. */
     return d->has_other_members;
 }
 

@@ -23,7 +23,9 @@ struct shared;
 struct long_read {
     struct node *node;
     struct kv_read_txn *txn; /* NULL if the read is not open */
-    /* The unpublished changes of the keys that are read, or NULL if the transaction suffices. */
+    /* A copy of the unpublished changes of the keys that are read, or NULL if none was made. The
+     * copy is made before `txn` is opened. If a commit has published those changes in between, or
+     * before long_read_exchange, the overlay is still set but unused. */
     struct kv_overlay *overlay;
     uint64_t opened_ms; /* when the transaction was opened */
     /* Limits the read's work and time. It points to the caller's budget, or to `own_budget`. */

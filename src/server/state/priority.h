@@ -1,8 +1,8 @@
 /* priority.h -- moves leadership to the voters with the highest -leader-priority.
  *
  * Elections ignore priorities. Afterwards, the leader transfers leadership to a voter of higher
- * priority that has been "fit" for PRIORITY_WAIT_MS: it is ready, has the committed entries and
- * free space, and has links to the other voters.
+ * priority that has been "fit" for PRIORITY_WAIT_MS. A voter is fit if it is sound (successor.h),
+ * reports that it is ready to lead, and has links to the other voters.
  *
  * Each failure of a leader is an outage, and so is a failed transfer. A voter's wait therefore
  * grows with each further "turn" at leading, until it exceeds the time for which a flapping member

@@ -105,7 +105,8 @@ bool successor_is_sound(const struct shared *s, raft_time now, const struct peer
     return !integrity_needs_snapshot(s, p);
 }
 
-/* Returns the sound voter of the highest rank, or 0 if it outranks no other sound voter. */
+/* Returns the sound voter (successor.h) with the highest rank. Returns 0 if there is none, or if
+ * all sound voters have the same rank; the Raft core then chooses. */
 static raft_id preferred_successor(const struct shared *s, raft_time now)
 {
     raft_id best = 0;

@@ -16,8 +16,9 @@ struct peer;
 /* Returns the responding voter to which the leader should try to transfer leadership next, or 0 if
  * no voter is eligible. */
 raft_id successor_best(const struct shared *s, raft_time now);
-/* Returns whether the peer could take over from this leader at once: it is a responding voter that
- * is up to date, with free space and a usable store. */
+/* Returns whether the peer is "sound", which means that it could take over from this leader at
+ * once: it is a responding voter that is up to date, with free space and a usable store. A transfer
+ * for the sake of priority asks more of it: the peer must also be "fit" (priority.h). */
 bool successor_is_sound(const struct shared *s, raft_time now, const struct peer *p);
 /* Chooses a successor for a leader that lacks the disk space to write a snapshot file. Returns a
  * voter that has enough space for the file. Returns 0 if there is no such voter, or if no member is

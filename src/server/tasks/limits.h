@@ -47,8 +47,9 @@
 /* Age at which a small transaction is committed, if nothing needs it earlier (commit_policy.h).
  * It is under a minute, so that a write shows in the commit metrics within that common window. */
 #define COMMIT_DEFERRED_MS 55000
-/* Estimated size from which a transaction is not small. It limits the commit that a scan waits
- * for, and the entries that a start applies. */
+/* Estimated size of a transaction, in bytes, at which its commit is no longer deferred. The limit
+ * keeps a deferred commit short if a scan has to wait for it. It also bounds the entries that a
+ * member must apply again after a crash. */
 #define COMMIT_DEFERRED_BYTES (1u << 20)
 /* Idle time after which the applier commits the store's LMDB transaction. */
 #define COMMIT_IDLE_MS 20

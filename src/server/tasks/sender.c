@@ -30,7 +30,7 @@ enum sender_step {
     SENDER_NOTHING,
     SENDER_CLOSE,
     SENDER_GREET,
-    SENDER_ANNOUNCE, /* the description alone, if no other frame has used the link */
+    SENDER_ANNOUNCE, /* sends this member's description (struct about), with no other frame */
     SENDER_LOAD,
     SENDER_CHUNK,   /* reads the bytes of a chunk into the frame, and sends it */
     SENDER_FORWARD, /* a piece of the outbox, by turns with other frames */

@@ -30,8 +30,10 @@ struct dumping {
     const atomic_bool *cancel;
     uint64_t piece_began; /* ms */
     const struct kv_store *store;
-    uint64_t steps; /* its kv_store_steps after the previous piece */
-    int pauses_left;
+    /* The applier's progress counter (kv_store_steps) after the previous piece of the dump. If the
+     * counter has changed since, writes are being applied. */
+    uint64_t steps;
+    int pauses_left; /* the pieces until the pauses stop, unless another write is applied */
 };
 
 /* The pauses protect the latency of writes. While none are applied, they would only triple the

@@ -75,7 +75,8 @@ _Static_assert(ENV_AHEAD_MAX >= ENV_AHEAD_MIN && ENV_AHEAD_MAX % ENV_AHEAD_MIN =
  * is that large, so a larger size must be corrupt, and no memory is allocated for it. */
 #define ENV_SALVAGE_VALUE_MAX_BYTES (128u << 20)
 
-/* A memory map leaves at least its size divided by this of the address space free (env_open.c). */
+/* A memory map leaves address space free for the heap and the stacks: at least the map's size
+ * divided by this number. A map that would leave less is made smaller (env_open.c). */
 #define ENV_MAP_SPARE_PART 16
 
 #endif
