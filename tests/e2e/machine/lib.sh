@@ -149,9 +149,12 @@ systemctl start podman.socket
 END
 }
 
-# as_operator COMMAND: in the shell of a user who is not root. It keeps its working directory.
+# as_operator COMMAND: in the shell of a user who is not root, which keeps its working directory and
+# its functions.
 as_operator() {
-    ssh operator@alpha "cd \"\$(cat .directory 2>/dev/null)\"; trap 'pwd >~/.directory' EXIT; $1"
+    ssh operator@alpha "[ ! -e .state ] || . ./.state
+        trap '{ declare -f; echo cd \${PWD@Q}; } >~/.state' EXIT
+        $1"
 }
 
 # load_build_stage: compiling would take an hour in the machine. So the image "compiled" gets the
