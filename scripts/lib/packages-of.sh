@@ -34,7 +34,7 @@ unpack   command.-v.promtool                     promtool
 unpack   NEEDpatroni                             patroni postgresql python3-etcd
 unpack   NEEDgo$                                 golang-go golang-etcd-server-dev
 unpack   need_modules.grpc                       python3-grpcio
-unpack   ^tests/e2e/etcd/migration-short         etcd-server etcd-client python3-grpcio
+unpack   ^tests/e2e/etcd/.*/migration-short      etcd-server etcd-client python3-grpcio
 unpack   need_modules.etcd$                      python3-etcd
 unpack   need_modules.etcd3                      python3-etcd3 python3-etcd3gw
 unpack   conda/docker-compose                    docker-compose

@@ -1,5 +1,5 @@
 /* The plan of a start: literal cases for step 1, and every input of the other steps. Both
- * are compared with the tables in raftd(8), STARTING. etcd/member-dir.sh covers the survey. */
+ * are compared with the tables in raftd(8), STARTING. start/member-dir.sh covers the survey. */
 #include "cmd/start/plan.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
-/* The election in a takeover of etcd (V1 to V6 in takeover_rules.h). tests/e2e/etcd/migration.sh
- * runs it with real servers. */
+/* The election in a takeover of etcd (V1 to V6 in takeover_rules.h).
+ * tests/e2e/etcd/migration/migration.sh runs it with real servers. */
 #include <stdlib.h>
 
 #include "../suite.h"

@@ -1,11 +1,13 @@
 # Tests with real members. A script needs no rule here, only its line in tests/RUNS.
 
-EXTRA_DIST += tests/e2e/lib.sh tests/e2e/etcd/README tests/e2e/etcd/alerts.yml tests/e2e/etcd/recipes.go \
-	tests/e2e/etcd/patroni/lib.sh tests/e2e/etcd/patroni/pigsty.sh \
-	tests/e2e/backups/rclone-runbook.mdoc tests/e2e/etcd/bumped.db.gz tests/e2e/api/clients_calls.mjs \
+EXTRA_DIST += tests/e2e/lib.sh tests/e2e/etcd/README \
+	tests/e2e/etcd/programs/alerts.yml tests/e2e/etcd/programs/recipes.go \
+	tests/e2e/etcd/programs/patroni/lib.sh tests/e2e/etcd/programs/patroni/pigsty.sh \
+	tests/e2e/backups/rclone-runbook.mdoc tests/e2e/etcd/migration/bumped.db.gz tests/e2e/api/clients_calls.mjs \
 	tests/e2e/operations/stand-ins/ssh tests/e2e/operations/stand-ins/systemctl \
 	tests/e2e/operations/README tests/e2e/operations/stand-ins/journalctl \
-	$(srcdir)/tests/e2e/*/*.sh $(srcdir)/tests/e2e/*/*.py
+	$(srcdir)/tests/e2e/*/*.sh $(srcdir)/tests/e2e/*/*.py \
+	$(srcdir)/tests/e2e/etcd/*/*.sh $(srcdir)/tests/e2e/etcd/*/*.py
 
 # make check-e2e [E2E_TESTS='TEST...'] [E2E_JOBS=N]
 E2E_JOBS = 1
@@ -29,10 +31,10 @@ tests_e2e_tools_iofault_so_SOURCES = tests/e2e/tools/iofault.c
 tests_e2e_tools_iofault_so_CFLAGS = $(AM_CFLAGS) -fPIC
 tests_e2e_tools_iofault_so_LDFLAGS = -shared
 tests_e2e_tools_iofault_so_LDADD = -ldl
-tests/e2e/etcd/slow.log tests/e2e/store/hung-disk.log tests/e2e/store/hung-store.log tests/e2e/store/io-faults.log: \
+tests/e2e/etcd/api/slow.log tests/e2e/store/hung-disk.log tests/e2e/store/hung-store.log tests/e2e/store/io-faults.log: \
 	tests/e2e/tools/iofault.so$(EXEEXT)
 tests/e2e/backups/faults.log tests/e2e/backups/hung-directory.log: tests/e2e/tools/iofault.so$(EXEEXT)
-tests/e2e/etcd/log-outputs.log tests/e2e/server/audit-file.log: tests/e2e/tools/iofault.so$(EXEEXT)
+tests/e2e/etcd/start/log-outputs.log tests/e2e/server/audit-file.log: tests/e2e/tools/iofault.so$(EXEEXT)
 tests/e2e/store/hung-renewal.log: tests/e2e/tools/iofault.so$(EXEEXT)
 tests/e2e/api/txn.log tests/e2e/backups/command.log tests/e2e/backups/schedule.log: tests/nemesis/clock.so$(EXEEXT)
 tests/e2e/backups/faults.log tests/e2e/backups/long-weekend.log: tests/nemesis/clock.so$(EXEEXT)
@@ -72,7 +74,7 @@ tests/e2e/api/openapi.log: tests/e2e/tools/print_routes$(EXEEXT)
 # The method table of the etcd API.
 EXTRA_PROGRAMS += tests/e2e/tools/print_methods
 tests_e2e_tools_print_methods_LDADD = $(raftd_LDADD)
-tests/e2e/etcd/states.log: tests/e2e/tools/print_methods$(EXEEXT) tests/e2e/tools/print_routes$(EXEEXT) \
+tests/e2e/etcd/api/states.log: tests/e2e/tools/print_methods$(EXEEXT) tests/e2e/tools/print_routes$(EXEEXT) \
 	tests/e2e/tools/corrupt_store$(EXEEXT) tests/e2e/tools/slow_link$(EXEEXT)
 
 # A link of little bandwidth.
@@ -86,4 +88,4 @@ EXTRA_PROGRAMS += tests/e2e/tools/corrupt_store
 tests_e2e_tools_corrupt_store_SOURCES = tests/e2e/tools/corrupt_store.c tests/store/corrupt.c tests/store/corrupt.h
 tests_e2e_tools_corrupt_store_LDADD = libstore.a libwire.a libbase.a $(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS)
 tests/e2e/store/integrity.log: tests/e2e/tools/corrupt_store$(EXEEXT)
-tests/e2e/etcd/load.log: tests/bench/etcd_load$(EXEEXT) tests/bench/bare_write$(EXEEXT)
+tests/e2e/etcd/api/load.log: tests/bench/etcd_load$(EXEEXT) tests/bench/bare_write$(EXEEXT)

@@ -1,5 +1,5 @@
 /* The service Auth with users of the store (raftd-etcd(7), USERS AND ROLES). All that etcd 3.4 can
- * confirm is left to tests/e2e/etcd/compare_auth.py. */
+ * confirm is left to tests/e2e/etcd/api/compare_auth.py. */
 #include <stdio.h>
 #include <string.h>
 

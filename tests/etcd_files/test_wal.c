@@ -1,5 +1,5 @@
 /* The reader of etcd's WAL accepts what a crash can leave, and rejects other corruption.
- * tests/e2e/etcd/takeover.sh checks the effects of the entries against a real etcd. */
+ * tests/e2e/etcd/migration/takeover.sh checks the effects of the entries against a real etcd. */
 #include "../store/store_test.h"
 #include "etcd_files/redo.h"
 #include "store/disk/file.h"

@@ -1,5 +1,5 @@
 /* The audit log records each change once, although a rollback makes the store repeat changes. The
- * test plays the store. tests/e2e/etcd/audit.sh tests the lines of real members. */
+ * test plays the store. tests/e2e/etcd/api/audit.sh tests the lines of real members. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/mman.h>

@@ -131,7 +131,7 @@ def undo_of_two_prefixes():
 
 
 def changes_of_etcds_compact_revision():
-    """etcd/takeover_history.py checks that a member responds like this."""
+    """etcd/migration/takeover_history.py checks that a member responds like this."""
     sign_in("root")
     script("""const lines = arguments[0], realFetch = window.fetch.bind(window);
         window.fetch = (url, options) =>

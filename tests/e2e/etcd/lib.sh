@@ -2,12 +2,14 @@
 # or unpacked by unpack.sh.
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # variables are for the tests
+# shellcheck source=tests/e2e/lib.sh # from a subdirectory, ../lib.sh would be this file
 . "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 
-# use_programs DIRECTORY
+# use_programs DIRECTORY: Python also finds cases.py and client.py.
 use_programs() {
     programs=$(realpath -m "$1")
-    export PATH=$programs/usr/bin:$PATH PYTHONPATH=$programs/usr/lib/python3/dist-packages
+    export PATH=$programs/usr/bin:$PATH
+    export PYTHONPATH=$top/tests/e2e/etcd:$programs/usr/lib/python3/dist-packages
     local libraries
     for libraries in "$programs"/usr/lib/*-linux-*; do
         export LD_LIBRARY_PATH=$libraries${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}
@@ -152,13 +154,15 @@ has_watch() {
 
 # ---- cases ----
 
-# start_cases FILE [CASE...]: those of a file of this directory, or all, with the running members.
+cases_directory=$(realpath "$(dirname "$0")")
+
+# start_cases FILE [CASE...]: those of a file beside the test, or all, with the running members.
 start_cases() {
     local n members=
     for n in "${!pids[@]}"; do
         members+=" $(port "$n"):${pids[$n]}"
     done
-    MEMBERS=$members DIR=$dir $python "$top/tests/e2e/etcd/$1" "${@:2}" >"$dir/cases" &
+    MEMBERS=$members DIR=$dir $python "$cases_directory/$1" "${@:2}" >"$dir/cases" &
     helpers+=($!)
 }
 

@@ -1,6 +1,7 @@
 # servers.sh -- lib.sh, and servers that can run as raftd, as "raftd etcd" or as the real etcd at
 # the same addresses. Server N is named mN, and keeps its data in mN in the current directory.
 # shellcheck shell=bash
+# shellcheck source=tests/e2e/etcd/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 peer_scheme=http

@@ -1,0 +1,78 @@
+#!/usr/bin/env bash
+# The loads of scripts/bench/etcd.sh, small and on one member. Their generator checks each answer,
+# so this also tests lists at one revision beside updates, watches with previous values, ranges
+# after writes, and mutual exclusion.
+. "$(dirname "$0")/../lib.sh"
+begin 34
+use_memory
+start_cluster 1
+
+generate() { # MODE [OPTION...]
+    "${raftd%/*}/tests/bench/etcd_load" "$(port 1),$(port 1)" "$1" keys=3000 value=600 calls=8 seconds=1 "${@:2}"
+}
+
+errors_of() {
+    generate "$@" | cut -d ' ' -f 6
+}
+
+counts_of() { # the successful calls and the errors
+    generate "$@" | cut -d ' ' -f 5,6
+}
+
+equals "the first read fails while its key is missing" 1 "$(generate first || echo $?)"
+matches "a read of a key that is missing is an error" '^[1-9]' "$(errors_of get)"
+equals "the keys are written" 0 "$(errors_of fill)"
+equals "and read" 0 "$(errors_of get)"
+matches "a page with another count is an error" '^[1-9]' "$(errors_of list keys=3001)"
+
+errors_of update watches=64 >"$dir/errors" &
+helpers+=($!)
+equals "each page of a list beside updates has its keys and its count" 0 "$(errors_of list calls=2)"
+wait $!
+equals "each update holds, and has one event" 0 "$(<"$dir/errors")"
+equals "keys are written under a lease, with one event per watched key" 0 "$(errors_of put lease=1 key_watches=2000)"
+equals "a load with a count makes exactly that many calls" '100 0' "$(counts_of put count=100)"
+matches "skewed updates at a fixed rate hold, and do not exceed that rate" '^([1-4]?[0-9]|50)\.[0-9]* .* 0$' \
+    "$(generate update rate=50 skew=1 warm_up=0)"
+
+equals "each edit sees its Put, counts once, and has one event" '500 0' "$(counts_of edit count=500 watches=64)"
+equals "an edit may see a later Put of its key" '500 0' "$(counts_of edit count=500 keys=640 skew=1 calls=64)"
+equals "an edit that finds other keys under its prefix is an error" '0 20' "$(counts_of edit count=20 keys=64)"
+equals "each job is the first in its queue, and is deleted" '100 0' "$(counts_of job count=100)"
+check "a job is left in the first queue" curl -sf -m "$patience" --noproxy '*' "http://127.0.0.1:$(port 1)/v3/kv/put" \
+    -d "{\"key\": \"$(printf /jobs/0000000000/0 | base64)\"}"
+equals "a job behind that one is an error" '0 20' "$(counts_of job count=20 calls=1)"
+equals "locks are taken and released" '100 0' "$(counts_of lock count=100)"
+equals "a contended lock has one holder at a time, and no caller waits after the end" 0 "$(errors_of lock locks=1 warm_up=0)"
+matches "callers that share a lease hold a lock together, which is an error" '^[1-9]' \
+    "$(errors_of lock locks=1 lease=1 count=100)"
+
+matches "the baseline without a server makes writes" '^[1-9][0-9]*\.[0-9]* .* 0$' \
+    "$("${raftd%/*}/tests/bench/bare_write" "$dir" 1)"
+
+# One self-signed certificate serves as the CA, the server and the client.
+check "a certificate is created" openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc \
+    -subj /CN=localhost -addext subjectAltName=DNS:localhost -keyout "$dir/client.key" -out "$dir/client.crt"
+cp "$dir/client.crt" "$dir/ca.crt"
+stop 1
+start 1 -tls-cert "$dir/client.crt" -tls-key "$dir/client.key" -tls-client-ca "$dir/ca.crt"
+eventually "the first read after a restart succeeds over TLS" 20 generate first tls="$dir"
+matches "a list over TLS has no errors, and reports memory but no figures for an unknown disk" \
+    ' 0 - - ([-0-9.]+ ){3}([1-9][0-9.]+ ){2}[0-9.]+ - [0-9.]+$' \
+    "$(generate list tls="$dir" pid="${pids[1]}" | paste -s -d ' ')"
+equals "new keys are created" 0 "$(errors_of create count=200 tls="$dir")"
+equals "and others deleted" 0 "$(errors_of churn count=200 tls="$dir")"
+
+tables=$(printf 'put %s %s load %s 1 2 3 4 %s\n' raftd 1 900 0 etcd 1 100 0 raftd 2 1000 0 etcd 2 500 7 \
+    raftd 3 800 0 etcd 3 200 0 | LC_ALL=C awk -f "$top/scripts/bench/etcd-tables.awk" || echo "status $?")
+matches "the tables show medians, and the median of the ratios" 'put +900 +200 +4\.00 ' "$tables"
+matches "failed calls are reported, and fail the benchmark" 'etcd, round 2: 7 status 1' "${tables//$'\n'/ }"
+tables=$(printf 'put other %s load 1 1 2 3 4 0 - - - - - - - - - - log %s 0.5\n' 1 4 2 8 |
+    LC_ALL=C awk -v other=other -f "$top/scripts/bench/etcd-tables.awk")
+matches "the writes to each file are the means of the rounds" 'put +other +log +6\.00 +0\.50' "$tables"
+tables=$(printf '%s %s %s load 2 1 5 3 4 0 - - - - - - - - - - log 9 3\n' put raftd 3 put etcd 3 \
+    quiet raftd 1 quiet etcd 1 | LC_ALL=C awk -f "$top/scripts/bench/etcd-tables.awk")
+matches "a line with one round shows the rates and latencies of that round" \
+    'quiet +2\.00 +2\.00 +1\.00 +5\.00 +5\.00 ' "$tables"
+matches "a line with one round shows the writes to each file in that round" 'quiet +etcd +log +9\.00 +3\.00' "$tables"
+finish
