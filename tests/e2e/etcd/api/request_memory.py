@@ -7,7 +7,7 @@ import socket
 import subprocess
 import threading
 
-from cases import PORTS, TIMEOUT, case, follower, leader, plain, run, same, until
+from cases import PORTS, TIMEOUT, case, follower, leader, plain, run, same, status, until
 from client import MIB, Failure, Gateway, Grpc, below, fresh, puts, to_json
 
 PORT, VALUE = leader(), b"v" * MIB
@@ -17,6 +17,10 @@ threads = concurrent.futures.ThreadPoolExecutor(30)
 
 def metric(name, port=PORT):
     return int(re.search(rf"\nraftd_request_memory_{name} (\d+)", plain(port, "GET", "/metrics").body.decode())[1])
+
+
+def exhaustion(port):
+    return [one for one in status(port)["conditions"] if one["code"] == "request_memory_exhausted"]
 
 
 def await_release():
@@ -88,6 +92,7 @@ def a_request_that_exceeds_the_budget_is_served():
     Gateway(PORT).txn(success=puts(*[b"many/%d" % i for i in range(16000)]))
     assert http("POST", "/v3/kv/put", iter([to_json(dict(key=b"w", value=VALUE))]))
     assert all(request() for request in large_requests())
+    same([exhaustion(port) for port in PORTS], [[], []])
 
 
 @case()
@@ -139,6 +144,13 @@ def refusals_that_persist_are_reported():
             http("POST", "/txn", LINE)
 
     until(is_reported)
+    [condition] = exhaustion(PORT)
+    same(condition["severity"], "warning")
+    metrics = plain(PORT, "GET", "/metrics").body
+    assert b'raftd_condition{code="request_memory_exhausted",severity="warning"} 1' in metrics
+    with open(f"{os.environ['DIR']}/node.{PORTS.index(PORT) + 1}.log") as log:
+        until(lambda: "large requests are refused for lack of memory" in log.read())
+    same(exhaustion(follower()), [])
     await_release()
 
 
