@@ -287,6 +287,11 @@ equals() {
     if [ "$2" = "$3" ]; then ok "$1"; else not_ok "$1: expected '$2', got '$3'"; fi
 }
 
+# differs WHAT OLD NEW: neither may be empty, as the output of a failed command is.
+differs() {
+    if [[ -n $2 && -n $3 && $2 != "$3" ]]; then ok "$1"; else not_ok "$1: was '$2', is '$3'"; fi
+}
+
 # matches WHAT EXTENDED-REGEX ACTUAL
 matches() {
     if [[ $3 =~ $2 ]]; then ok "$1"; else not_ok "$1: '$3' does not match '$2'"; fi
@@ -318,6 +323,11 @@ greps_nothing() {
     1) ok "$1" ;;
     *) not_ok "$1 (failed: grep ${*:2})" ;;
     esac
+}
+
+# stderr_of COMMAND...: prints its standard error, and discards its standard output.
+stderr_of() {
+    { "$@" >/dev/null; } 2>&1
 }
 
 # eventually WHAT SECONDS COMMAND...: it must succeed within so many seconds of an idle machine.
@@ -503,6 +513,12 @@ header() {
     tr -d '\r' <"$dir/headers" | sed -n "s/^$1: *//Ip" | tail -n 1
 }
 
+# lacks_header WHAT EXTENDED-REGEX: the last request of `http` must have had an answer, in which no
+# header has such a name.
+lacks_header() {
+    if [ "$status" = 000 ]; then not_ok "$1: no answer"; else greps_nothing "$1" -iE "^($2):" "$dir/headers"; fi
+}
+
 # number NAME: the value of a number in the JSON text of the last body.
 number() {
     [[ $body =~ \"$1\":\ *([0-9]+) ]] && echo "${BASH_REMATCH[1]}"
@@ -531,10 +547,11 @@ post_lines() {
     http POST "$1" "$2" -L -m "$patience" -H 'Content-Type: application/x-ndjson' --data-binary @"$dir/lines"
 }
 
-# listing N PREFIX: prints the lines of JSON of these keys.
+# listing N PREFIX: prints these keys as JSON Lines; fails unless the status is 200.
 listing() {
     http GET "$1" "/db/?prefix=$2" -H 'Accept: application/x-ndjson'
     echo "$body"
+    [ "$status" = 200 ]
 }
 
 # put_backup N FILE: as `http`; replaces the data of that member's cluster.

@@ -82,12 +82,12 @@ used() {
     look 1 /status
     echo $(($(number store_file) - $(number bytes)))
 }
-too_many() {
-    [ "$(curl -s -m "$patience" -o /dev/null -w '%{http_code}' "localhost:$(port 1)/backup")" = 429 ]
+backup_answers() { # STATUS
+    [ "$(curl -s -m "$patience" -o /dev/null -w '%{http_code}' "localhost:$(port 1)/backup")" = "$1" ]
 }
 slow_backup
 slow_backup
-check "with two slow clients a third one must wait" too_many
+check "with two slow clients a third one must wait" backup_answers 429
 before=$(used)
 for round in $rounds; do
     done_now=$(put_many 1 large 1 $large "$dir/large")
@@ -96,12 +96,9 @@ done
 after=$(used)
 echo "# the store's file: $before bytes before, $after after overwriting everything while two clients were slow"
 check "they prevent no reuse of pages" [ "$after" -lt $((before * 2 + 20000000)) ]
-check "the temporary file has no name" test -z "$(find "$dir/node.1" -name "scratch*")"
+prints_nothing "the temporary file has no name" find "$dir/node.1" -name "scratch*"
 stop_writers # kills the two
-not_too_many() {
-    ! too_many
-}
-eventually "the place of a killed client is free again" 20 not_too_many
+eventually "the place of a killed client is free again" 20 backup_answers 200
 slow_backup
 stop 1
 equals "a stop does not wait for a slow client" 0 "$exit_status"
@@ -195,7 +192,7 @@ mv "$dir/node.4" "$dir/node.1"
 start 1
 eventually "the restored cluster leads alone" 10 ready 1
 equals "with all" "$expected" "$(listing 1)"
-check "in a cluster of its own" [ "$(cluster_id 1)" != "$id" ]
+differs "in a cluster of its own" "$id" "$(cluster_id 1)"
 start 2
 eventually "an old member is refused: this is another cluster" 20 grep -qi 'another cluster' "$dir/node.2.log" "$dir/node.1.log"
 check "which still has one vote" has_voters "$(port 1)" 1

@@ -113,7 +113,8 @@ for l in "${languages[@]}"; do
     equals "$l: failed jobs are listed" "$l-fails"$'\texit 1\n'"$l-killed"$'\tkill -KILL $$' "$(run "job_queue.$l" failed)"
     for job in fails killed; do run "job_queue.$l" add "$l-$job" "$job"; done
     equals "$l: failed jobs can be added again" $'fails\nkilled' "$(run "job_queue.$l" work echo)"
-    equals "$l: only the results of jobs remain" "" "$(at 1 '/db/?prefix=queue/' | grep -v ^queue/done/)"
+    check "$l: the queue is listed" at 1 '/db/?prefix=queue/' -o "$dir/queue"
+    greps_nothing "$l: only the results of jobs remain" -v ^queue/done/ "$dir/queue"
 done
 
 # ---- leaders die ----

@@ -32,11 +32,11 @@ from() {
 shared() {
     from "$@"
     equals "$1 may read it" "$1" "$(header Access-Control-Allow-Origin)"
-    equals "without the visitor's credentials" "" "$(header Access-Control-Allow-Credentials)"
+    lacks_header "without the visitor's credentials" Access-Control-Allow-Credentials
 }
 hidden() {
     from "$@"
-    equals "$1 may not read it" "" "$(grep -i ^Access-Control "$dir/headers")"
+    lacks_header "$1 may not read it" 'Access-Control[^:]*'
 }
 
 app=https://app.test
@@ -90,7 +90,7 @@ as_etcd() { # N [VARIABLE=VALUE]
 }
 as_etcd 3
 hidden $app POST 3 /v3/kv/put 403 -d '{"key":"aw=="}'
-equals "without the option nothing varies" "" "$(header Vary)"
+lacks_header "without the option nothing varies" Vary
 as_etcd 4 RAFTD_CORS=$app
 shared $app POST 4 /v3/kv/put 200 -d '{"key":"aw=="}'
 finish

@@ -55,7 +55,7 @@ run 2 -join "localhost:$(port 1)"
 run 3 -join "localhost:$(port 1)"
 reports 1 '^started n1 -;elected n1 start;.*member_joined n2 -;.*member_promoted n2 caught_up;'
 reports 3 'member_joined n3 -;.*member_promoted n3 caught_up;'
-equals "a new member does not report earlier changes" "" "$(events 3 | grep -o 'member_[a-z]* n[12]')"
+lacks "a new member does not report earlier changes" 'member_[a-z]* n[12]' events 3
 
 eventually "n2 leads" 10 lead 2
 reports 1 'transfer_started n2 requested;.*leader_found n2'
@@ -80,7 +80,7 @@ kill -CONT "${pids[3]}"
 
 run 2
 reports 2 '^started n2 -;'
-equals "a restart does not repeat membership changes" "" "$(events 2 | grep -o 'member_[a-z]* n')"
+lacks "a restart does not repeat membership changes" 'member_[a-z]* n' events 2
 
 # ---- membership ----
 

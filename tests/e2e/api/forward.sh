@@ -11,6 +11,7 @@ token=
 forwarded() { # METHOD PATH STATUS [CURL-OPTION...]
     answers "$1" 2 "$2" "$3" -H 'Raftd-Forward: 1' ${token:+-u ":$token"} --interface 127.0.0.9 "${@:4}"
 }
+repeated_headers() { cut -d: -f1 headers | sort | uniq -d; }
 new_token() { sed -n 's/.*"token": *"\([0-9a-f]*\)".*/\1/p' <<<"$body"; }
 lines=(-H 'Content-Type: application/x-ndjson')
 
@@ -29,21 +30,21 @@ answers PUT 2 /db/k 400 -d v -H 'Raftd-Forward: perhaps'
 answers PUT 3 /db/k 201 -d 'by the option'
 forwarded PUT '/db/k?ttl=1h' 204 -d 'by the header' -H "If-Match: \"$(etag)\"" -H 'Origin: http://app.example'
 equals "the follower adds its CORS headers" http://app.example "$(header Access-Control-Allow-Origin)"
-equals "no header is repeated" "" "$(cut -d: -f1 headers | sort | uniq -d)"
-equals "the connection stays open" "" "$(header Connection)"
+prints_nothing "no header is repeated" repeated_headers
+lacks_header "the connection stays open" Connection
 check "the forwarded value is stored" test_value 1 k 'by the header'
 forwarded PUT /db/k 412 -H 'If-None-Match: *' -H 'Accept: application/json'
 matches "an error has the requested format" '"error":"condition_failed"' "$body"
 forwarded PATCH /db/k 204
 forwarded GET /ttl/k 200
 forwarded HEAD /ttl/k 200
-equals "the connection stays open after a forwarded HEAD" "" "$(header Connection)"
+lacks_header "the connection stays open after a forwarded HEAD" Connection
 forwarded PUT '/db/k?unknown' 400
 for version in --http1.0 --http1.1; do
     forwarded POST /txn 412 -d '{"key":"k","etag":0}' $version
     matches "a streamed response arrives with $version" '^\{"key":"k".*"by the header"\}$' "$body"
 done
-equals "a streamed response keeps the connection, too" "" "$(header Connection)"
+lacks_header "a streamed response keeps the connection, too" Connection
 forwarded POST /db/k 200 -d permanent
 forwarded DELETE '/db/?prefix=k' 200
 forwarded POST "/undo?revision=$(number revision)" 200

@@ -154,7 +154,7 @@ matches "Raftd-Node" . "$(header Raftd-Node)"
 equals "Raftd-Leader is the same here" "$(header Raftd-Node)" "$(header Raftd-Leader)"
 matches "Raftd-Term" '^[0-9]+$' "$(header Raftd-Term)"
 matches "Raftd-Index" '^[0-9]+$' "$(header Raftd-Index)"
-equals "no page of another site may read it" "" "$(header Access-Control-Allow-Origin)"
+lacks_header "no page of another site may read it" Access-Control-Allow-Origin
 answers GET 1 /db/none 404 -H 'Accept: application/json'
 matches "an error as JSON" '"error": ?"' "$body"
 matches "with a message" '"message": ?"' "$body"

@@ -66,6 +66,6 @@ documented() {
     sed -nE '/^\.It Li /{ s/^\.It Li //; s/ Pq / /; s/ by / /; s/,//g; p; }' "$top/man/raftd-metrics.7" | sort
 }
 exported "$dir/metrics" "$dir/metrics-with-peer" >"$dir/exported"
-equals "raftd-metrics(7) has each metric" "" "$(comm -23 "$dir/exported" <(documented))"
-equals "and no other" "" "$(comm -13 "$dir/exported" <(documented))"
+prints_nothing "raftd-metrics(7) has each metric" comm -23 "$dir/exported" <(documented)
+prints_nothing "and no other" comm -13 "$dir/exported" <(documented)
 finish

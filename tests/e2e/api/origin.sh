@@ -71,7 +71,7 @@ done
 as ann PUT 1 '/db/brief?ttl=1s' -d 1
 eventually "a key expires" 10 has_expired brief
 matches "that has a time" '"time":"2' "$body"
-equals "but neither user nor client" "" "$(grep -E '"(user|client)"' <<<"$body")"
+greps_nothing "but neither user nor client" -E '"(user|client)"' <<<"$body"
 
 # The profile balsa writes without exchange_write. It has no path for the history, so its DATADIR is
 # then opened with the profile raftd.

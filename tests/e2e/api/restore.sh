@@ -58,9 +58,6 @@ start_watcher() {
     watcher "$1" 2>/dev/null &
     helpers+=($!)
 }
-no_mixtures() {
-    ! grep -vE "^( $many [a-z]+[0-9]+ ?)?\$" "$dir/seen.$1"
-}
 
 for n in 1 2 3; do lines "state$n" >"$dir/$n.ndjson"; done
 start_cluster 3 "${limits[@]}"
@@ -171,7 +168,9 @@ for ((round = 1; round <= rounds; round++)); do
 done
 echo "# answers with a member killed:$outcomes"
 stop_writers
-for n in 1 2 3; do check "member $n never showed a mixture" no_mixtures $n; done
+for n in 1 2 3; do
+    greps_nothing "member $n never showed a mixture" -vE "^( $many [a-z]+[0-9]+ ?)?\$" "$dir/seen.$n"
+done
 echo "# looked $(cat "$dir"/seen.* | grep -c state) times"
 
 # The next leader abandons a restore that was not completed: a stopped member's directory has no

@@ -60,7 +60,7 @@ equals "and installs no snapshot" 0 "$(grep -c 'installed snapshot' "$dir/node.$
 eventually "a watch that waited for its revision is cancelled" 10 grep -q '"compact_revision"' "$dir/open"
 etcd_watch "$lead" "$token" "$dir/resumed"
 eventually "and so is one that resumes" 10 grep -q '"compact_revision"' "$dir/resumed"
-equals "neither has had an event" "" "$(grep -l '"events"' "$dir/open" "$dir/resumed")"
+greps_nothing "neither has had an event" -l '"events"' "$dir/open" "$dir/resumed"
 answers GET "$near" "/db/?watch&since=$token" 410
 
 start "$away"

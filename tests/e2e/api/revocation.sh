@@ -107,7 +107,7 @@ eventually "the watch ends" 10 has watch '^status'
 eventually "that of etcd is cancelled" 10 has etcd-watch 'permission denied'
 eventually "the wait is refused" 10 has wait 'status 403'
 eventually "so is the lock" 10 has lock 'permission denied'
-equals "none has had the key" "" "$(grep -lE "hidden|$(base64_of hidden)" "$dir"/{watch,etcd-watch,wait})"
+greps_nothing "none has had the key" -lE "hidden|$(base64_of hidden)" "$dir"/{watch,etcd-watch,wait}
 
 # ---- a new leader whose log has a revocation, and whose store has not ----
 
@@ -163,7 +163,7 @@ has_refused() {
     has statuses 401
 }
 eventually "a new member refuses an unauthenticated client" 20 has_refused
-equals "and has served it nothing before" "" "$(grep -vE '000|401|503' "$dir/statuses")"
+greps_nothing "and has served it nothing before" -vE '000|401|503' "$dir/statuses"
 
 # ---- one with a file of users cannot tell a token of the store from a wrong one until then ----
 

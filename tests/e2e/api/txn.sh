@@ -14,6 +14,7 @@ txn() {
 keys() {
     http GET 3 "/db/?prefix=$1"
     echo "${body//$'\n'/ }"
+    [ "$status" = 200 ]
 }
 
 start_cluster 3
@@ -77,7 +78,7 @@ large() {
     local i
     for i in {1..8}; do printf '{"key":"%s","etag":0,"value":"%*s"}\n' "$1$i" $(($2 - 35)) ''; done
 }
-equals "nothing that was refused is written" "" "$(keys no/)"
+prints_nothing "nothing that was refused is written" keys no/
 post_lines 2 /txn < <(large xl/ 1048576)
 equals "8 MiB: 200" 200 "$status"
 equals "exactly" 8388608 "$(wc -c <"$dir/lines")"
@@ -175,7 +176,7 @@ for n in 1 2 3; do
     equals "with the same keys" "$before" "$(listing $n '' | cksum)"
 done
 deletes all "$(keys '' | wc -w)"
-equals "no key is left" "" "$(keys '')"
+prints_nothing "no key is left" keys ''
 stop 3
 check "the directory is sound" "$raftd" verify "$dir/node.3"
 finish

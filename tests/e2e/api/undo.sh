@@ -186,7 +186,7 @@ for ((key = 0; key < 40; key++)); do
 done
 equals "a dry run tells that the keys do not fit" 507 "$status"
 answers POST 5 "/undo?revision=$deletion" 507
-equals "and none is restored" "" "$(listing 5 gone/)"
+prints_nothing "and none is restored" listing 5 gone/
 answers POST 5 "/undo?revision=$filler" 200
 equals "an undo that only deletes needs no space" "0 1 0" "$(counts)"
 finish

@@ -32,24 +32,27 @@ line web raed:config/ >"$dir/bad"
 
 # ---- the start ----
 
-checked() {
+check_options() {
     "$raftd" -check -p "$(port 1)" -peer-port "$(peer_port 1)" "$@" "$dir/node.1" 2>&1
+}
+checked() {
+    check_options "$@"
     echo "status $?"
 }
 matches "-check takes a valid file" 'status 0' "$(checked -users "$dir/users")"
 matches "-check names the line" 'bad:1: unknown permission raed:config/.status 1' "$(checked -users "$dir/bad")"
 printf 'web read:a%%2A,read:config/* sha256:%064d\napp read:a%%2A sha256:%064d\n' 1 2 >"$dir/stars"
 matches "a star gets a warning" '^[^'$'\n'']*not a wildcard: user=web .*status 0' "$(checked -users "$dir/stars")"
-equals "unless it is encoded" "" "$(checked -users "$dir/stars" | grep user=app)"
+lacks "unless it is encoded" user=app check_options -users "$dir/stars"
 warning_of() { # PERMISSIONS
     printf 'web %s sha256:%064d\n' "$1" 1 >"$dir/doubtful"
-    checked -users "$dir/doubtful" | grep user=web
+    check_options -users "$dir/doubtful" | sed -n /user=web/p
 }
 matches "so do quotation marks" 'quotation marks .* rights="read:.x22a/.x22" to-do=' "$(warning_of 'read:"a/"')"
 matches "a semicolon" 'a comma between permissions' "$(warning_of 'read:a/;write:b/')"
 matches "a missing comma" 'it seems to contain another permission' "$(warning_of read:c,read:a/write:b/)"
 matches "and a variable" 'variables are not expanded' "$(warning_of "write:\$APP/")"
-equals "but no ordinary prefix" "" "$(warning_of read:thread:1,write:a%3Bb%22,read)"
+prints_nothing "but no ordinary prefix" warning_of read:thread:1,write:a%3Bb%22,read
 matches "an open peer port needs a secret" 'needs -secret.*status [1-9]' "$(checked -users "$dir/users" -bind '*')"
 matches "so does joining" 'needs -secret.*status 64' "$(checked -users "$dir/users" -join "localhost:$(port 9)")"
 start 1 -users "$dir/missing"

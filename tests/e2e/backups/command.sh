@@ -47,7 +47,7 @@ equals "without raftd's RES_OPTIONS" none "$(<resolver)"
 equals "as its only argument, with an absolute path" "1:$dir/$directory" "$(<arguments)"
 check "no shell has read that" [ ! -e shell ]
 equals "it has no descriptor of the member; 3 is the list's" "0 1 2 3" "$(xargs <descriptors)"
-equals "and no signal is blocked or ignored" "" "$(grep -vE '(0{8}|[0-9a-f]{7}[08]0{7})$' signals)"
+greps_nothing "and no signal is blocked or ignored" -vE '(0{8}|[0-9a-f]{7}[08]0{7})$' signals
 
 echo fail >mode
 put 1 a

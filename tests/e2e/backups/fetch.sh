@@ -73,7 +73,7 @@ truncate -s -1 backups/2/*-k2-*
 gives 0 'skipped: .*saved .* 2 keys, by kv3' backup -revision "$second" x.dump
 stop 3
 gives 3 'the backups of kv3 are not listed.*no matching backup could be downloaded completely' backup -revision "$second" y.dump
-equals "no draft is left" "" "$(find . -maxdepth 1 -name 'y.dump*')"
+prints_nothing "no draft is left" find . -maxdepth 1 -name 'y.dump*'
 stop 1
 RAFTCTL_SERVERS=$(at 2)
 gives 0 ' 3 keys, by kv2' backup -before 1000000 x.dump
@@ -136,7 +136,7 @@ withholds() { # CURL-OPTION...
     answers GET 2 "/backups/$older" 200 "$@"
     answers GET 2 /backups 200 "$@"
     matches "it lists the older backup" "$older.*\"incomplete\":true" "$body"
-    equals "but not the newer one" "" "$(grep -oF "$newer" body)"
+    greps_nothing "but not the newer one" -F "$newer" body
 }
 
 misses user checks on -yes

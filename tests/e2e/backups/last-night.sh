@@ -22,7 +22,8 @@ pause 1.1 # a time that date prints has whole seconds
 moves_on() {
     ctl put noise "$(noise 20000 "$SRANDOM" | base64 -w 0)"
     pause 0.1
-    ! ctl ls -at "$1" >/dev/null 2>&1
+    ctl ls -at "$1" >/dev/null 2>&1
+    [ $? -eq 2 ]
 }
 
 has_later_backup() {

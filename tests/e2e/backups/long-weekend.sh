@@ -102,7 +102,8 @@ unset RAFTCTL_TOKEN_FILE
 install_machines
 for n in 1 2 3; do check "member $n has backed up the empty cluster" has_checked_again $n; done
 check "and has had time to upload" has_checked_again 3
-equals "the bucket has nothing of it" "" "$(find bucket -name "*-c$(number_of 1 cluster)-*")"
+empty_cluster=$(number_of 1 cluster) || not_ok "member 1 names its cluster"
+prints_nothing "the bucket has nothing of it" find bucket -name "*-c$empty_cluster-*"
 empty=$directory/alpha/$(files alpha | tail -n 1)
 matches "raftd restore warns of such a backup" 'warning: the backup is empty' "$(raftd restore "$empty" empty 2>&1)"
 cp "$empty" bucket # as 0.4.0 did
@@ -111,7 +112,7 @@ export RAFTCTL_TOKEN_FILE=$dir/ann.token
 type_example download
 type_example new-cluster
 matches "the newest keys and the users are restored" '29 keys .*Imported: 2 users' "$typed"
-equals "without a warning" "" "$(grep -i 'warning' <<<"$typed")"
+greps_nothing "without a warning" -i 'warning' <<<"$typed"
 gives 1 '' get app/colour
 open_terminal
 type_example download-earlier

@@ -187,7 +187,7 @@ check "a record of member 2 is corrupt" "$build/tests/e2e/tools/corrupt_store" b
 rm "$directory"/*-kv2.dump
 start 2 -backup-dir "$directory" -backup-every 1s
 eventually "it quarantines its store" 20 status_has 2 '"map_trusted":false'
-equals "and has made no backup of it" "" "$(files kv2)"
+prints_nothing "and has made no backup of it" files kv2
 start_saving 1 -backup-keep 1
 eventually "it makes one of the leader's snapshot" 30 each_has 2
 check "all are sound" "$raftd" verify "$directory"

@@ -63,7 +63,7 @@ start 3
 eventually "it leads alone" 10 ready 3
 check "with one vote" has_voters "$(port 3)" 1
 for n in 1 2 3 4 5; do check "k$n is there" test_value 3 "k$n" "v$n"; done
-check "in another cluster" [ "$(cluster_id 3)" != "$id" ]
+differs "in another cluster" "$id" "$(cluster_id 3)"
 answers PUT 3 /db/new 201 -d cluster
 new_etag=$(etag)
 check "ETags jump by 10^12 and the milliseconds since 1970" test $((new_etag - old_etag)) -gt $((10 ** 12 + began))

@@ -50,6 +50,6 @@ for file in LICENSE README job_queue.mjs package.json raftd_client.mjs types/raf
 done
 
 tar -xf a/build/raftd-*.tar.gz
-equals "the tarball has exactly the committed files and those of autoreconf" "" \
-    "$(diff -rq -x .git -x .gitignore -x aclocal.m4 -x build-aux -x configure -x Makefile.in origin raftd-* 2>&1)"
+prints_nothing "the tarball has exactly the committed files and those of autoreconf" \
+    diff -rq -x .git -x .gitignore -x aclocal.m4 -x build-aux -x configure -x Makefile.in origin raftd-*
 finish

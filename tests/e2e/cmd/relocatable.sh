@@ -56,7 +56,7 @@ make_system || abort "a system with only glibc is made"
 tar -C "$unpacked" --strip-components=1 -xf "$tarball" || abort "the tarball is unpacked"
 chown $nobody "$root$home"
 
-equals "the tarball has no part of glibc" "" "$(find "$unpacked" -name 'libc.so*' -o -name 'ld-*' -o -name 'libresolv*')"
+prints_nothing "the tarball has no part of glibc" find "$unpacked" -name 'libc.so*' -o -name 'ld-*' -o -name 'libresolv*'
 equals "the tarball has every manual page" "$(find "$top/man" -name '*.[178]' -printf '%f\n' | sort)" \
     "$(find "$unpacked/share/man" -type f -printf '%f\n' | sed 's/\.gz$//' | sort)"
 mapfile -t libraries < <(find "$unpacked/lib" -type f -printf '*/%f\n')

@@ -142,7 +142,7 @@ if [ "$(id -u)" = 0 ] && chown 4711:4712 "$dir/node.3"; then
     ln "$dir/elsewhere/b" "$dir/node.3/hard"
     check "root recovers it" "$raftd" recover -force-new-cluster "$dir/node.3"
     equals "the service owns those files, too" "hard lost+found soft" "$(other_files 3)"
-    equals "but none that a link leads to" "" "$(find "$dir/elsewhere" ! -uid 0)"
+    prints_nothing "but none that a link leads to" find "$dir/elsewhere" ! -uid 0
 
     rm -r "$dir/node.3/kv"
     "$raftd" recover "$dir/node.3" >"$dir/said"

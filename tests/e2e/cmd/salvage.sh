@@ -111,7 +111,7 @@ if may_mount; then
         fill_disk 3 "$free_kib"
         recover -salvage "$dir/node.3"
         matches "a salvage fails on a full disk" 'space for a second copy' "$output"
-        equals "and leaves no copy that takes more space" "" "$(find "$dir/node.3" -name 'recover-*')"
+        prints_nothing "and leaves no copy that takes more space" find "$dir/node.3" -name 'recover-*'
         free_disk 3
     done
 else

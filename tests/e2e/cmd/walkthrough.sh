@@ -20,12 +20,12 @@ for n in 2 3; do
 done
 eventually "all three have a vote" 10 has_voters "$(port 1)" 3
 
-equals "POST prints nothing" "" "$(curl -sS -XPOST "localhost:$(port 1)/db/foo" -d bar)"
+prints_nothing "POST prints nothing" curl -sS -XPOST "localhost:$(port 1)/db/foo" -d bar
 equals "another member reads it" bar "$(curl -sS "localhost:$(port 2)/db/foo")"
 equals "POST is 200" 200 "$(curl -sS -o /dev/null -w '%{http_code}' -XPOST "localhost:$(port 1)/db/foo" -d bar)"
 equals "a follower answers that it does not lead" "raft.Server: Not current leader" "$(curl -sS -XPOST "localhost:$(port 2)/db/foo" -d baz)"
 equals "and wrote nothing" bar "$(curl -sS "localhost:$(port 3)/db/foo")"
-equals "curl -L writes through any member" "" "$(curl -sS -L -XPOST "localhost:$(port 2)/db/foo" -d baz)"
+prints_nothing "curl -L writes through any member" curl -sS -L -XPOST "localhost:$(port 2)/db/foo" -d baz
 for n in 1 2 3; do
     equals "member $n reads what was written last" baz "$(curl -sS "localhost:$(port $n)/db/foo")"
 done

@@ -41,7 +41,7 @@ eventually "b is ready" 10 is_ready 2
 start 3 -name c -tls-cert others.crt -tls-key others.key -learner -join "localhost:$(port 1)"
 eventually "c is ready" 10 is_ready 3
 eventually "b, which need not have heard c, admits its page" 10 b_allows "https://localhost:$(port 3)"
-equals "but none without TLS" "" "$(allowed_at_b "http://localhost:$(port 3)")"
+prints_nothing "but none without TLS" allowed_at_b "http://localhost:$(port 3)"
 in_browser "the console keeps to permissions, and calls no healthy member down" permissions.py \
     "$trusted" "${pids[2]}" "${pids[3]}"
 finish

@@ -33,7 +33,7 @@ echo 'gitdir: ..' >site/sub/.git
 gives 3 'create app/db/main.conf "host = a\\nport = 1\\n".*create 11 keys.*give -yes' apply -prefix app/ site
 check "no name reaches the terminal as it is" test "${said//$'\e'/}" = "$said"
 gives 0 'create 11 keys' apply -prefix app/ site -dry-run
-equals "without a terminal and without -yes nothing is written" "" "$(ctl ls)"
+prints_nothing "without a terminal and without -yes nothing is written" ctl ls
 gives 0 'Done, at revision [0-9]+\. To take this back: RAFTCTL_SERVERS=[^ ]+ raftctl undo [0-9]+$' apply -prefix app/ site -yes
 equals "all keys have one revision" "$(newest -limit 1)" "$(ctl ls -json | grep -oE '"etag":[0-9]+' | cut -d : -f 2 | sort -u)"
 equals "a name is not decoded" x "$(ctl get app/100%2541)"
@@ -138,7 +138,7 @@ for name in ../out a/../../out /root . a//b directory/ .git/config x/.GIT/hooks 
     ctl put "odd/$name" 1
 done
 gives 2 'odd%2F..%2Fout is not a valid file name: its path has \. or \.\..*11 keys cannot be used as file names' export -prefix odd/ jail/odd
-equals "nothing is written then" "" "$(ls -A jail)"
+prints_nothing "nothing is written then" ls -A jail
 gives 0 'Exported 1 key, and skipped 11' export -prefix odd/ jail/odd -force
 equals "-force writes only the others" "jail jail/odd jail/odd/good" "$(find jail | paste -sd " ")"
 gives 0 'skip odd/directory/: it ends with a slash.*Nothing to change: 1 unchanged, 11 skipped' \
@@ -218,7 +218,7 @@ matches "without git nothing is applied" 'git: No such file.*nothing was changed
 # masks ARGUMENT...: that preview prints the secrets only on request.
 masks() {
     gives 0 'masked; -show-secrets' "$@" -dry-run
-    equals "no secret is printed" "" "$(grep hunter <<<"$said")"
+    greps_nothing "no secret is printed" hunter <<<"$said"
     gives 0 hunter "$@" -dry-run -show-secrets
 }
 
@@ -364,7 +364,7 @@ for round in first second; do
             'kind/(A .*key kind/a/x|a/x .*key kind/A).*status 2' "$($mount export -prefix kind/ $mount)"
     done
 done
-equals "no temporary directory remains" '' "$(find lower folded sensitive -name '.raftctl*')"
+prints_nothing "no temporary directory remains" find lower folded sensitive -name '.raftctl*'
 matches "apply -prune from a lower-case mount keeps the skipped keys" '3 unchanged, 3 skipped.*status 0' \
     "$(in_lower_case apply -prefix case/ lower -prune -check)"
 matches "apply -prune does not rename keys to lower case" 'would rename keys.*status 2' \

@@ -81,7 +81,7 @@ noise 1000 | ctl put odd/binary
 for options in '' -diff "-revision $revision"; do
     # shellcheck disable=SC2086 # a list of words
     gives 0 'created odd/%1B%5B2J' history -prefix odd/ $options
-    equals "with nothing but text" "" "$(LC_ALL=C tr -d ' -~\n' <<<"$said")"
+    prints_nothing "with nothing but text" env LC_ALL=C tr -d ' -~\n' <<<"$said"
 done
 gives 0 'created: 1000 bytes that are not text$' history odd/binary -diff
 

@@ -179,7 +179,7 @@ properties|^web/server.port|server.port=1
 END
 gives 0 'line 2: a name without a value' import -prefix web/pasted/ -format properties - \
     <<<$'key=BEGIN\nhunter2+a\nhunter2+b==\nhunter2+b=='
-equals "no warning shows a line of a pasted secret" '' "$(grep hunter2 <<<"$said")"
+greps_nothing "no warning shows a line of a pasted secret" hunter2 <<<"$said"
 gives 0 '^a/x' import -all -format yaml -dry-run - <<<'{a: {x: 1}, python: {x: 1}}'
 
 # ---- JSON and YAML ----
@@ -315,8 +315,8 @@ gives 0 $'^web/refused/A\nThis would import 1 key.$' import -prefix web/refused/
 gives 0 '^\{"keys":1\}$' import -prefix web/refused/ -format env -dry-run -json - <<<A=1
 gives 2 'web may not' import -all -format json - <<<'{"web/refused/a": 1, "x": 1}'
 
-equals "no rejected file has written a key" '' "$(pairs web/refused/)"
-equals "no message contains a value" '' "$(grep hunter2 raftctl.log)"
+prints_nothing "no rejected file has written a key" ctl ls web/refused/
+greps_nothing "no message contains a value" hunter2 raftctl.log
 
 # ---- the recipes ----
 
@@ -334,5 +334,5 @@ else
 fi
 
 gives 0 'Imported 1 key' import -all -format env - <<<A=1
-equals "an import with -all does not recommend -prune" '' "$(grep -e -prune -e warning <<<"$said")"
+greps_nothing "an import with -all does not recommend -prune" -e -prune -e warning <<<"$said"
 finish

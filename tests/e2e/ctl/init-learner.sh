@@ -39,7 +39,7 @@ start_from_files 3
 is_ready_as 3 learner
 gives 0 '^v$' -servers "$(at 3)" get k
 gives 0 'Wrote a directory' init add "$(at 4)"
-equals "a later member does not inherit -learner" "" "$(grep LEARNER "raftd-cluster/$(name_of 4)/raftd.env")"
+greps_nothing "a later member does not inherit -learner" LEARNER "raftd-cluster/$(name_of 4)/raftd.env"
 
 # ---- the learner is the only survivor, and keeps the option ----
 

@@ -79,7 +79,9 @@ check "they last a year" lasts_days admin 365
 
 gives 0 'Wrote second,' init -dir second/ 'Alpha., https://beta:4001/' gamma:4001
 check "other spellings give the same options" cmp {raftd-cluster,second}/beta/raftd.env
-for file in ca.key alpha/secret admin/token; do check "but another $file" fails cmp -s {raftd-cluster,second}/$file; done
+for file in ca.key alpha/secret admin/token; do
+    differs "but another $file" "$(cat raftd-cluster/$file)" "$(cat second/$file)"
+done
 gives 0 '^\{"dir":"most","expires":"2[0-9-]+T[^"]+","commands":\["for h in host1 .* && raftctl status"\]\}$' \
     init -json -dir most host{1..16}
 rm -r most
@@ -190,7 +192,7 @@ check "and the new alias" verifies beta -purpose sslserver -verify_hostname bala
 check "a renewed client stays one" verifies web -purpose sslclient
 check "another member is not renewed" cmp alpha.pem raftd-cluster/alpha/cert.pem
 gives 0 'for h in alpha beta delta; do' init renew
-check "until all are, with new keys" [ "$(openssl pkey -in alpha.pem)" != "$(openssl pkey -in raftd-cluster/alpha/cert.pem)" ]
+differs "until all are, with new keys" "$(openssl pkey -in alpha.pem)" "$(openssl pkey -in raftd-cluster/alpha/cert.pem)"
 check "the old file is kept" cmp alpha.pem raftd-cluster/replaced/*/alpha/cert.pem
 
 refuses 64 '"gamma": raftd-cluster/servers lists no such machine' remove beta gamma
@@ -272,7 +274,7 @@ wait "${helpers[-1]}"
 
 ctl user add stored read -out stored.token
 gives 0 'users file is unchanged' init client -dir local stored
-equals "a user of the store gets no line" "" "$(grep -l stored local/*/users)"
+greps_nothing "a user of the store gets no line" -l stored local/*/users
 gives 0 '^v$' -cert local/stored/cert.pem get k
 gives 0 '^v$' -token-file stored.token get k
 rm -r local/stored

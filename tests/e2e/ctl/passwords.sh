@@ -111,7 +111,7 @@ with "$password" gives 0 shown -token-file ops.token lock job -- sh -c "$show"
 with "$password" in_background hook -user root watch app/ -- sh -c "$show"
 eventually "the command of watch runs" 20 grep -q shown hook
 kill_own "$job"
-check "no command inherits the password, and no message has it" test -z "$(grep -E "$secret" raftctl.log hook)"
+greps_nothing "no command inherits the password, and no message has it" -E "$secret" raftctl.log hook
 
 # ---- a new password, and a new leader ----
 
@@ -134,5 +134,5 @@ eventually "a write succeeds" 20 ctl "${login[@]}" put app/color blue
 eventually "they continue with the new password" 20 all_see blue
 touch go
 ends "the lock is released with it" 0
-check "no log has a password" test -z "$(grep -E "$secret" ./*.log)"
+greps_nothing "no log has a password" -E "$secret" ./*.log
 finish

@@ -28,8 +28,10 @@ shows 'verifying the pages.*the history: .*the keys: 50%.*the log: .*sound' "$ra
 shows 'copying the store.*applying the log.*reading the store: .* MiB.*reading the backup: .*writing the snapshot: ' \
     "$raftd convert node.1 etcd.db"
 shows 'copying the snapshot: 9 MiB.*importing the keys' "cat etcd.db | $raftd verify -"
-equals "without a terminal, verify and restore print none" "" \
-    "$({ "$raftd" verify all.dump && "$raftd" verify node.1 && "$raftd" restore all.dump node.3; } 2>&1 >/dev/null)"
+verify_and_restore() {
+    "$raftd" verify all.dump && "$raftd" verify node.1 && "$raftd" restore all.dump node.3
+}
+prints_nothing "without a terminal, verify and restore print none" stderr_of verify_and_restore
 
 python3 - "$(port 1)" <<'END' &
 import http.server, pathlib, sys, threading

@@ -128,9 +128,11 @@ equals "-missing does not overwrite a key that was just created" 4 "$(ctl get ho
 
 gives 0 'the prefix hot also includes hot-dev/; .* use the prefix hot/' restore -prefix hot hot.dump -dry-run
 gives 0 'includes 1 key outside hot/; .* use the prefix hot/' del -prefix hot -dry-run
+preview_restore_and_del() { # PREFIX
+    ctl restore -prefix "$1" hot.dump -dry-run && ctl del -prefix "$1" -dry-run
+}
 for prefix in hot/ hot-dev ho; do
-    equals "the prefix $prefix gets no warning" "" \
-        "$({ ctl restore -prefix $prefix hot.dump -dry-run && ctl del -prefix $prefix -dry-run; } 2>&1 >/dev/null)"
+    prints_nothing "the prefix $prefix gets no warning" stderr_of preview_restore_and_del $prefix
 done
 
 # ---- a second, empty cluster ----
@@ -192,7 +194,7 @@ eventually "the member checks users" 10 ready 1
 gives 2 'reader.*write' restore -prefix app/ old.dump -yes -token-file reader.token
 gives 2 'narrow.*write' restore -prefix app/ old.dump -yes -token-file narrow.token
 gives 2 'owner.*read' restore -prefix ap old.dump -yes -token-file owner.token
-equals "these write no key" "" "$(ctl ls app/ -token-file owner.token)"
+prints_nothing "these write no key" ctl ls app/ -token-file owner.token
 gives 0 'create 4 keys.*Done' restore -prefix app/ old.dump -yes -token-file owner.token
 check "the permissions to the prefix are enough" cmp wanted <(ctl get -prefix app/ -token-file owner.token)
 finish

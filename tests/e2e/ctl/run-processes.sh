@@ -165,7 +165,7 @@ failed_signal_is_reported() {
     shows "the program starts" v1
     ctl put "$case/v" 2
     eventually "$case" 15 grep -q 'signal 9 cannot be sent' "$case.log"
-    equals "$case: and no kill is claimed" "" "$(grep 'was killed' "$case.log")"
+    greps_nothing "$case: and no kill is claimed" 'was killed' "$case.log"
 }
 
 for case in ${ONLY_CASE:-restart_drains_and_spares_the_successor program_behind_a_script_drains

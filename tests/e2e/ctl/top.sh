@@ -34,7 +34,7 @@ gives 64 'takes requests, bytes or time' top -sort size
 gives 2 'web' top -token-file web.token
 answers GET 1 /activity 401
 answers GET 1 '/activity?sort=time' 400 -u "admin:$(<admin.token)"
-equals "looking fills no log" 0 "$(cat node.?.log | grep -c 'request of an administrator.*/activity')"
+greps_nothing "looking fills no log" 'request of an administrator.*/activity' node.?.log
 
 # ---- members that do not reply ----
 

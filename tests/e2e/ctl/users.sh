@@ -55,7 +55,7 @@ head -n 1 <<<"$typed" >old.token
 gives 2 'already exists.*user grant' user add web read -out second.token
 check "a refused user leaves no file" [ ! -e second.token ]
 gives 74 'old.token: File exists.*another name' user add other -out old.token
-equals "and no user is added whose token cannot be saved" "" "$(row other)"
+prints_nothing "and no user is added whose token cannot be saved" row other
 matches "standard output has the token alone" '^[0-9a-f]{64}$' "$(ctl user add bare 2>/dev/null)"
 
 gives 2 'no administrator.*add' user checks on -yes
@@ -109,7 +109,7 @@ gives 64 'give -requests' user limit rare
 gives 64 'takes a size' user limit rare -write-bytes 1.5X
 gives 64 'takes a whole number' user limit rare -requests -1
 gives 0 '^$' user remove rare
-equals "they go with their user" "" "$(row rare)"
+prints_nothing "they go with their user" row rare
 gives 0 '^$' user limit ops -requests 1 -write-bytes 1
 gives 0 '^$' user limit ops -requests 0 -write-bytes 0
 
@@ -248,7 +248,7 @@ sleep $((2 * slow / 5)) # a renewal is due
 touch go
 ends "the job under the lock completes" 0 "$holder"
 ends "and so does the job that waited" 0
-equals "neither reports a failure" "" "$(cat holder.log waiter.log)"
+prints_nothing "neither reports a failure" cat holder.log waiter.log
 
 # ---- rate limits stop neither an import nor a release ----
 
@@ -321,7 +321,7 @@ RAFTCTL_TOKEN_FILE='' gives 0 'ops +store.*authentication is disabled' user list
 for n in 1 2 3; do
     check "member $n has logged who removed web" grep -qE 'user removed: .*user="?ops.* name="web"' "node.$n.log"
 done
-equals "no log has a token" "" "$(grep -lF "$(cat old.token && awk 1 ops.token web.new ops.new)" node.*.log)"
+greps_nothing "no log has a token" -lF "$(cat old.token && awk 1 ops.token web.new ops.new)" node.*.log
 
 # ---- a server that has only certificates ----
 

@@ -86,7 +86,7 @@ says '^c | the process has exited'
 eventually "a has caught up" 10 test_value 1 k 3
 type_line $'pause b\nquit'
 ends "quit, with a paused member," 0
-equals "the whole log of b was shown" "" "$(grep -vxFf <(sed -n 's/^b | //p' dev.log) node.2.log)"
+greps_nothing "the whole log of b was shown" -vxFf <(sed -n 's/^b | //p' dev.log) node.2.log
 equals "without colours, in a file" 0 "$(grep -c $'\033' dev.log)"
 
 open_prompt

@@ -27,8 +27,8 @@ has_seen() { # NAME VALUE
     grep -q "$2" "$1.plain" && grep -qF "$(printf %s "$2" | base64)" "$1.gateway" && grep -q "$2" "$1.grpc"
 }
 
-has_seen_nothing_of() { # NAME VALUE
-    ! grep -qF -e "$2" -e "$(printf %s "$2" | base64)" "$1".{plain,gateway,grpc}
+has_seen_nothing_of() { # WHAT NAME VALUE
+    greps_nothing "$1" -F -e "$3" -e "$(printf %s "$3" | base64)" "$2".{plain,gateway,grpc}
 }
 
 has_watches() { # COUNT
@@ -82,7 +82,7 @@ eventually "so do those of web" 10 has_seen web first
 sed -i /^web/d users
 eventually "the watches of a name that is gone end" 10 has_watches 3
 put unnamed
-check "with no further change" has_seen_nothing_of web unnamed
+has_seen_nothing_of "with no further change" web unnamed
 gets 401 'web is not in -users' web GET 1 /db/k
 
 # ---- a CA comes and goes ----
@@ -104,7 +104,7 @@ cp first.crt clients.pem
 eventually "the watches of a CA that is gone end" 10 have_ended guest
 check "the log says why" logged 1 'the CA of its certificate was removed from -tls-client-ca'
 put untrusted
-check "they got no further change" has_seen_nothing_of guest untrusted
+has_seen_nothing_of "they got no further change" guest untrusted
 check "etcdctl has come again, and was told the cause" grep -q 'unknown CA' guest.grpc
 
 # ---- a certificate expires ----
@@ -122,7 +122,7 @@ check "a client watches with a certificate that is about to expire" has_seen bri
 eventually "its watches end with it" 20 have_ended brief
 check "the log says why" logged 1 'its certificate or a certificate in its chain has expired'
 put too-late
-check "they got no further change" has_seen_nothing_of brief too-late
+has_seen_nothing_of "they got no further change" brief too-late
 check "no other client was disconnected" test "$(grep -c 'disconnected: name=admin' node.1.log)" = 0
 stop_writers
 finish

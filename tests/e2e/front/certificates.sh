@@ -79,7 +79,7 @@ check "the log has the cause" logged 1 'reason="the client certificate of app is
 issue forged other /CN=forged
 gets 401 'of forged is signed by an unknown CA' forged GET 1 /db/a
 gets 200 '"users":' root GET 1 /activity
-equals "a refused certificate names no user in /activity" "" "$(jq '.users[] | select(.user == "forged")' body)"
+prints_nothing "a refused certificate names no user in /activity" jq '.users[] | select(.user == "forged")' body
 
 equals "etcdctl writes through a follower" OK "$(etcdctl_as app "$follower" put b 1)"
 equals "in its name" app "$(last_writer b)"

@@ -177,7 +177,7 @@ equals "one whose system forbids it does not" 35 $?
 equals "the metric has the end of the issuer" "$(date -d "$(openssl x509 -in issuer.pem -noout -enddate | cut -d= -f2)" +%s)" \
     "$(secure -u :token "$(url 7 /metrics)" | sed -n 's/^raftd_tls_certificate_expiry_timestamp_seconds //p')"
 eventually "which is reported" 10 logged 7 "clients refuse the certificate from its end on"
-equals "the host is right" "" "$(grep 'for another host' node.7.log)"
+greps_nothing "the host is right" 'for another host' node.7.log
 mount_files second other
 for what in 'secret was' 'certificates were' 'users were'; do
     eventually "after a swap of links the $what read again" 10 logged 7 "the $what read again"

@@ -106,7 +106,7 @@ if grep -q '^0\{31\}1 ' /proc/net/if_inet6 2>/dev/null; then
     eventually "a second joins it and reads" 15 has_body 6 "$(url 8)/six"
     launch 9 "$raft" -raft "[::1]:$(peer_port 9)" -api "127.0.0.1:$(port 9)" -state_dir "$dir/9" -join "[::1]:$(peer_port 7)"
     eventually "a shaj13 too" 15 has_body '6\n' "$(url 9)/six"
-    check "they meet there alone" [ "$(grep -v 'slow request' "$dir/node.8.log" | grep -c 'address=127')" = 0 ]
+    lacks "they meet there alone" address=127 sed '/slow request/d' "$dir/node.8.log"
 else
     ok "this machine has no IPv6 loopback"
 fi

@@ -140,7 +140,7 @@ has_members() { [ "$(ctl "$1" members | grep -cE 'leader|follower')" = "$2" ]; }
 ctl 1 user add ops admin -out ops.token >/dev/null
 export RAFTCTL_TOKEN_FILE=ops.token
 check "authentication is enabled" ctl 1 auth enable -yes
-equals "the peer port does not count as open" '' "$(ctl 1 status | grep 'peer port')"
+lacks "the peer port does not count as open" 'peer port' ctl 1 status
 for n in 4 5 6; do certify m$n next; done
 member 4 -join "localhost:$(port 3)"
 member 5 -join "localhost:$(peer_port 3)"

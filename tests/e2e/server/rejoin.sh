@@ -46,7 +46,7 @@ are_whole() {
     for n; do
         ready "$n" && has_voters "$(port "$n")" $# && shows "$n" "\"id\":$(stored "$n" id)," || return 1
     done
-    ! shows "$1" '"voter":false'
+    cluster_has_not "$1" '"voter":false'
 }
 
 has_joined() {
@@ -119,13 +119,13 @@ ends_with "with -rejoin it ends while no other member answers" 3 1 'is kept beca
 equals "and keeps what may be the last copy" "$id" "$(stored 3 id)"
 up 3
 eventually "with -rejoin it comes back" 30 are_whole 1 2 3
-check "under a new id" test "$(stored 3 id)" != "$id"
+differs "under a new id" "$id" "$(stored 3 id)"
 id=$(stored 2 id)
 set_back 2
 up 2
 eventually "one that has -rejoin at once does so in the same process" 30 has_joined 2
 eventually "and gets its vote" 30 are_whole 1 2 3
-check "under a new id" test "$(stored 2 id)" != "$id"
+differs "under a new id" "$id" "$(stored 2 id)"
 
 RAFTD_REJOIN_AFTER=1000
 for n in 1 2 3; do
@@ -143,7 +143,7 @@ for n in 1 2 3; do
     mv "$dir/node.$n" "$dir/old.$n"
     up $n
     eventually "it comes back without its disk" 30 are_whole 1 2 3
-    check "with a new id" test "$(stored $n id)" != "$id"
+    differs "with a new id" "$id" "$(stored $n id)"
     equals "in the same cluster" "$cluster" "$(stored $n cluster)"
 done
 
@@ -244,5 +244,5 @@ rm -rf "$dir/node.3"
 up 1
 up 3
 eventually "when all have lost their disks they form a cluster" 30 are_whole 1 2 3
-check "a new one" test "$(stored 1 cluster)" != "$cluster"
+differs "a new one" "$cluster" "$(stored 1 cluster)"
 finish

@@ -79,6 +79,7 @@ for round in 1 2; do
     old=$(leader)
     rm -f "$dir/enough"
     : >"$dir/asked"
+    : >>"$dir/failed"
     for n in $(followers); do
         put_through "$round-$n-a" "$n" &
         helpers+=($!)
@@ -91,7 +92,7 @@ for round in 1 2; do
     touch "$dir/enough"
     wait "${helpers[@]}"
     helpers=()
-    equals "no write has failed" "" "$(cat "$dir/failed" 2>/dev/null)"
+    prints_nothing "no write has failed" cat "$dir/failed"
     start "$old"
     eventually "the old leader is back" 10 ready "$old"
 done

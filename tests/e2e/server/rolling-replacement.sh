@@ -91,7 +91,7 @@ roll() {
     check "each removed leader cost one change of leaders ($leaders_removed)" \
         [ $(($(term_of $((2 * count))) - term)) -le "$leaders_removed" ]
     check "no pause was as long as an election timeout ($(longest_pause) ms)" [ "$(longest_pause)" -lt $election_ms ]
-    equals "no read was stale" "" "$(cat "$dir/stale")"
+    prints_nothing "no read was stale" cat "$dir/stale"
     check "the last number that was acknowledged is there" \
         [ "$(curl -s -m "$patience" "localhost:$(port $((count + 1)))/db/count")" -ge "$(cat "$dir/counted")" ]
     every_acked_is_found_everywhere

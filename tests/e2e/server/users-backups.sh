@@ -105,7 +105,7 @@ for name in ann web reader; do
     token=$(<"$name.token")
     printf '%s\n' "$token" "$(printf %s "$token" | sha256sum | cut -c -16)"
 done >secrets
-equals "no token or hash is in log, metrics, history or recording" "" "$(grep -laFf secrets shown node.1.log recording*)"
+greps_nothing "no token or hash is in log, metrics, history or recording" -lFf secrets shown node.1.log recording*
 
 # ---- new clusters ----
 matches "restore takes the users" 'Imported: 3 users, 0 roles, rate limits for 1 name; authentication is enabled' \
@@ -198,7 +198,8 @@ certified() { # PATH FILE
 }
 restores open.dump
 run 1
-equals "the backup of an open cluster causes no warning" "" "$(grep Warning <<<"$said"; warns 1 && echo "$body")"
+greps_nothing "the backup of an open cluster causes no warning" Warning <<<"$said"
+check "and no condition" lacks_condition 1 restored_without_auth
 stop 1
 start 1 "${with_ca[@]}"
 eventually "a client with a certificate takes a backup" 10 certified /backup ca.dump
@@ -216,5 +217,5 @@ stop 1
 run 1 -ignore-backup-auth
 stop 1
 run 1
-equals "until the operator confirms it" "" "$(warns 1 && echo "$body")"
+check "until the operator confirms it" lacks_condition 1 restored_without_auth
 finish

@@ -27,7 +27,7 @@ same_everywhere() {
 noise 100000 >"$dir/value"
 start_cluster 3
 for i in $(seq 40); do put 1 "key-$i" "$dir/value" >>"$dir/codes"; done
-equals "all writes succeed" 0 "$(grep -vc '^$' <(sed 's/20[0-9]//g' "$dir/codes"))"
+prints_nothing "all writes succeed" sed 's/20[0-9]//g' "$dir/codes"
 
 # One disk: the leadership goes to a member with space, and stays there.
 first=$(leader)

@@ -37,14 +37,11 @@ tells_of_wait() {
     look 1 /status && [[ $body == *"$small is short of space"* ]]
 }
 tells_of_no_wait() {
-    ! tells_of_wait
+    status_lacks 1 "$small is short of space"
 }
 # has_logged N TEXT
 has_logged() {
     grep -q "$2" "$dir/node.$1.log"
-}
-has_not_logged() {
-    ! has_logged "$@"
 }
 agrees_with_leader() {
     local hash='"map_hash":"[0-9a-f]+"' leaders
@@ -137,8 +134,8 @@ equals "overwrites of more than the follower's disk are all taken" 600 "$(overwr
 eventually "the follower has them" 20 agrees_with_leader 3
 check "it affords their history ($(history_of 1))" [ $(($(history_of 1) > 4000000 && $(history_of 1) < 86000000)) = 1 ]
 check "which was shortened for it" has_logged 1 "for want of space: member=$small "
-check "it was never full" has_not_logged 3 "no space\|little space"
-check "no write was without history" has_not_logged 1 "keeps no history"
+greps_nothing "it was never full" "no space\|little space" "$dir/node.3.log"
+greps_nothing "no write was without history" "keeps no history" "$dir/node.1.log"
 
 # A deletion that only the leader has space to keep.
 equals "keys fill most of the follower's disk" 200 "$(seq -f "key-%g" 200 | put_each 1)"

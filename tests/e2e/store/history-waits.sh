@@ -42,7 +42,7 @@ eventually "the leader tells when the history will go" 10 \
     says "kv$follower is short of space, so the history will be trimmed in [0-9]+ min" status
 eventually "it is not ready" 10 says "no space on the disk: it is waiting" status
 gives 0 "kv$follower: [a-z]+ space is left on the disk of this member; free space on that disk" status
-equals "nobody is advised to delete keys" "" "$(ctl status | grep delete)"
+lacks "nobody is advised to delete keys" delete ctl status
 answers GET "$follower" /readyz 503
 answers GET "$follower" /db/app/colour 404 # a linearizable read, while it keeps up
 answers DELETE "$first" "/cluster/members/kv$other" 409

@@ -60,7 +60,8 @@ expect_repair() {
     eventually "no member reports a critical condition" 10 has_no_critical_condition
 }
 has_no_critical_condition() {
-    ! status_matches 'critical:'
+    local report
+    report=$(ctl status) && [[ $report != *critical:* ]]
 }
 
 delete_most_keys() {

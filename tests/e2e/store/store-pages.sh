@@ -27,7 +27,7 @@ eventually "member 1 is ready" 10 ready 1
 equals "keys are written" 2000 "$(put_many 1 key 1 2000)"
 stop 1
 
-equals "recover accepts the intact store" 0 "$("$raftd" recover "$dir/node.1" | grep -c WARNING)"
+lacks "recover accepts the intact store" WARNING "$raftd" recover "$dir/node.1"
 corrupt 1
 matches "recover warns" 'WARNING: The store has a corrupt page' "$("$raftd" recover "$dir/node.1")"
 start 1

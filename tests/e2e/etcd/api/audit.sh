@@ -25,8 +25,8 @@ equals "the manual's query names the user who changed a key, and the restore" $'
 printf '{"time":"2026-11-21T02:07:00.123Z","event":"%s","user":"%s","revision":%d,"key":"web/manual"}\n' \
     put web 9 delete admin 10 | tee audit.log | gzip >audit.log.1.gz
 equals "it lists the changes of one millisecond in order, and each once" $'put web\ndelete admin' "$(query)"
-equals "no value, password, token or hash is in any log" "" \
-    "$(grep -lE "VALUE|VkFMVUU|PASSWORD|[$]2[aby][$]|$(token web)|$(token admin)|$(token "$(token web)")" audit.* node.*.log)"
+greps_nothing "no value, password, token or hash is in any log" \
+    -lE "VALUE|VkFMVUU|PASSWORD|[$]2[aby][$]|$(token web)|$(token admin)|$(token "$(token web)")" audit.* node.*.log
 
 # A member that catches up from a snapshot never sees the changes.
 admin=(-H "Authorization: Bearer $(token admin)")

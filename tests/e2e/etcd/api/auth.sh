@@ -19,7 +19,7 @@ as_root() {
 }
 
 conditions() { # [OPTION...]
-    "${raftd%/*}/raftctl" status "$@" 2>&1 | grep -E '^(warning|critical): ' | grep -v disk_nearly_full
+    "${raftd%/*}/raftctl" status "$@" 2>&1 | sed -nE '/disk_nearly_full/d; /^(warning|critical): /p'
 }
 
 export ETCDCTL_ENDPOINTS RAFTCTL_SERVERS RAFTD_TRACE=true RAFTD_SLOW_REQUEST=1
@@ -32,7 +32,7 @@ start_cluster 3
 matches "auth enable needs root" 'root user does not exist' "$(ctl auth enable)"
 equals "user add from the input" "User root created" "$(ctl user add root --interactive=false <<<"${password// /}")"
 equals "a password is ignored until then" OK "$(ctl --user root:wrong put a 1)"
-equals "nothing is amiss" "" "$(conditions)"
+prints_nothing "nothing is amiss" conditions
 equals "auth enable gives root its role" "Authentication Enabled" "$(ctl auth enable)"
 matches "a call without a user" 'user name is empty' "$(ctl get a)"
 equals "user passwd" "Password updated" \
@@ -61,10 +61,10 @@ equals "a token outlives that" a "$(curl -s -m "$patience" -H "Authorization: Be
 run_cases auth.py
 equals "auth disable" "Authentication Disabled" "$(as_root auth disable)"
 equals "lets everybody in, and keeps the users" "User: pg Roles: pg" "$(ctl user get pg)"
-equals "the warning has gone" "" "$(conditions)"
+prints_nothing "the warning has gone" conditions
 check "the log names who has added a user" grep -q 'user added: user=root .*name="pg"' node.1.log
 check "logins are among the slow requests" grep -q 'slow request.*Authenticate' node.?.log
-equals "no log or file has a password or a token" "" "$(grep -rlF -e confidential -e "$token" node.*)"
+greps_nothing "no log or file has a password or a token" -rlF -e confidential -e "$token" node.*
 for n in 1 2 3; do stop $n; done
 rm -rf node.?
 

@@ -65,7 +65,7 @@ put_and_see after-disable
 as_root auth enable >/dev/null
 put_and_see after-enable
 
-equals "the waiters still wait" "" "$(cat waiter candidate)"
+prints_nothing "the waiters still wait" cat waiter candidate
 kill -TERM "$holder" "$leader"
 eventually "the waiter gets the lock" 20 test -s waiter
 eventually "the candidate wins" 20 grep -qx second candidate

@@ -16,5 +16,5 @@ for method in LeaseRevoke LeaseKeepAlive LeaseTimeToLive; do
     check "that of $method with the client's address" \
         grep -q "request refused: user=monitor address=[^-].*/$method" "$dir"/node.*.log
 done
-equals "no token is logged" "" "$(grep -l "$(token web)" "$dir"/node.*.log)"
+greps_nothing "no token is logged" -l "$(token web)" "$dir"/node.*.log
 finish

@@ -43,5 +43,5 @@ export TOKEN
 run_cases slow.py a_slow_reader_is_named a_slow_sender_and_the_wait_for_a_thread_are_named \
     the_user_is_named_but_no_token_and_no_value
 [ -z "$shim" ] || run_cases slow.py a_hung_store_is_named
-equals "with -slow-request 0 none of this is logged as slow" "" "$(grep 'slow request' "$dir/node.4.log")"
+greps_nothing "with -slow-request 0 none of this is logged as slow" 'slow request' "$dir/node.4.log"
 finish

@@ -19,7 +19,7 @@ await 1 2 3
 at 1 put k first >/dev/null
 check "a member saves a snapshot" saves 2 with-quorum.db
 equals "which has the acknowledged write" first "$(value_in with-quorum.db k)"
-equals "and is not reported as outdated" "" "$(grep 'without a quorum' node.2.log)"
+greps_nothing "and is not reported as outdated" 'without a quorum' node.2.log
 
 kill9 1
 kill9 3

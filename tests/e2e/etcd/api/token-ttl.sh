@@ -88,7 +88,7 @@ check "use at one member does not extend it at another" rejects 2 "$busy"
 
 as_root put key after-expiry >/dev/null
 eventually "the watch continues" 20 grep -qx after-expiry watcher
-equals "the waiter still waits" "" "$(cat waiter)"
+prints_nothing "the waiter still waits" cat waiter
 
 # ---- new streams after the expiry ----
 
@@ -102,7 +102,7 @@ as_root put key after-restart >/dev/null
 eventually "the watch resumes" 20 grep -qx after-restart watcher
 eventually "the lease is renewed" 20 has_lines keeper $((renewals + 1))
 equals "its key remains" value "$(as_root get --print-value-only leased)"
-equals "the waiter still waits" "" "$(cat waiter)"
+prints_nothing "the waiter still waits" cat waiter
 kill -TERM "$holder"
 eventually "the holder unlocks, and the waiter gets the lock" 10 test -s waiter
 
@@ -110,10 +110,10 @@ if [ "$server" = as_etcd ]; then
     for n in 1 2 3; do check "a token is valid at member $n, whatever its flags" accepts $n "$lasting"; done
     answers GET 2 /user 200 -H "Authorization: Bearer $lasting"
     answers GET 2 /user 401 -H "Authorization: Bearer $idle"
-    equals "an expired token is no password" "" "$(log_in 1 "$idle")"
+    prints_nothing "an expired token is no password" log_in 1 "$idle"
     equals "a valid token buys no new one" "$lasting" "$(log_in 1 "$lasting")"
     check "the log has the refusal" logs 1 'request refused'
-    check "and no token" test -z "$(grep -F -e "${idle:4:40}" -e "${idle: -40}" ./*.log)"
+    greps_nothing "and no token" -F -e "${idle:4:40}" -e "${idle: -40}" ./*.log
 fi
 
 # ---- a fixed lifetime ----

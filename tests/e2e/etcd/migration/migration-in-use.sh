@@ -158,19 +158,19 @@ verify_clients() { # ROUND
     eventually "Patroni renews its lock" 20 more_cycles_than $(($(cycles) + 2))
     equals "which it has never lost" "$lock" "$(patroni_lock)"
     replicates 0 1
-    equals "the primary has not stepped down" "" "$(grep -i demot node.pg0.log)"
+    greps_nothing "the primary has not stepped down" -i demot node.pg0.log
     check "the lock holder still runs" runs $holder
     equals "and has its key" "$key" "$("${root[@]}" get --keys-only "$key")"
-    equals "the waiter has not got the lock" "" "$(grep "^/lock/" node.waiter.log)"
+    greps_nothing "the waiter has not got the lock" "^/lock/" node.waiter.log
     kill -INT $holder
     eventually "and gets it from the holder" 10 grep -q "^/lock/$1/" node.waiter.log
     cp acknowledged keys
     eventually "the watcher catches up" 20 has_watched "$(tail -n 1 keys)"
     end_clients
     "${root[@]}" get --keys-only --prefix --sort-by MODIFY "/written/$1/" | grep . >stored
-    equals "no acknowledged write is lost" "" "$(grep -vxFf stored keys)"
+    greps_nothing "no acknowledged write is lost" -vxFf stored keys
     equals "each event has arrived once, in order" "$(head -n "$(watched_keys | wc -l)" stored)" "$(watched_keys)"
-    equals "no watch was compacted" "" "$(grep -i compacted node.watcher.log)"
+    greps_nothing "no watch was compacted" -i compacted node.watcher.log
     equals "the other keys are there" 1000 "$(count_keys /large/)"
 }
 

@@ -89,7 +89,7 @@ await 1 2 3
 all_watches_get after
 for n in {1..6}; do equals "watch $n has the same events" "$(<watch1)" "$(<"watch$n")"; done
 check "the holder still runs" runs $holder
-equals "the waiter still waits" "" "$(<waiter)"
+prints_nothing "the waiter still waits" cat waiter
 kill -INT $holder
 eventually "the waiter gets the lock from the holder" 10 test -s waiter
 

@@ -65,7 +65,7 @@ logs 1 'the import has failed' || importer=2
 eventually "the importing member exits" 20 ended $importer
 check "the importing member names the cause" logs $importer 'cannot be written: no space left'
 equals "a failed import leaves the restored files unchanged" "$before" "$(etcd_checksums)"
-equals "a failed import fences no member" '' "$(compgen -G 'disk?/etcd/member/snap/.touch')"
+prints_nothing "a failed import fences no member" find disk?/etcd/member/snap -maxdepth 1 -name .touch
 kill9 $((3 - importer)) # on a slow machine, it has begun an import too
 rm disk?/filler
 start_members 1 2 3

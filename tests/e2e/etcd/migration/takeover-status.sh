@@ -45,7 +45,7 @@ as_etcd 2
 if may_mount; then
     eventually "the first member lacks space for the newer data" 20 says 'cannot take over: the data needs'
     eventually "so it does not count" 20 logs 2 'cannot take part'
-    equals "and nobody fences etcd" '' "$(compgen -G 'm?/member/snap/.touch')"
+    prints_nothing "and nobody fences etcd" find m?/member/snap -maxdepth 1 -name .touch
     rm m1/filler
 fi
 await 1 2

@@ -45,7 +45,7 @@ try_commands() {
     equals "lease keep-alive" "lease $lease keepalived with TTL(1000)" "$(ctl lease keep-alive --once "$lease")"
     equals "lease list" "found 1 leases $lease" "$(ctl lease list)"
     equals "lease revoke" "lease $lease revoked" "$(ctl lease revoke "$lease")"
-    equals "deletes the key" "" "$(ctl get /leased)"
+    prints_nothing "deletes the key" timeout "$patience" etcdctl get /leased
 
     for command in "lock /lock" "elect /elect proposal"; do
         # shellcheck disable=SC2086 # a list of words
@@ -55,7 +55,7 @@ try_commands() {
         eventually "$1: the first one wins" 5 grep -q "^$2/" first
         spawn second "$@"
         eventually "the second one asks" 5 has_keys "$2/" 2
-        equals "and waits" "" "$(<second)"
+        prints_nothing "and waits" cat second
         kill -TERM $first
         eventually "until the first one has ended" 5 grep -q "^$2/" second
     done
@@ -68,7 +68,7 @@ try_commands() {
     equals "endpoint health" 3 "$(etcdctl endpoint health --cluster 2>&1 | grep -c 'is healthy')"
     matches "endpoint hashkv is the same at all" '^ *3 [0-9]+$' \
         "$(etcdctl endpoint hashkv --cluster | awk -F ', ' '{ print $2 }' | uniq -c)"
-    equals "alarm list" "" "$(ctl alarm list)"
+    prints_nothing "alarm list" timeout "$patience" etcdctl alarm list
     stop_writers
 
     matches "snapshot save" 'Snapshot saved' "$(ETCDCTL_ENDPOINTS=${ETCDCTL_ENDPOINTS##*,} ctl snapshot save saved)"

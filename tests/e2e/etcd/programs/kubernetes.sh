@@ -150,7 +150,7 @@ matches "and the undo to that revision" 'history has been compacted' "$(undo "$(
 
 # ---- the archive ----
 is_compacted() { # REVISION
-    ! certified 1 "/db/?limit=1&at=$1" -o /dev/null
+    [ "$(certified 1 "/db/?limit=1&at=$1" -o /dev/null -w '%{http_code}')" = 410 ]
 }
 
 deletion='^\{"key":"/registry/configmaps/shop/.*"deleted":true'

@@ -47,7 +47,7 @@ replicates 0 1
 kill_store_leader
 eventually "pg0 renews its lock after kill -9 of the store's leader" 10 more_cycles_than $(($(cycles) + 2))
 replicates 0 1
-equals "it has not stepped down" "" "$(grep -i demot node.pg0.log)"
+greps_nothing "it has not stepped down" -i demot node.pg0.log
 start_members "$killed"
 
 # As if one machine had held both. The majority now depends on the member that has restarted.

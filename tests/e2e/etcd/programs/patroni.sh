@@ -106,7 +106,7 @@ done
 replicates 0 1
 check "Patroni resumes" timeout "$patience" patronictl -c 0.yml resume --wait test
 equals "no server has restarted" "$servers" "$(head -qn 1 pg/?/postmaster.pid)"
-equals "or stepped down" "" "$(grep -i demot node.pg0.log)"
+greps_nothing "or stepped down" -i demot node.pg0.log
 
 eventually "the HTTP API shows that pg1 runs" 10 is_listed 1
 timeout "$patience" patronictl -c 0.yml switchover test --leader pg0 --candidate pg1 --force
@@ -120,7 +120,7 @@ eventually "pg1 renews its lock without raftd's leader" 10 more_cycles_than $(($
 replicates 1 0
 [ ${#options[@]} = 0 ] || change_password
 replicates 1 0
-equals "and has not stepped down" "" "$(grep -i demot node.pg1.log)"
+greps_nothing "and has not stepped down" -i demot node.pg1.log
 
 check "pg1 and its Patroni are killed" kill_server 1 KILL
 eventually "pg0 takes over when the lease has expired" 30 is 0 primary

@@ -24,7 +24,7 @@ writes() { at "$1" put key value >/dev/null; }
 # A write and a linearizable read show that a member has applied all earlier changes.
 catch_up() { for n; do writes "$n" && at "$n" get key >/dev/null || return; done; } # N...
 warns() { curl -s -m "$patience" "$(url "$1")/status" | grep -q peer_url_unused; }
-is_quiet() { ! warns "$1"; }
+is_quiet() { status_lacks "$1" peer_url_unused; }
 leads() { at "$1" endpoint status | awk -F ', ' '{ exit $5 != "true" }'; }
 lead() { ETCDCTL_ENDPOINTS=$(url 1),$(url 2),$(url 3) etcdctl move-leader "$(id "$1" "$1")" &>/dev/null && leads "$1"; }
 

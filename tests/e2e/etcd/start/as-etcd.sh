@@ -131,7 +131,7 @@ stop 1
 
 ETCD_NAME=wrong ETCD_AUTO_TLS=true launch 1 "$raftd" etcd -p "$(port 1)" -peer-port "$(peer_port 1)"
 eventually "with raftd's options, etcd is the name of a directory" 20 ready 1
-check "and ETCD_* variables have no effect" fails grep wrong etcd/raftd
+greps_nothing "and ETCD_* variables have no effect" wrong etcd/raftd
 at 1 put own 1 >/dev/null
 stop 1
 RAFTD_PORT=$(port 1) RAFTD_PEER_PORT=$(peer_port 1) launch 1 "$raftd" etcd

@@ -8,7 +8,7 @@ cd "$dir" || exit 1
 
 waits() { # WHAT N
     eventually "$1 waits" 20 logs "$2" 'no member was added with the peer address'
-    equals "and is no member" '' "$(id_of 1 "$2")"
+    lacks "and is no member" "$(peer "$2")," at 1 member list
 }
 
 remove() { # N

@@ -34,7 +34,7 @@ mv file file.2 && touch file
 eventually "also if logrotate has created the new file" 10 logs_to file
 : >file
 eventually "the log continues after copytruncate" 10 logs_to file
-equals "without a hole" 0 "$(tr -dc '\0' <file | wc -c)"
+greps_nothing "without a hole" -P '\x00' file
 check "there is no condition" reports 0
 ln -sf /dev/full file
 eventually "on a full disk the log goes to stderr" 10 logs_to stderr

@@ -65,7 +65,7 @@ joiner 3 2
 eventually "it joins through a follower" 20 ready 3
 eventually "as a learner" 20 is_started "$three" 3 true
 eventually "which can then be promoted" 20 at 2 member promote "$three"
-equals "no member appears to replace another" 0 "$(curl -sL "$(url 1)/cluster" | grep -c replaces)"
+lacks "no member appears to replace another" replaces curl -sfL "$(url 1)/cluster"
 
 # ---- a place is claimed once ----
 

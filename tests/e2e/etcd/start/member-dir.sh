@@ -50,7 +50,7 @@ etcd_refuses "a new directory"
 etcd_refuses "it with a separate WAL" --wal-dir=wal
 check "verify accepts --data-dir" has_one_key m1
 matches "and so does recover" 'store +1 key' "$("$raftd" recover m1)"
-equals "raftd-data itself causes no warning" "" "$("$raftd" verify m1/raftd-data 2>&1 >/dev/null)"
+prints_nothing "raftd-data itself causes no warning" stderr_of "$raftd" verify m1/raftd-data
 cp -a m1 deleted && rm deleted/$marker
 cp -a m1 cold
 
@@ -73,7 +73,7 @@ rmdir m1/raftd-data
 matches "the check announces the reset of a member without raftd-data" \
     'raftd-data: this directory is missing.*empty store, without users.*status 0' "$(dry_run)"
 serve
-equals "moving raftd-data away resets the member" "" "$(value_at 1 a)"
+prints_nothing "moving raftd-data away resets the member" value_at 1 a
 matches "the status shows that raftd-data was missing" 'reset to an empty store.*The member directory.*data_was_missing' "$(ctl 1 status)"
 kill9 1
 matches "the check recalls the reset" 'was missing at an earlier start.*status 0' "$(dry_run)"
@@ -108,7 +108,7 @@ done
 flock m1/raftd-data "$raftd" etcd "${flags[@]}" 2>locked.out
 check "data that is in use is not moved" grep -q 'in use by another process' locked.out
 serve
-equals "the member is empty" "" "$(value_at 1 a)"
+prints_nothing "the member is empty" value_at 1 a
 check "the old data is intact" has_one_key m1/raftd-data.old-*
 at 1 put a second >/dev/null
 rm -r m1/member
@@ -239,7 +239,7 @@ matches "verify warns of its lost marker" 'member was deleted or replaced' "$("$
 echo notes >m1/notes
 cp -a m1 flat && mkdir -p flat/$guard # a copy without member would be served
 serve
-equals "it is reset in the same way" "" "$(value_at 1 a)"
+prints_nothing "it is reset in the same way" value_at 1 a
 matches "only raftd's files are moved" '^member notes raftd-data raftd-data.old-[0-9a-f]+$' "$(cd m1 && echo *)"
 stop 1
 check "it too can be set aside twice" resets_twice flat-cold
@@ -271,7 +271,7 @@ if may_mount; then
     check "a reset on a full disk keeps the old data" has_one_key m1/raftd-data.old-*
     rm m1/filler
     serve
-    equals "and is completed when there is space" "" "$(value_at 1 a)"
+    prints_nothing "and is completed when there is space" value_at 1 a
     stop 1
     rm m1/raftd-data/scratch.etcd-marker # as release 0.5.0 does
     head -c 64M /dev/zero >m1/filler 2>/dev/null

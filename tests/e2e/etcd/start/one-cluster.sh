@@ -82,7 +82,8 @@ play() { # VICTIM DATA MEMBERSHIP
     check "the cluster still accepts writes" write_until "own-$tries" "own-$tries"$'\n' "$witness"
     echo "own-$tries" >>acked.all
     check "and has every acknowledged write" every_acked_is_found "$witness"
-    [[ $layout != etcd* || $3 = kept ]] || equals "a removed member stays out" '' "$(id_of "$witness" "$victim")"
+    [[ $layout != etcd* || $3 = kept ]] ||
+        lacks "a removed member stays out" "$(peer "$victim")," at "$witness" member list
     [ "$2 $3" != "kept kept" ] || eventually "a restarted member returns" 20 is_member
     is_member || repair
     [ $not_oks = 0 ] || abort "seed $SEED passes"

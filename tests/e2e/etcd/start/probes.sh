@@ -73,7 +73,7 @@ for n in 1 2 3; do
     check "it passes endpoint health" succeeds monitor $n endpoint health
     check "it gets the metrics" returns 200 $n /metrics
 done
-equals "they have no key or user name" "" "$(grep 'secret-' body)"
+greps_nothing "they have no key or user name" 'secret-' body
 for command in 'put secret-key other' defrag 'endpoint hashkv' 'snapshot save snapshot' 'lease grant 60' \
     'user list'; do
     # shellcheck disable=SC2086 # several words
@@ -116,7 +116,7 @@ for start in first second; do
     eventually "it logs its removal at the $start start" 20 logged 3 "$removal"
     wait "${pids[3]}"
     unset 'pids[3]'
-    equals "and no contact" "" "$(grep "$contact" node.3.log)"
+    greps_nothing "and no contact" "$contact" node.3.log
 done
 
 # ---- no quorum ----

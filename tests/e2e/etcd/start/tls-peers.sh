@@ -48,7 +48,7 @@ peer_scheme=https
 peer_tls=(--peer-auto-tls)
 take_over --peer-auto-tls
 equals "the peer port refuses plain text" 426 "$(peer_scheme=http peer_call 1 /cluster/identity)"
-check "without authentication, no condition is raised" fails reports_condition 1 open_peer_port
+check "without authentication, no condition is raised" lacks_condition 1 open_peer_port
 { at 1 user add root:password && at 1 auth enable; } >/dev/null
 export ETCDCTL_USER=root:password
 eventually "with it, the peer port counts as open" 20 warns_root
@@ -109,7 +109,7 @@ eventually "its peers say why they reject it" 20 grep -q 'listed in --peer-crl-f
 equals "it has not received the write" 1 "$(at 3 get a --consistency=s --print-value-only)"
 issue third subjectAltName=IP:127.0.0.1
 eventually "a new certificate lets it catch up, without a restart" 20 holds 3 2
-eventually "and ends the condition" 20 fails reports_condition 3 peer_certificate_unsuitable
+eventually "and ends the condition" 20 lacks_condition 3 peer_certificate_unsuitable
 revoke peer third
 eventually "a member reads a list that revokes itself" 20 reports_condition 1 peer_certificate_unsuitable
 equals "and applies its other entries" 000 "$(peer_call 1 /cluster/identity --cert third.pem --key third.key)"
