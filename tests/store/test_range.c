@@ -510,6 +510,59 @@ START_TEST(an_overlay_is_refused_only_for_many_changes_of_its_own_keys)
 }
 END_TEST
 
+static void apply_step(struct txn_step step)
+{
+    struct bytes steps = {.limit = BYTES_NO_LIMIT};
+
+    txn_append(&steps, &step);
+    apply((struct command){.op = COMMAND_TXN, .value = bytes_view(&steps)});
+    bytes_clear(&steps);
+}
+
+/* Grants a lease, and attaches the key to it. */
+static void set_with_lease(unsigned number, uint64_t lease, uint64_t ttl_ms)
+{
+    uint8_t buffer[RECORD_LEASE_KEY_SIZE];
+    const struct view name = record_lease_key(lease, buffer);
+
+    apply_step((struct txn_step){.kind = TXN_PUT, .key = name, .is_lease = true, .ttl_ms = ttl_ms});
+    apply_step((struct txn_step){.kind = TXN_PUT, .key = key_of(number), .lease = lease});
+}
+
+static struct record record_in(struct kv_read_txn *t, unsigned number)
+{
+    struct record r;
+
+    ck_assert_int_eq(kv_read_txn_get(t, key_of(number), &r), 0);
+    return r;
+}
+
+/* A transaction that is newer than the overlay can show the key with another lease. The TTL in the
+ * overlay is not that of this lease (kv_overlay_lease_ttl). */
+START_TEST(an_overlay_has_the_lease_of_only_its_own_revision_of_a_key)
+{
+    const struct key_span all = {T("k"), T("l")};
+    struct kv_read_txn *same = NULL, *newer = NULL;
+    struct kv_overlay *overlay = NULL;
+    struct record r;
+
+    set_with_lease(1, 11, 5000);
+    overlay = kv_overlay_new(s, &all, 1);
+    same = read_txn();
+    r = record_in(same, 1);
+    ck_assert_uint_eq(kv_overlay_lease_ttl(overlay, &r), 5000);
+    kv_read_txn_close(same);
+
+    set_with_lease(1, 12, 9000);
+    newer = read_txn();
+    r = record_in(newer, 1);
+    ck_assert_uint_eq(r.lease, 12);
+    ck_assert_uint_eq(kv_overlay_lease_ttl(overlay, &r), 0);
+    kv_read_txn_close(newer);
+    kv_overlay_free(overlay);
+}
+END_TEST
+
 /* ---- counts ---- */
 
 static void expect_first_page(const struct state *state)
@@ -769,6 +822,7 @@ static void add(TCase *c)
     tcase_add_loop_test(c, unpublished_pages_agree_with_the_model, 0, 3);
     tcase_add_test(c, unpublished_reads_of_a_transaction_agree_with_the_model);
     tcase_add_test(c, an_overlay_is_refused_only_for_many_changes_of_its_own_keys);
+    tcase_add_test(c, an_overlay_has_the_lease_of_only_its_own_revision_of_a_key);
     tcase_add_test(c, a_count_serves_earlier_and_later_revisions);
     tcase_add_test(c, a_bookmark_without_a_count_gives_none);
     tcase_add_test(c, no_count_outlasts_its_history);
