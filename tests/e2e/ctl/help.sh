@@ -23,7 +23,7 @@ while read -r name; do
     ctl help "${name%% *}" | sed -n 's/^  Example: //p' >>examples
 done <<<"$names"
 gives 0 '-ttl TIME +the TTL.*TIME accepts the units' help put
-equals "the help fits a terminal" "" "$(ctl help | grep -E '.{81}')"
+lacks "the help fits a terminal" '.{81}' ctl help
 
 while IFS='|' read -r typed meant; do
     # shellcheck disable=SC2086 # a list of words

@@ -14,7 +14,7 @@ completions=$build/scripts/completion
 gives 0 '^usage: raftctl status' -help
 # shellcheck disable=SC2013 # a list of words
 for word in $(grep -oE '[ []-[a-z][a-z-]*|raftctl [a-z]+' <<<"$said" | sed -E 's/^(.-|raftctl )//' | sort -u); do
-    equals "manual and completions have $word" "" "$(grep -Lw "$word" "$top/man/raftctl.1" "$completions"/{,_}raftctl 2>&1)"
+    prints_nothing "manual and completions have $word" grep -Lw "$word" "$top/man/raftctl.1" "$completions"/{,_}raftctl
 done
 for wrong in '' stauts get 'get a b' 'lock a' 'lock a true' 'put a b -if-etag 1 -if-absent' 'put a b -ttl' \
     'put a b -if-absent=0' 'put a b -if' 'members remove'; do
