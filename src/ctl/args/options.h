@@ -51,8 +51,8 @@ struct ctl_option {
     const char *default_text; /* the value if the option is not given, or NULL */
     const char *choices;      /* space-separated values for the completions, or NULL */
     enum option_stage stage;
-    /* True if the option existed in an earlier release. If an abbreviation matches both this option
-     * and a newer one, this option is chosen. Existing scripts thus keep working. */
+    /* If an abbreviation matches several options, and only one of them has this flag, that one is
+     * chosen. Scripts thus keep working after a release has added a similar name. */
     bool keeps_abbreviations;
 };
 
