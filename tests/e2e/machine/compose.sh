@@ -61,9 +61,10 @@ as_operator 'tar -c admin' | tar -x
 export RAFTCTL_SERVERS=alpha,beta,gamma RAFTCTL_CA=$dir/admin/ca.pem RAFTCTL_CERT=$dir/admin/cert.pem
 
 await_cluster "three voters are ready"
+eventually "the image's health check passes" 10 prints healthy docker inspect --format '{{.State.Health.Status}}' raftd-alpha-1
 eventually "a key is written" 10 raftctl put first 1
-check "the service raftctl makes a backup" docker compose run --rm raftctl backup today.dump
-check "which arrives in the directory admin" raftd verify - < <(as_operator 'cat admin/today.dump')
+docker compose run --rm raftctl backup today.dump
+check "the service raftctl saves a backup in the directory admin" raftd verify - < <(as_operator 'cat admin/today.dump')
 check "a client without a certificate is kept out" exits_in alpha 2 raftctl get -stale first
 for published in 4001 4002 4003; do
     eventually "port $published forwards a write from the host" 10 as_operator \
@@ -110,8 +111,8 @@ has_backup_of() { # MEMBER
 for member in alpha beta gamma; do eventually "$member has a backup" 10 has_backup_of $member; done
 equals "that of alpha has outlived its data, and no restart has made another" "-n$alpha-" \
     "$(on alpha ls "$(docker volume inspect --format '{{.Mountpoint}}' raftd_alpha-backups)" | grep -o -- '-n[0-9]*-' | xargs)"
-check "the service raftctl fetches one" docker compose run --rm raftctl backup -before 1000000 scheduled.dump
-check "into the directory admin" raftd verify - < <(as_operator 'cat admin/scheduled.dump')
+docker compose run --rm raftctl backup -before 1000000 scheduled.dump
+check "the service raftctl fetches one into the directory admin" raftd verify - < <(as_operator 'cat admin/scheduled.dump')
 
 # ---- a first start in the opposite order ----
 

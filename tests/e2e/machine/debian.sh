@@ -105,7 +105,8 @@ check "it gets both new packages" install_on gamma "$package" "$client"
 check "and gets them again, without a question" install_on gamma "$package" "$client"
 check "which has restarted the service" runs_installed_program gamma
 await_cluster "all are ready"
-check "the service stops" on alpha systemctl stop raftd
+check "the service stops" on alpha 'systemctl log-level debug && systemctl stop raftd && systemctl log-level info'
+eventually "after it has said so" 10 on alpha "journalctl -q --grep 'raftd.service:.*STOPPING=1'"
 equals "with status 0" "success 0" "$(property alpha raftd Result) $(property alpha raftd ExecMainStatus)"
 matches "raftd -check reads the files of raftctl init" 'a start goes on as member alpha' "$(check_start)"
 check "it starts again" on alpha systemctl start raftd

@@ -5,10 +5,24 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034,SC2154 # variables of ../lib.sh, and for the tests
 # shellcheck disable=SC2029 # commands are put together on this side
-. "$(dirname "${BASH_SOURCE[0]}")/../operations/machines.sh"
+. "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
+need_mounts
+# The machines run programs that are built here, so they get this machine's release of Debian.
+grep -qx ID=debian /etc/os-release || skip "the emulated machines can be built only on Debian"
+[ "$(uname -m)" = x86_64 ] || skip "the emulated machines can be built only on amd64"
+[ -w /dev/net/tun ] || skip "this machine has no TAP devices"
+PATH=$PATH:/usr/sbin
+need_programs qemu-system-x86_64 qemu-img mmdebstrap mkfs.ext4 ssh
+
+# The disk stays in the build tree until its script changes. It is made before machines.sh takes the
+# test off the network.
+disk=$(realpath "$build")/machine
+if [ "$top/tests/e2e/machine/make-disk" -nt "$disk/disk.img" ]; then
+    "$top/tests/e2e/machine/make-disk" "$disk" || abort "the machines' disk is made"
+fi
+. "$top/tests/e2e/operations/machines.sh"
 . "$top/tests/e2e/operations/lib.sh"
 
-disk=$build/machine
 version=$("$raftd" -version | awk '{ print $2; exit }')
 slow=15
 patience=$((20 * slow))
@@ -16,13 +30,6 @@ load_interval=1 # each write has a TLS handshake, which is costly under emulatio
 declare -A emulators=() # the process of each machine
 
 # ---- machines ----
-
-# make_disk: the disk stays in the build tree, until the script that makes it changes.
-make_disk() {
-    local script=$top/tests/e2e/machine/make-disk
-    [ "$script" -nt "$disk/disk.img" ] || return 0
-    "$script" "$disk"
-}
 
 number_of_machine() { # NAME
     printf '%s\n' "${machine_names[@]}" | grep -nxF "$1" | cut -d : -f 1
@@ -50,16 +57,10 @@ END
     hash -r
 }
 
-# begin_emulation: in place of `begin`. It changes to $dir. The machines run programs that are built
-# here, so they get this machine's release of Debian.
+# begin_emulation: in place of `begin`. It changes to $dir.
 begin_emulation() {
-    grep -qx ID=debian /etc/os-release || skip "the emulated machines can be built only on Debian"
-    [ "$(uname -m)" = x86_64 ] || skip "the emulated machines can be built only on amd64"
-    [ -w /dev/net/tun ] || skip "this machine has no TAP devices"
-    need_programs qemu-system-x86_64 qemu-img mmdebstrap mkfs.ext4 ssh
     begin_network
     umask 022
-    make_disk || abort "the machines' disk is made"
     configure_ssh
 }
 
