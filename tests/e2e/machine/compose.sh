@@ -109,7 +109,7 @@ has_backup_of() { # MEMBER
 }
 
 for member in alpha beta gamma; do eventually "$member has a backup" 10 has_backup_of $member; done
-equals "that of alpha has outlived its data, and no restart has made another" "-n$alpha-" \
+equals "that of alpha has outlived its data, and no restart has made another" "-n1-" \
     "$(on alpha ls "$(docker volume inspect --format '{{.Mountpoint}}' raftd_alpha-backups)" | grep -o -- '-n[0-9]*-' | xargs)"
 docker compose run --rm raftctl backup -before 1000000 scheduled.dump
 check "the service raftctl fetches one into the directory admin" raftd verify - < <(as_operator 'cat admin/scheduled.dump')
