@@ -19,6 +19,10 @@
 /* The archive carries the owners, by name. The service may read its files, but not change them. */
 #define TAR_ACCESS "--owner=root --group=raftd --mode=g+rX"
 
+/* tar and sed do not flush. A power failure in the next half minute would leave empty files on
+ * every machine, and no member would start. */
+#define FLUSH "sync -f " LAYOUT_ON_MACHINE
+
 void steps_init(struct steps *s, const char *dir, time_t end)
 {
     *s = (struct steps){.dir = dir, .end = end, .text = {.limit = BYTES_NO_LIMIT}, .commands = json_array()};
@@ -94,13 +98,14 @@ static void install(struct steps *s, const struct machines *list)
     add_command(s, &command);
 }
 
+/* `there` is the command for each machine, quoted for the local shell. */
 static void send_files(struct steps *s, const struct machines *list, const char *files, const char *there)
 {
     struct bytes command = begin_loop(list);
 
     bytes_append_text(&command, "tar -C ");
     shell_quote(&command, s->dir);
-    bytes_printf(&command, "/$h" GOES_ON TAR_ACCESS " -c %s | ssh root@$h" GOES_ON "'%s'; done", files, there);
+    bytes_printf(&command, "/$h" GOES_ON TAR_ACCESS " -c %s | ssh root@$h" GOES_ON "%s; done", files, there);
     add_command(s, &command);
 }
 
@@ -109,7 +114,8 @@ static void send_files(struct steps *s, const struct machines *list, const char 
 static void start_services(struct steps *s, const struct machines *list)
 {
     steps_say(s, "Copy each directory to its machine, and start the service:");
-    send_files(s, list, ".", "tar -C " LAYOUT_ON_MACHINE " -xmk && systemctl enable --now raftd");
+    send_files(s, list, ".",
+               "'tar -C " LAYOUT_ON_MACHINE " -xmk && " FLUSH "'" GOES_ON "'&& systemctl enable --now raftd'");
 }
 
 static void start_in_place(struct steps *s, const struct machines *list)
@@ -185,7 +191,7 @@ void steps_copy(struct steps *s, const struct machines *list, const char *file)
         return;
     }
     steps_say(s, "Copy the file %s to the machines, whose members need no restart:", file);
-    send_files(s, list, file, "tar -C " LAYOUT_ON_MACHINE " -xm");
+    send_files(s, list, file, "'tar -C " LAYOUT_ON_MACHINE " -xm && " FLUSH "'");
 }
 
 /* No character of an address is special between these quotes, or to sed. Without the redirection
@@ -197,7 +203,7 @@ void steps_update_cluster(struct steps *s, const struct machines *list, const st
     steps_say(s, "Update the list in " LAYOUT_OPTIONS " on the machines, whose members need no restart:");
     bytes_append_text(&command, "ssh root@$h sed -i" GOES_ON "\"'/^" LAYOUT_CLUSTER_IS "/s|=.*|=");
     machines_format(cluster, &command);
-    bytes_append_text(&command, "|'\"" GOES_ON LAYOUT_ON_MACHINE "/" LAYOUT_OPTIONS " </dev/null; done");
+    bytes_append_text(&command, "|'\"" GOES_ON LAYOUT_ON_MACHINE "/" LAYOUT_OPTIONS " '&& " FLUSH "' </dev/null; done");
     add_command(s, &command);
 }
 

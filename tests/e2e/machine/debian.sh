@@ -144,7 +144,7 @@ check "gamma has rebooted, and started its service" on gamma "[ \$(cat /proc/sys
 
 # give HOST FILE: to /etc/raftd, for the service's group.
 give() {
-    tar --owner=root --group=raftd --mode=u=rwX,g=rX,o= -c "$2" | on "$1" tar -C /etc/raftd -xm
+    tar --owner=root --group=raftd --mode=u=rwX,g=rX,o= -c "$2" | on "$1" 'tar -C /etc/raftd -xm && sync -f /etc/raftd'
 }
 
 set_up_uploads() {
@@ -197,7 +197,11 @@ archive_has_key() { # KEY
     on gamma "rm -f now.dump && raftctl backup -archive /var/lib/raftd-archive now.dump && raftctl get -from now.dump $1"
 }
 
+# The power fails directly after the commands of raftctl init have replaced a file on each machine.
+type_example renew
+echo "$typed" >renew.out
 eventually "the client is writing" 10 more_acked_than "$(acked)"
+type_printed renew.out
 kill -STOP "${emulators[@]}"
 for host in "${hosts[@]}"; do cut_power "$host"; done
 for host in "${hosts[@]}"; do power_on "$host" 1024 1; done
