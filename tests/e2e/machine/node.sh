@@ -84,7 +84,7 @@ load_image() {
 start_kubelet() {
     send_program "$(type -P kubelet)" && send_program "$(type -P kube-proxy)" &&
         on alpha 'cat >/etc/kubeconfig' <kubeconfig && on alpha bash -e <<END
-modprobe -a br_netfilter overlay
+modprobe -a br_netfilter nf_conntrack overlay
 sysctl -qw net.ipv4.ip_forward=1
 cat >/etc/cni/net.d/pods.conflist <<FILE
 {"cniVersion": "0.4.0", "name": "pods", "plugins": [{"type": "bridge", "bridge": "pods", "isDefaultGateway": true,
