@@ -96,6 +96,7 @@ eventually "another key is written" 10 raftctl put second 2
 # ---- a lost volume, of the member that has founded the cluster ----
 
 type_example compose-volume
+equals "the two others have kept running" "0 0 0 0 0 0 0" "$(stops)"
 eventually "alpha is a new member" 10 has_new_id alpha "$alpha"
 await_cluster "and the third voter"
 has_own_copy alpha first 1
@@ -126,7 +127,7 @@ for member in gamma beta; do
     eventually "and waits for the others" 10 is_listening $member
 done
 check "it is not healthy" exits_in beta 3 raftctl ready -timeout 1s
-check "alpha comes last" docker compose up -d --wait
+check "alpha comes last" docker compose up -d --wait alpha
 await_cluster "and there is one cluster"
 matches "no container has ended by itself, and all have stopped in an orderly way" '^0( 0){9}$' "$(stops)"
 
