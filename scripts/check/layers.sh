@@ -37,7 +37,7 @@ ctl:    */limits.h base/* etcd_files/import.h etcd_files/sorter.h store/disk/dum
 
 # The shared directories of src/ctl, from the top down. Each may include those after it. Any other
 # directory has subcommands, and may include these, but no other subcommands.
-ctl_shared='key_sets process archive_files args client io'
+ctl_shared='key_sets process rebuild archive_files args client io'
 
 # header outside libc: the only files that may include it.
 outside='

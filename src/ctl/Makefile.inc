@@ -14,6 +14,8 @@ raftctl_SOURCES = \
 	src/ctl/archive/uploads.c \
 	src/ctl/archive_files/archive_name.c \
 	src/ctl/archive_files/archive_name.h \
+	src/ctl/archive_files/archive_open.c \
+	src/ctl/archive_files/archive_open.h \
 	src/ctl/archive_files/catalogue.c \
 	src/ctl/archive_files/catalogue.h \
 	src/ctl/archive_files/change_file.c \
@@ -45,20 +47,10 @@ raftctl_SOURCES = \
 	src/ctl/args/zone.c \
 	src/ctl/args/zone.h \
 	src/ctl/backup/backup.c \
-	src/ctl/backup/change_index.c \
-	src/ctl/backup/change_index.h \
-	src/ctl/backup/draft.c \
-	src/ctl/backup/draft.h \
 	src/ctl/backup/from_archive.c \
 	src/ctl/backup/from_archive.h \
-	src/ctl/backup/lease_index.c \
-	src/ctl/backup/lease_index.h \
 	src/ctl/backup/member_progress.c \
 	src/ctl/backup/member_progress.h \
-	src/ctl/backup/moment.c \
-	src/ctl/backup/moment.h \
-	src/ctl/backup/rebuild.c \
-	src/ctl/backup/rebuild.h \
 	src/ctl/backup/restore.c \
 	src/ctl/backup/scheduled.c \
 	src/ctl/backup/scheduled.h \
@@ -193,6 +185,16 @@ raftctl_SOURCES = \
 	src/ctl/process/watch_stream.c \
 	src/ctl/process/watch_stream.h \
 	src/ctl/raftctl.c \
+	src/ctl/rebuild/change_index.c \
+	src/ctl/rebuild/change_index.h \
+	src/ctl/rebuild/draft.c \
+	src/ctl/rebuild/draft.h \
+	src/ctl/rebuild/lease_index.c \
+	src/ctl/rebuild/lease_index.h \
+	src/ctl/rebuild/moment.c \
+	src/ctl/rebuild/moment.h \
+	src/ctl/rebuild/rebuild.c \
+	src/ctl/rebuild/rebuild.h \
 	src/ctl/top/top.c \
 	src/ctl/top/top_cells.c \
 	src/ctl/top/top_cells.h \

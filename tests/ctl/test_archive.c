@@ -13,8 +13,8 @@
 #include "ctl/archive/change_writer.h"
 #include "ctl/archive/retention.h"
 #include "ctl/archive_files/catalogue.h"
-#include "ctl/backup/moment.h"
 #include "ctl/limits.h"
+#include "ctl/rebuild/moment.h"
 
 #define COUNT(array) (int)(sizeof(array) / sizeof *(array))
 #define HOUR_MS      UINT64_C(3600000)

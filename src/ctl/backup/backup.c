@@ -6,7 +6,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "ctl/backup/draft.h"
 #include "ctl/backup/from_archive.h"
 #include "ctl/backup/member_progress.h"
 #include "ctl/backup/scheduled.h"
@@ -18,6 +17,7 @@
 #include "ctl/io/progress.h"
 #include "ctl/io/visible.h"
 #include "ctl/limits.h"
+#include "ctl/rebuild/draft.h"
 
 struct download {
     struct backup_draft draft;

@@ -1,4 +1,4 @@
-#include "ctl/backup/draft.h"
+#include "ctl/rebuild/draft.h"
 
 #include <err.h>
 #include <errno.h>

@@ -1,6 +1,6 @@
 /* The base backup and the sorted changes are merged in one pass. Only the end of the base backup
  * shows that it is intact, so the result is a draft until then. */
-#include "ctl/backup/rebuild.h"
+#include "ctl/rebuild/rebuild.h"
 
 #include <err.h>
 #include <errno.h>
@@ -9,11 +9,11 @@
 #include <sys/param.h>
 
 #include "base/check.h"
-#include "ctl/backup/change_index.h"
-#include "ctl/backup/draft.h"
-#include "ctl/backup/lease_index.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/limits.h"
+#include "ctl/rebuild/change_index.h"
+#include "ctl/rebuild/draft.h"
+#include "ctl/rebuild/lease_index.h"
 #include "store/disk/dump_file.h"
 #include "wire/dump.h"
 #include "wire/reader.h"

@@ -1,4 +1,4 @@
-#include "ctl/backup/change_index.h"
+#include "ctl/rebuild/change_index.h"
 
 #include <err.h>
 #include <errno.h>
@@ -11,9 +11,9 @@
 #include "base/check.h"
 #include "base/checksum.h"
 #include "ctl/archive_files/change_file.h"
-#include "ctl/backup/moment.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/limits.h"
+#include "ctl/rebuild/moment.h"
 #include "store/disk/file.h"
 
 /* The location of a change's line. A deletion has the size 0, because only its key is needed. */

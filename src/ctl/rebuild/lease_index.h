@@ -3,8 +3,8 @@
  * cannot be told from one that has ended, and is left out.
  *
  * The errors are those of sorter.h. */
-#ifndef CTL_BACKUP_LEASE_INDEX_H
-#define CTL_BACKUP_LEASE_INDEX_H
+#ifndef CTL_REBUILD_LEASE_INDEX_H
+#define CTL_REBUILD_LEASE_INDEX_H
 
 #include <stdbool.h>
 #include <stdint.h>

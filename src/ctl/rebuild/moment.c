@@ -1,4 +1,4 @@
-#include "ctl/backup/moment.h"
+#include "ctl/rebuild/moment.h"
 
 #include <stddef.h>
 #include <sys/param.h>

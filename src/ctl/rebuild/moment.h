@@ -1,14 +1,14 @@
 /* moment.h -- finds the period and the base backup for the moment that a user asks for. It performs
  * no I/O. */
-#ifndef CTL_BACKUP_MOMENT_H
-#define CTL_BACKUP_MOMENT_H
+#ifndef CTL_REBUILD_MOMENT_H
+#define CTL_REBUILD_MOMENT_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include "ctl/archive_files/catalogue.h"
-#include "ctl/backup/rebuild.h"
+#include "ctl/rebuild/rebuild.h"
 
 enum moment_kind {
     MOMENT_NEWEST,

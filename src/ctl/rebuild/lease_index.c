@@ -1,5 +1,5 @@
 /* A note has the lease's key. A use has no value, and a grant has its revision, TTL and owner. */
-#include "ctl/backup/lease_index.h"
+#include "ctl/rebuild/lease_index.h"
 
 #include <string.h>
 

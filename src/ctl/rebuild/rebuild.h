@@ -1,7 +1,7 @@
 /* rebuild.h -- writes a backup of one moment, from a base backup and the change files after it. Its
  * memory does not depend on the number of keys or changes. */
-#ifndef CTL_BACKUP_REBUILD_H
-#define CTL_BACKUP_REBUILD_H
+#ifndef CTL_REBUILD_REBUILD_H
+#define CTL_REBUILD_REBUILD_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -4,8 +4,8 @@
  *
  * The target "-" is standard output. Bytes that were written there cannot be taken back, so only
  * the exit status tells whether they are a valid backup. */
-#ifndef CTL_BACKUP_DRAFT_H
-#define CTL_BACKUP_DRAFT_H
+#ifndef CTL_REBUILD_DRAFT_H
+#define CTL_REBUILD_DRAFT_H
 
 #include <limits.h>
 #include <stdio.h>

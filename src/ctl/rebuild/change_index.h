@@ -4,8 +4,8 @@
  *
  * A function that finds a corrupt file reports it, and updates its entry in the catalogue. Errors
  * of the temporary files end the process. */
-#ifndef CTL_BACKUP_CHANGE_INDEX_H
-#define CTL_BACKUP_CHANGE_INDEX_H
+#ifndef CTL_REBUILD_CHANGE_INDEX_H
+#define CTL_REBUILD_CHANGE_INDEX_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -13,9 +13,9 @@
 #include "base/bytes.h"
 #include "ctl/archive_files/catalogue.h"
 #include "ctl/archive_files/change_line.h"
-#include "ctl/backup/lease_index.h"
-#include "ctl/backup/rebuild.h"
 #include "ctl/io/progress.h"
+#include "ctl/rebuild/lease_index.h"
+#include "ctl/rebuild/rebuild.h"
 #include "etcd_files/sorter.h"
 
 struct change_index {
