@@ -3,7 +3,9 @@
 #include <err.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "ctl/archive_files/change_file.h"
 #include "ctl/io/exit_status.h"
@@ -59,7 +61,23 @@ static void measure_open_file(const struct catalogue *c, struct catalogue_entry 
     change_file_clear(&file);
 }
 
-void archive_open(struct catalogue *c, const char *directory)
+static void keep_cluster(struct catalogue *c, uint64_t cluster)
+{
+    size_t kept = 0;
+
+    for (const struct catalogue_entry *e = c->entries; e < c->entries + c->count; e++) {
+        if (e->name.cluster == cluster)
+            c->entries[kept++] = *e;
+        else if (e->fd >= 0)
+            close(e->fd);
+    }
+    c->count = kept;
+    if (kept == 0)
+        errx(EXIT_UNMET, "the archive %s has no files of cluster %" PRIu64 ": -list shows its clusters", c->directory,
+             cluster);
+}
+
+void archive_open(struct catalogue *c, const char *directory, uint64_t cluster)
 {
     bool is_consistent = false;
 
@@ -68,6 +86,8 @@ void archive_open(struct catalogue *c, const char *directory)
         is_consistent = read_names(c);
     if (c->count == 0)
         errx(EXIT_UNMET, "%s is not an archive: it has no files of raftctl archive", directory);
+    if (cluster != 0)
+        keep_cluster(c, cluster);
     for (struct catalogue_entry *e = c->entries; e < c->entries + c->count; e++) {
         if (e->fd >= 0)
             measure_open_file(c, e);

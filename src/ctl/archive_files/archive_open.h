@@ -5,10 +5,13 @@
 #ifndef CTL_ARCHIVE_FILES_ARCHIVE_OPEN_H
 #define CTL_ARCHIVE_FILES_ARCHIVE_OPEN_H
 
+#include <stdint.h>
+
 #include "ctl/archive_files/catalogue.h"
 
 /* Initializes *c with the files of `directory`, and finds how far each open change file leads.
- * Exits if the directory cannot be read, or has no file of an archive. */
-void archive_open(struct catalogue *c, const char *directory);
+ * Unless `cluster` is 0, the files of other clusters are left out. Exits if the directory cannot be
+ * read, or has no such file. */
+void archive_open(struct catalogue *c, const char *directory, uint64_t cluster);
 
 #endif

@@ -92,6 +92,7 @@ OPTION(OPTION_OUT, KIND_TEXT, out, "out", "FILE", .text = "write the token to th
 OPTION(OPTION_LINES, KIND_FLAG, lines, "lines", .text = "write JSON Lines, which other tools can read")
 OPTION(OPTION_LIST, KIND_FLAG, list, "list", .text = "list the scheduled backups, or an archive's periods")
 OPTION(OPTION_ARCHIVE, KIND_WORD, archive, "archive", "DIR", .text = "use this archive instead of the cluster")
+OPTION(OPTION_CLUSTER, KIND_NUMBER, cluster, "cluster", "ID", .text = "use only this cluster's files of the archive")
 OPTION(OPTION_EVERY, KIND_TIME, every_ms, "every", "TIME", .text = "close a file of changes after TIME; default: 1m")
 OPTION(OPTION_KEEP, KIND_LONG_TIME, keep_ms, "keep", "TIME", .text = "keep every moment of this period; default: 30d")
 OPTION(OPTION_COMMAND, KIND_WORD, upload_command, "command", "PROGRAM",

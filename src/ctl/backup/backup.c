@@ -167,6 +167,8 @@ int run_backup(struct ctl *ctl)
 
     if (ctl->args.dry_run && (ctl->args.archive == NULL || ctl->args.json))
         errx(EXIT_USAGE, "backup takes -dry-run only with -archive, and without -json");
+    if (ctl->args.cluster != 0 && ctl->args.archive == NULL)
+        errx(EXIT_USAGE, "backup takes -cluster only with -archive");
     if (!ctl->args.dry_run)
         check_target(target);
     if (ctl->args.archive != NULL)

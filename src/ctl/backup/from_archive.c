@@ -169,7 +169,7 @@ int from_archive_save(const struct arguments *args, const char *target)
         errx(EXIT_USAGE, "%s has the name of a file of an archive: choose another name", target);
     if (args->lines || args->stale)
         errx(EXIT_USAGE, "-archive cannot be combined with -lines or -stale");
-    archive_open(&c, args->archive);
+    archive_open(&c, args->archive, args->cluster);
     while (attempt == ATTEMPT_FOUND_CORRUPTION) {
         const struct periods periods = catalogue_periods(&c);
 
@@ -218,7 +218,7 @@ int from_archive_list(const struct arguments *args)
 
     if (moment_of(args).kind != MOMENT_NEWEST)
         errx(EXIT_USAGE, "-archive with -list shows all periods, and takes no -before or -revision");
-    archive_open(&c, args->archive);
+    archive_open(&c, args->archive, args->cluster);
 
     const struct periods periods = catalogue_periods(&c);
     if (!args->json)

@@ -234,5 +234,7 @@ int run_backup_list(struct ctl *ctl)
 {
     if (ctl->args.archive != NULL)
         return from_archive_list(&ctl->args);
+    if (ctl->args.cluster != 0)
+        errx(EXIT_USAGE, "backup takes -cluster only with -archive");
     return list_scheduled(ctl);
 }
