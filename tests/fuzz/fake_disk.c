@@ -177,10 +177,10 @@ int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigne
 }
 
 /* The decider does not run here. */
-unsigned kv_store_decide(struct kv_store *s, unsigned format, struct entry *const *entries, unsigned count,
+unsigned kv_store_decide(struct kv_store *s, struct metadata *metadata, struct entry *const *entries, unsigned count,
                          struct command_result *results, struct changes **changes)
 {
-    (void)s, (void)format, (void)entries, (void)count, (void)results, (void)changes;
+    (void)s, (void)metadata, (void)entries, (void)count, (void)results, (void)changes;
     return 0;
 }
 

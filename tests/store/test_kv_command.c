@@ -554,7 +554,7 @@ START_TEST(the_decider_answers_as_the_applier_does)
         e[0] = txn_entry(STEPS(READ("a", "", 9), PUT("a", "old")));
         e[1] = txn_entry(STEPS(writes[i], READ("a", "", 9)));
         ck_assert_int_eq(kv_store_commit(s), 0);
-        count = kv_store_decide(s, 4, e, 2, early, &decided);
+        count = kv_store_decide(s, &(struct metadata){.format = 4}, e, 2, early, &decided);
         ck_assert_uint_ge(count, 1);
         ck_assert_int_eq(kv_store_apply(s, e, 2, late, NULL, &applied), 0);
         for (unsigned k = 0; k < 2; k++) {
@@ -577,7 +577,7 @@ static int decide_and_apply(struct txn_step step)
     struct entry *e = txn_entry(&step, 1);
     struct command_result early, late;
     struct changes *decided = NULL;
-    const unsigned count = kv_store_decide(s, 4, &e, 1, &early, &decided);
+    const unsigned count = kv_store_decide(s, &(struct metadata){.format = 4}, &e, 1, &early, &decided);
 
     ck_assert_int_eq(kv_store_apply(s, &e, 1, &late, NULL, NULL), 0);
     changes_unref(decided);
@@ -605,7 +605,7 @@ START_TEST(a_batch_ends_before_its_outputs_would_overflow)
         reads[i] = READ("a", "", 1);
     e[0] = txn_entry(reads, 40);
     e[1] = txn_entry(reads, 40);
-    ck_assert_uint_eq(kv_store_decide(s, 4, e, 2, results, &changes), 1);
+    ck_assert_uint_eq(kv_store_decide(s, &(struct metadata){.format = 4}, e, 2, results, &changes), 1);
     ck_assert_uint_gt(results[0].output_size, 40 * sizeof large);
     changes_unref(changes);
     for (unsigned i = 0; i < 2; i++) {
@@ -638,6 +638,46 @@ START_TEST(the_decider_knows_whether_the_lease_of_a_put_exists)
     ck_assert_int_eq(decide_and_apply(put), COMMAND_ABSENT); /* the revocation is not committed */
     ck_assert_int_eq(kv_store_commit(s), 0);
     ck_assert_int_eq(decide_and_apply(put), COMMAND_ABSENT);
+}
+END_TEST
+
+/* Watches get the decider's changes, and an archive stores them. The second entry's time precedes
+ * that of the first, as when two clients write at once. */
+START_TEST(the_decider_lists_the_lease_and_the_time_as_the_applier_does)
+{
+    const struct txn_step puts[] = {{.kind = TXN_PUT, .key = T("a"), .lease = 77},
+                                    {.kind = TXN_PUT, .key = T("a"), .keeps_lease = true}};
+    struct metadata metadata = {.format = FORMAT_HISTORY};
+    struct txn_step lease = grant(77);
+
+    apply((struct command){.op = COMMAND_FORMAT, .format = FORMAT_HISTORY});
+    lease.value = T("owner");
+    TXN(lease);
+
+    const raft_index granted = last;
+    for (unsigned i = 0; i < 2; i++) {
+        const struct command put = {.op = COMMAND_TXN,
+                                    .value = encode(&puts[i], 1),
+                                    .has_envelope = true,
+                                    .envelope = {.origin.time_ms = 5000 - i, .history_limit = UINT64_MAX}};
+        struct entry *e = command_at(++last, 1, &put);
+        struct changes *lists[2];
+
+        ck_assert_uint_eq(kv_store_decide(s, &metadata, &e, 1, &result, &lists[0]), 1);
+        ck_assert_int_eq(kv_store_apply(s, &e, 1, &result, NULL, &lists[1]), 0);
+        for (unsigned k = 0; k < 2; k++) {
+            struct key_change change;
+
+            ck_assert(changes_next(lists[k], &(size_t){0}, &change));
+            ck_assert_uint_eq(change.grant.revision, granted);
+            ck_assert_uint_eq(change.grant.ttl_ms, lease.ttl_ms);
+            ck_assert(view_equal(change.grant.owner, lease.value));
+            ck_assert_uint_eq(change.origin.time_ms, 5000);
+            changes_unref(lists[k]);
+        }
+        entry_unref(e);
+        ck_assert_int_eq(kv_store_commit(s), 0);
+    }
 }
 END_TEST
 
@@ -738,6 +778,7 @@ static void add(TCase *t)
     tcase_add_test(t, entries_and_read_transactions_give_the_same_ranges);
     tcase_add_test(t, a_transaction_that_lacks_something_says_what_and_does_nothing);
     tcase_add_test(t, a_read_transaction_has_its_own_revision_and_the_keys_of_a_lease);
+    tcase_add_test(t, the_decider_lists_the_lease_and_the_time_as_the_applier_does);
     tcase_add_test(t, the_decider_knows_whether_the_lease_of_a_put_exists);
     tcase_add_test(t, the_decider_answers_as_the_applier_does);
     tcase_add_test(t, a_batch_ends_before_its_outputs_would_overflow);

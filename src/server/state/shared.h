@@ -180,6 +180,9 @@ struct shared {
         /* The size of the entries whose results the decider has computed, and that the applier has
          * not applied yet. */
         uint64_t decided_bytes;
+        /* metadata.latest_ms as of the last entry whose results the applier or the decider has
+         * delivered. Watches get the decider's times, so these must equal the history's. */
+        uint64_t announced_ms;
         /* Until this time, the applier expects further scans, and therefore commits sooner. */
         raft_time scanning_until;
         /* When the first and the last entry were applied in the open transaction. */

@@ -65,7 +65,6 @@ struct applier_job {
     struct paced_commit paced;
     uint64_t commit_us; /* that a commit took */
     uint64_t apply_us;  /* that the batch took */
-    unsigned format;    /* of the store, for the decider */
     raft_index store_readable;
     uint64_t cluster;
     struct raft_pos offered;     /* the position at which the snapshot was offered */
@@ -384,6 +383,7 @@ static void count_changes(struct change_counts *total, const struct change_count
 static void announce(struct shared *s, raft_time now, const struct applier_job *j)
 {
     s->counters.batches_applied++;
+    s->store.announced_ms = j->metadata.latest_ms;
     count_changes(&s->counters.changes, &j->changes->counts);
     raft_applied(s->raft, now, j->first + j->count - 1);
     note_term(s, entry_pos(j->entries[j->count - 1]).term);
@@ -697,7 +697,8 @@ static void decider_take(struct shared *s, raft_time now, void *job)
     stall_job_begins(s, STALL_DECIDER);
     s->store.deciding = true;
     /* After a rollback the store may still lack a format upgrade. */
-    j->format = s->format_upgrade.format;
+    j->metadata.format = s->format_upgrade.format;
+    j->metadata.latest_ms = decided_entries(s) > 0 ? s->store.announced_ms : s->store.metadata.latest_ms;
     raft_next_apply(s->raft, &j->first, &j->last);
     limit_batch(j, lead_left(s));
     j->count = tail_borrow(&s->tail, j->first, (unsigned)(j->last - j->first + 1), j->bytes_max, j->entries, &bytes);
@@ -709,7 +710,7 @@ static void decider_work(void *job)
     unsigned decided = 0;
 
     if (j->count > 0) /* else the next entry has left the tail */
-        decided = kv_store_decide(j->c.kv, j->format, j->entries, j->count, j->results, &j->changes);
+        decided = kv_store_decide(j->c.kv, &j->metadata, j->entries, j->count, j->results, &j->changes);
     keep_entries(j, decided);
     j->store_readable = kv_store_readable(j->c.kv);
 }

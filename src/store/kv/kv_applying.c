@@ -29,7 +29,7 @@ int kv_applying_note_lease(struct kv_applying *a, uint64_t id)
     uint8_t buffer[RECORD_LEASE_KEY_SIZE];
     struct lease_grant *grant = &a->lease.grant;
     struct record lease;
-    const int err = kv_applying_find(a, record_lease_key(id, buffer), KV_FIND_LEASE, &lease);
+    const int err = kv_applying_find(a, record_lease_key(id, buffer), KV_FIND_LEASE | KV_FIND_TO_ATTACH, &lease);
 
     a->lease.id = id;
     *grant = lease_grant_of(&lease);

@@ -17,20 +17,20 @@ struct deciding {
     struct kv_store *store;
     struct entry *const *entries;
     struct changes *changes;  /* of the entries so far */
-    struct metadata metadata; /* only the format, and the store's revision after them */
+    struct metadata metadata; /* only the format, and the store's revision and time after them */
     struct bytes value;       /* of the record that was found last */
 };
 
 /* The decider reads only single keys, and has no index of leases. So a range is an error, which
- * leaves the entry to the applier. So is a lease, unless a put only asks whether it exists. */
+ * leaves the entry to the applier. So is a lease, unless a put only attaches a key to it. */
 static int find(void *context, struct view key, unsigned flags, struct record *out)
 {
     struct deciding *d = context;
     bool is_range = (flags & KV_FIND_FROM) != 0, is_lease = (flags & KV_FIND_LEASE) != 0;
-    bool needs_only_key = (flags & KV_FIND_KEY) != 0;
+    bool only_attaches = (flags & KV_FIND_TO_ATTACH) != 0;
     struct kv_as_of ignored;
 
-    if (is_range || (is_lease && !needs_only_key))
+    if (is_range || (is_lease && !only_attaches))
         return ERR_INVALID;
     bytes_reset(&d->value);
     if (is_lease)
@@ -68,12 +68,13 @@ static bool is_about_single_keys(enum command_op op)
 }
 
 /* Sets d->metadata. False: reads do not show the store as of the entry before the first. */
-static bool begin(struct deciding *d, unsigned format)
+static bool begin(struct deciding *d, const struct metadata *before)
 {
     struct kv_as_of as_of = {0};
     int err = kv_store_as_of(d->store, &as_of);
 
-    d->metadata = (struct metadata){.format = format, .store_revision = as_of.store_revision};
+    d->metadata = (struct metadata){
+        .format = before->format, .store_revision = as_of.store_revision, .latest_ms = before->latest_ms};
     return err == 0 && kv_store_readable(d->store) == d->changes->first - 1;
 }
 
@@ -102,7 +103,7 @@ static bool decide_next(struct deciding *d, const struct entry *e, struct comman
     return readable == d->changes->last || BROKEN(DECIDE_STALE);
 }
 
-unsigned kv_store_decide(struct kv_store *s, unsigned format, struct entry *const *entries, unsigned count,
+unsigned kv_store_decide(struct kv_store *s, struct metadata *metadata, struct entry *const *entries, unsigned count,
                          struct command_result *results, struct changes **changes)
 {
     struct deciding d = {.store = s, .entries = entries, .value.limit = ENTRY_PAYLOAD_MAX};
@@ -113,12 +114,13 @@ unsigned kv_store_decide(struct kv_store *s, unsigned format, struct entry *cons
 
     CHECK(count > 0);
     d.changes = changes_new(entry_pos(entries[0]).index);
-    if (begin(&d, format) || BROKEN(DECIDE_STALE)) {
+    if (begin(&d, metadata) || BROKEN(DECIDE_STALE)) {
         while (decided < count && decide_next(&d, entries[decided], &results[decided])) {
             decided++;
             decided_bytes = d.changes->list.size;
             decided_counts = d.changes->counts;
             decided_revision = d.changes->store_revision;
+            metadata->latest_ms = d.metadata.latest_ms;
         }
     }
     bytes_clear(&d.value);

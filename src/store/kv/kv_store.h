@@ -113,15 +113,18 @@ bool kv_queue_can_shrink(const struct kv_store *s);
 /* Returns the bytes of the pages that the open transaction has added to the history. Only the
  * applier may call it. */
 uint64_t kv_store_history_pending(const struct kv_store *s);
-/* Computes in advance the results and changes that kv_store_apply will produce in a store of this
- * `format`, and makes the changes visible to kv_store_get. Clients then need not wait for the
- * applier. The decider task, a second thread that exists for this purpose, calls it while the
- * applier is in kv_store_commit, or is applying entries whose changes kv_store_get already shows.
+/* Computes in advance the results and changes that kv_store_apply will produce, and makes the
+ * changes visible to kv_store_get. Clients then need not wait for the applier. The decider task, a
+ * second thread that exists for this purpose, calls it while the applier is in kv_store_commit, or
+ * is applying entries whose changes kv_store_get already shows.
+ *
+ * Of *metadata it reads `format` and `latest_ms`, which must be as of the entry before the first.
+ * It advances `latest_ms` to the last entry decided.
  *
  * Returns the number of entries decided. It stops at the first entry that affects more than single
  * keys, at any error, and once the entries have read too much data for their responses
  * (changes_outputs_are_full). */
-unsigned kv_store_decide(struct kv_store *s, unsigned format, struct entry *const *entries, unsigned count,
+unsigned kv_store_decide(struct kv_store *s, struct metadata *metadata, struct entry *const *entries, unsigned count,
                          struct command_result *results, struct changes **changes);
 
 /* The state of the store that a read has seen. */

@@ -35,6 +35,9 @@
  * KV_FIND_LEASE, but not with KV_FIND_VERIFIED. */
 #define KV_FIND_KEY  32u
 #define KV_FIND_HEAD 64u
+/* A hint with KV_FIND_LEASE: the command attaches a key to the lease, and leaves the lease as it
+ * is. */
+#define KV_FIND_TO_ATTACH 128u
 
 enum row_side {
     ROW_FROM,  /* the first row at or after the given position */

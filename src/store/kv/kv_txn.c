@@ -129,7 +129,8 @@ static int check_put(struct kv_applying *a, const struct txn_step *step)
     }
     if (step->lease == 0)
         return 0;
-    err = t->find(t->context, record_lease_key(step->lease, buffer), KV_FIND_LEASE | KV_FIND_KEY, &r);
+    err =
+        t->find(t->context, record_lease_key(step->lease, buffer), KV_FIND_LEASE | KV_FIND_TO_ATTACH | KV_FIND_KEY, &r);
     if (err == ERR_NOT_FOUND)
         return kv_applying_lacks(a, COMMAND_NO_LEASE);
     return err;
@@ -188,8 +189,6 @@ static int note_lease_of_put(struct kv_applying *a, const struct txn_step *step)
 {
     struct record next = {.lease = step->lease};
 
-    if (a->tables->write == NULL) /* no watch reads the changes of such tables */
-        return 0;
     if (step->keeps_lease) {
         const int err = kv_applying_find(a, step->key, among(step), &next);
 
