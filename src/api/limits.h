@@ -3,6 +3,7 @@
 #define API_LIMITS_H
 
 #include "api_common/limits.h"
+#include "front/limits.h"
 #include "server/service/limits.h"
 #include "wire/limits.h"
 
@@ -64,6 +65,10 @@ _Static_assert(TXN_BODY_MAX_BYTES > JSON_ESCAPED_MAX * TXN_BYTES_MAX, "each byte
 _Static_assert(TXN_BYTES_MAX + 3 * (size_t)RECORD_KEY_MAX < COMMAND_PART_MAX, "a transaction fits into an entry");
 
 /* ---- listings, watches and the history ---- */
+
+/* Minimum interval between the barriers that confirm the time of a watch with details. */
+#define WATCH_BARRIER_MS 500u
+_Static_assert(WATCH_BARRIER_MS + HTTP_TICK_MS < API_WATCH_DETAILS_MS, "each line of an idle watch has a new time");
 
 /* Maximum value of the query parameter `preview`, the number of bytes that a listing shows of each
  * value. */

@@ -13,8 +13,10 @@ struct space_report {
     /* The maximum size of history that the member can retain. A larger history would take space
      * that keys and values may need. */
     uint64_t capacity;
-    uint64_t growth;  /* how many more bytes of history fit on the disk right now */
-    uint64_t wall_ms; /* the sender's Unix time; 0: not reported, as before FORMAT_USERS */
+    uint64_t growth; /* how many more bytes of history fit on the disk right now */
+    /* The sender's Unix time, or the cluster's if the sender leads (server/state/clocks.h). It is 0
+     * if it is not reported, as before FORMAT_USERS. */
+    uint64_t wall_ms;
     /* The size of the sender's keys, values and history. It is 0 if it is not reported, as in a
      * frame without `wall_ms`. */
     uint64_t held;

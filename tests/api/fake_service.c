@@ -1037,6 +1037,11 @@ struct service_events *service_events(struct node *n)
     return xcalloc(1, sizeof(struct service_events));
 }
 
+uint64_t service_cluster_time(struct node *n)
+{
+    return n->fake.no_leader ? 0 : clock_wall_ms();
+}
+
 bool service_allows(struct node *n, enum service_use use, struct why *why)
 {
     bool is_allowed = !(use == USE_READYZ && n->fake.not_ready) && !(use == USE_WATCH && n->fake.no_leader);

@@ -476,10 +476,19 @@ static void report_clock(raft_id from, uint64_t wall_ms)
     retention_reported(&m.s, m.now, from, &(struct space_report){PLENTY, PLENTY, wall_ms, 0});
 }
 
+/* Followers vouch for the time in the leader's report, so that must be right too. */
 static void sets_with_the_right_time(void)
 {
     const uint64_t time_ms = right_time();
+    const uint64_t own_ms = time_ms + (uint64_t)clock_error_ms;
+    struct bytes frame = {.limit = BYTES_NO_LIMIT};
+    struct peer *follower = peer_slot(&m.s, 2);
 
+    m.s.store.metadata.format = FORMAT_USERS; /* earlier reports have no time */
+    retention_next_report(&m.s, m.now, own_ms, follower, &frame);
+    bytes_clear(&frame);
+    ck_assert_uint_eq(follower->space.ours.wall_ms, time_ms);
+    ck_assert_uint_eq(clocks_time_of_leader(&m.s, m.now, own_ms), time_ms);
     set("key", VALUE);
     ck_assert_uint_eq(metadata()->changed_ms, time_ms);
 }

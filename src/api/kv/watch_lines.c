@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "api/exchange/exchange.h"
+#include "api/kv/watch_time.h"
 #include "api/limits.h"
 #include "api_common/feed.h"
 #include "api_common/json_text.h"
@@ -19,8 +20,7 @@
 struct details {
     bool are_wanted;
     bool has_named_cluster;
-    /* The client has all changes up to this time, by the cluster's clock; 0: unknown. */
-    uint64_t time_ms;
+    struct watch_time time;
     /* The state of the users as of the last check, and whether the client has yet to learn it. */
     struct auth_metadata auth;
     bool is_auth_new;
@@ -35,7 +35,7 @@ struct watcher {
     struct meter *meter;
     char ip[ADDRESS_IP_MAX];
     uint64_t progress_ms; /* when the revision is sent even without a change */
-    bool is_to_end;       /* at the next revision: the server stops, or has no leader */
+    bool is_to_end;       /* at the next revision: the member stops, or is cut off or behind */
     bool has_ended;       /* the present piece is the last */
     bool is_broken;       /* it has ended where no stream may: within a line or a revision */
     /* How much of a value it has sent; 0: it is between lines. The feed keeps the value. */
@@ -111,20 +111,13 @@ static void append_detailed_revision(struct watcher *w, struct bytes *out)
     json_text_number(out, "revision", w->watch.index);
     if (!d->has_named_cluster)
         append_cluster(w, out);
-    jsonl_append_origin(out, &(struct origin){.time_ms = d->time_ms});
+    jsonl_append_origin(out, &(struct origin){.time_ms = d->time.time_ms});
     if (d->is_auth_new) {
         json_text_number(out, "auth_revision", d->auth.revision);
         json_text_flag(out, "auth_enabled", d->auth.is_on);
     }
     d->is_auth_new = false;
     json_text_end_line(out);
-}
-
-/* Without a leader, this member cannot tell that nothing has changed. */
-static void note_idle(struct watcher *w)
-{
-    if (w->details.are_wanted && service_allows(w->api->node, USE_WATCH, NULL))
-        w->details.time_ms = clock_wall_ms();
 }
 
 /* ---- lines ---- */
@@ -149,7 +142,7 @@ static void append_head(struct watcher *w, const struct key_change *change, stru
     if (!w->details.are_wanted)
         return;
     jsonl_append_details(out, change);
-    w->details.time_ms = change->origin.time_ms;
+    watch_time_record_change(&w->details.time, change);
 }
 
 static void append_change(struct watcher *w, const struct key_change *change, struct bytes *out)
@@ -194,6 +187,14 @@ static void append_gone(struct watcher *w, struct bytes *out)
     json_text_end_line(out);
 }
 
+static void note_idle(struct watcher *w, struct bytes *out)
+{
+    const bool has_new_time = w->details.are_wanted && watch_time_record_idle(&w->details.time);
+
+    if (has_new_time || progress_is_due(w))
+        append_revision(w, out);
+}
+
 static void note_waiting(struct watcher *w, struct bytes *out)
 {
     if (w->watch.open == 0) {
@@ -226,10 +227,7 @@ static enum feed_result append_next(struct watcher *w, struct bytes *out)
             append_revision(w, out);
         break;
     case FEED_IDLE:
-        if (progress_is_due(w)) {
-            note_idle(w);
-            append_revision(w, out);
-        }
+        note_idle(w, out);
         break;
     case FEED_WAITING:
         note_waiting(w, out);
@@ -312,9 +310,10 @@ static void *begin(struct http_request *request, struct stream *stream)
     x->watch_meter = NULL;
     snprintf(w->ip, sizeof w->ip, "%s", http_request_ip(request));
     w->details.are_wanted = x->watch_has_details;
-    if (!w->details.are_wanted) /* otherwise an idle watch tells its time at once */
-        postpone_progress(w);
+    postpone_progress(w);
     watches_add(&w->api->watches, &w->watch);
+    if (w->details.are_wanted)
+        watch_time_init(&w->details.time, w->api, &w->watch);
     return w;
 }
 
@@ -329,8 +328,11 @@ static void tick(void *watcher)
 {
     struct watcher *w = watcher;
     const bool server_stops = atomic_load(&w->api->http->stage) != HTTP_SERVING;
+    const bool is_stuck = w->details.are_wanted && watch_time_is_stuck(&w->details.time);
 
-    w->is_to_end = server_stops || watches_are_cut_off(&w->api->watches);
+    w->is_to_end = server_stops || is_stuck || watches_are_cut_off(&w->api->watches);
+    if (w->details.are_wanted)
+        watch_time_tick(&w->details.time);
     if (progress_is_due(w) || !is_allowed(w))
         feed_make_due(feed_of(w), &w->watch);
 }
@@ -339,6 +341,8 @@ static void end(void *watcher)
 {
     struct watcher *w = watcher;
 
+    if (w->details.are_wanted)
+        watch_time_clear(&w->details.time);
     watches_remove(&w->api->watches, &w->watch);
     throttle_close_watch(w->meter);
     free(w);

@@ -48,6 +48,15 @@ void service_stamp(struct node *n, struct service_stamp *out)
     node_unlock(n, &s);
 }
 
+uint64_t service_cluster_time(struct node *n)
+{
+    struct shared *s = node_lock(n);
+    const uint64_t time_ms = clocks_time_of_leader(s, clock_now_ms(), s->envelopes.wall_ms(s->envelopes.clock));
+
+    node_unlock_unchanged(n, &s);
+    return time_ms;
+}
+
 static bool is_new_leader(struct node *n)
 {
     struct shared *s = node_lock(n);

@@ -43,7 +43,8 @@ static void find_majority(struct shared *s)
 
 void clocks_reported(struct shared *s, raft_time now, struct peer *p, uint64_t wall_ms)
 {
-    p->clock = (struct peer_clock){.is_known = wall_ms != 0, .offset_ms = offset_of(wall_ms, now)};
+    p->clock = (struct peer_clock){
+        .is_known = wall_ms != 0, .offset_ms = offset_of(wall_ms, now), .term = raft_current_term(s->raft)};
     find_majority(s);
 }
 
@@ -56,6 +57,21 @@ uint64_t clocks_time(const struct clocks *c, raft_time now, uint64_t own_ms)
     if (c->has_majority && own < c->earliest_offset_ms - CLOCKS_TOLERANCE_MS)
         return (uint64_t)MAX((int64_t)now + c->earliest_offset_ms, 1);
     return own_ms;
+}
+
+uint64_t clocks_time_of_leader(const struct shared *s, raft_time now, uint64_t own_ms)
+{
+    if (raft_is_leader(s->raft))
+        return clocks_time(&s->clocks, now, own_ms);
+    if (raft_leader(s->raft) == 0)
+        return 0;
+
+    const struct peer *leader = peer_find(s, raft_leader(s->raft));
+    if (leader == NULL || !leader->clock.is_known)
+        return 0;
+    if (leader->clock.term != raft_current_term(s->raft)) /* it has sent its own clock, as a follower */
+        return 0;
+    return (uint64_t)MAX((int64_t)now + leader->clock.offset_ms, 1);
 }
 
 raft_time clocks_steady_ms(struct clocks *c, raft_time now, uint64_t time_ms)

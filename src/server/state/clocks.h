@@ -4,7 +4,8 @@
  *
  * Members send their wall clock times with their periodic reports of free space (retention.h). Each
  * clock is stored as an offset from this member's monotonic clock, so a member's time can still be
- * computed while that member is silent. */
+ * computed while that member is silent. The leader sends the cluster's time instead of its own, so
+ * followers know that time too. */
 #ifndef SERVER_STATE_CLOCKS_H
 #define SERVER_STATE_CLOCKS_H
 
@@ -19,6 +20,7 @@ struct shared;
 struct peer_clock {
     bool is_known;
     int64_t offset_ms; /* the peer's wall clock minus this member's monotonic clock */
+    raft_term term;    /* this member's term when the report arrived */
 };
 
 struct clocks {
@@ -39,9 +41,12 @@ struct clocks {
 /* Records `wall_ms`, the wall clock time in a report from the peer `p`. It is 0 if the report has
  * no time. */
 void clocks_reported(struct shared *s, raft_time now, struct peer *p, uint64_t wall_ms);
-/* Returns the cluster's time in ms since 1970, given that this member's wall clock shows
- * `own_ms`. */
+/* On the leader, returns the cluster's time in ms since 1970, given that this member's wall clock
+ * shows `own_ms`. */
 uint64_t clocks_time(const struct clocks *c, raft_time now, uint64_t own_ms);
+/* On any member, returns the cluster's time, or 0 if it is unknown. A follower disregards `own_ms`.
+ * Its result is early by the time that the leader's last report took to arrive. */
+uint64_t clocks_time_of_leader(const struct shared *s, raft_time now, uint64_t own_ms);
 /* Returns for how long the cluster's time has been observed to run without jumping by more than
  * CLOCKS_STEP_MS. `time_ms` is the cluster's current time. */
 raft_time clocks_steady_ms(struct clocks *c, raft_time now, uint64_t time_ms);

@@ -283,8 +283,10 @@ raft_time retention_report_due(const struct shared *s, const struct peer *p)
 
 void retention_next_report(struct shared *s, raft_time now, uint64_t wall_ms, struct peer *p, struct bytes *frame)
 {
+    const uint64_t time_ms = raft_is_leader(s->raft) ? clocks_time(&s->clocks, now, wall_ms) : wall_ms;
+
     p->space.ours = s->retention.own;
-    p->space.ours.wall_ms = s->store.metadata.format >= FORMAT_USERS ? wall_ms : 0;
+    p->space.ours.wall_ms = s->store.metadata.format >= FORMAT_USERS ? time_ms : 0;
     p->space.ours.held = s->store.bytes + s->store.metadata.kept.bytes;
     p->space.reported_in = raft_current_term(s->raft);
     p->space.repeat_at = now + s->report_ms;
