@@ -51,6 +51,8 @@ libwire_a_SOURCES = \
 	src/wire/limits.h \
 	src/wire/lock_key.c \
 	src/wire/lock_key.h \
+	src/wire/revision_times.c \
+	src/wire/revision_times.h \
 	src/wire/sizes.c \
 	src/wire/sizes.h \
 	src/wire/members.c \

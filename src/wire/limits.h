@@ -24,6 +24,10 @@
 /* Maximum number of key prefixes in one undo or history search. Kubernetes has a prefix for each
  * kind of resource. */
 #define HISTORY_PREFIXES_MAX 1024u
+/* Longest temporary clock error, in milliseconds, that a search of the history by time tolerates.
+ * If a clock was wrong for longer, the search may find the wrong revision. To detect a clock error,
+ * the search scans the changes of at most this period. */
+#define HISTORY_CLOCK_TRANSIENT_MS 600000u
 /* Maximum size, in bytes, of the list of changes (history rows) that an undo command reverses
  * (row_runs.h). A row that is not adjacent to the previous one takes 3 to 5 bytes. */
 #define UNDO_RUNS_MAX_BYTES (48u << 20)

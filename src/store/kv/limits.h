@@ -279,10 +279,6 @@ _Static_assert(KV_REPLAY_FIRST_ROWS <= KV_REPLAY_ROWS_MAX, "the windows of a rep
 
 /* ---- history searches ---- */
 
-/* Longest temporary clock error, in milliseconds, that a search of the history by time tolerates.
- * If a clock was wrong for longer, the search may find the wrong revision. To detect a clock error,
- * the search scans the changes of at most this period. */
-#define KV_CLOCK_TRANSIENT_MS 600000u
 /* Number of changes that are sampled to find the user or client that filled the history. The number
  * is prime, so that the samples do not fall in step with a client that writes periodically. */
 #define KV_TOP_WRITER_SAMPLES 101u
