@@ -169,4 +169,19 @@ mv "copies/$scheduled" "copies/${scheduled/-r$newest-/-r$((revision + 1))-}"
 offsite 0 '3 keys, by kv1' fetch -remote "$dir/copies" -identity offsite.key chosen.dump
 rm copies/20*
 offsite 0 '3 keys, by kv1' fetch -remote "$dir/copies" -identity offsite.key chosen.dump
+
+# ---- a drill beside production; only the names decide ----
+
+mkdir drill
+for day in 1 5; do cp today.dump "drill/raftd-2027010${day}T120000Z-c7-n$day-r$day-k3-production.dump"; done
+for day in 2 3; do cp today.dump "drill/raftd-2027010${day}T120000Z-c8-n$day-r90$day-k3-drill.dump"; done
+rivals='same time.*2027-01-01.* add -cluster 7.*2027-01-02.* add -cluster 8'
+offsite 1 "$rivals" fetch -remote "$dir/drill" drill.dump
+offsite 1 "$rivals" fetch -remote "$dir/drill" -before 2027-01-04T00:00:00Z drill.dump
+offsite 0 'revision 1, .*by production' fetch -remote "$dir/drill" -before 2027-01-02T00:00:00Z drill.dump
+offsite 0 'revision 5, .*by production' fetch -remote "$dir/drill" -before 6 drill.dump
+offsite 0 'revision 5, .*by production' fetch -remote "$dir/drill" -cluster 7 drill.dump
+rm drill/*-drill.dump
+touch drill/20270102T120000Z-c8-r0000000000000902-r0000000000000902-20270102T120000.000Z-k3.dump
+offsite 1 "$rivals" fetch -remote "$dir/drill" -before 2027-01-02T12:00:00.001Z drill.dump
 finish
