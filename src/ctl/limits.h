@@ -286,7 +286,7 @@ _Static_assert(RECORD_TTL_MIN_MS <= LOCK_DEFAULT_TTL_MS, "a member takes the def
 #define ARCHIVE_BACKOFF_MIN_MS       5000
 #define ARCHIVE_BASE_RETRY_MAX_MS    (10 * 60 * 1000)
 #define ARCHIVE_COMMAND_RETRY_MAX_MS 60000
-#define ARCHIVE_USERS_PAUSE_MAX_MS   (60 * 60 * 1000)
+#define ARCHIVE_BASE_PAUSE_MAX_MS    (60 * 60 * 1000)
 /* Time after which -command is killed. It equals the default for -backup-command. */
 #define ARCHIVE_COMMAND_MS (60 * 60 * 1000)
 /* Maximum bytes of the watch that are read at a time. */

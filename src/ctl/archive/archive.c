@@ -135,10 +135,10 @@ static bool remove_file(struct archiver *a, const struct archive_name *name)
 }
 
 /* Until a watch has begun, the newest period may be that of a lost cluster. On a full disk a watch
- * may be impossible, but a restart with a shorter -keep must still free space. */
+ * or a series' first base backup may be impossible, and the expired files must then make room. */
 static bool may_remove(const struct archiver *a, const struct period *newest)
 {
-    if (a->stream.write_problem.text[0] != '\0')
+    if (a->stream.write_problem.text[0] != '\0' || a->bases.lacks_space)
         return true;
     return a->stream.has_begun && change_stream_continues(&a->stream, newest);
 }

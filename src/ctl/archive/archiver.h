@@ -31,8 +31,11 @@ void backoff_extend(struct backoff *b, uint64_t max_ms);
 
 enum continuity {
     CONTINUITY_PRESUMED, /* the archive's last change is in the history, or is too old for it */
-    CONTINUITY_BROKEN,   /* the cluster has another change at that revision, or none */
-    CONTINUITY_UNCHECKED /* no server has responded; client->response says why */
+    CONTINUITY_BROKEN,   /* in the cluster's history, another change is the last */
+    CONTINUITY_BEHIND,   /* the server's cluster has not reached the archive's revision */
+    /* The next two leave it open; client->response says why. */
+    CONTINUITY_REFUSED,
+    CONTINUITY_UNAVAILABLE
 };
 /* It waits for the network. The writer's file must be open, and have no unfinished revision. */
 enum continuity continuity_check(const struct change_writer *w, struct client *client);
@@ -89,7 +92,9 @@ struct bases {
     pid_t child;       /* downloads a base backup; 0: none */
     unsigned failures; /* since the last success */
     struct backoff retry;
-    struct backoff users; /* limits the rate of base backups for changes of users */
+    bool lacks_space;     /* the last download did not fit */
+    bool is_further_base; /* the running download's period already has a base backup */
+    struct backoff pause; /* limits the rate of such downloads */
     /* Lower bounds of archiver_users_state in the newest base backup and the running download. */
     uint64_t saved_users_state, pending_users_state;
 };

@@ -31,10 +31,17 @@ struct download {
     struct bytes piece;
 };
 
-static _Noreturn void fail(const char *cause)
+#define EXIT_LACKS_SPACE EXIT_LOCAL_ERROR
+
+static _Noreturn void fail_with(int status, const char *cause)
 {
     warnx("cannot take a base, and will try again: %s", cause);
-    _exit(EXIT_NOT_APPLIED);
+    _exit(status);
+}
+
+static _Noreturn void fail(const char *cause)
+{
+    fail_with(EXIT_NOT_APPLIED, cause);
 }
 
 static void fail_unless_written(const struct download *d, int err)
@@ -44,7 +51,7 @@ static void fail_unless_written(const struct download *d, int err)
     if (err == 0)
         return;
     why_set(&why, 0, "%s: %s", d->directory, err_text(err));
-    fail(why.text);
+    fail_with(err == ERR_NO_SPACE ? EXIT_LACKS_SPACE : EXIT_NOT_APPLIED, why.text);
 }
 
 static void take_piece(void *download, struct view piece)
@@ -130,22 +137,12 @@ static uint64_t read_users_state(const struct bases *b, const struct archive_nam
     return state;
 }
 
-/* While the users keep changing, the pause doubles, or the base backups would fill the disk. */
 static bool is_due_for_users(struct bases *b, const struct change_stream *s, const struct archive_name *base)
 {
-    const uint64_t now_ms = clock_now_ms();
-
-    if (s->users_state <= b->saved_users_state || now_ms < b->users.due_ms)
-        return false;
-    b->saved_users_state = MAX(b->saved_users_state, read_users_state(b, base));
     if (s->users_state <= b->saved_users_state)
         return false;
-
-    const bool were_quiet = now_ms > b->users.due_ms + ARCHIVE_USERS_PAUSE_MAX_MS;
-    if (were_quiet)
-        b->users.delay_ms = 0;
-    backoff_extend(&b->users, ARCHIVE_USERS_PAUSE_MAX_MS);
-    return true;
+    b->saved_users_state = MAX(b->saved_users_state, read_users_state(b, base));
+    return s->users_state > b->saved_users_state;
 }
 
 static bool has_changes_after(const struct change_stream *s, const struct archive_name *base)
@@ -177,6 +174,8 @@ static bool is_due(struct bases *b, const struct change_stream *s, const struct 
 {
     if (!change_stream_continues(s, newest))
         return true;
+    if (clock_now_ms() < b->pause.due_ms)
+        return false;
 
     const struct archive_name *base = &b->catalogue->entries[newest->last_base].name;
     return is_due_by_age(s, base) || is_due_for_users(b, s, base);
@@ -197,6 +196,17 @@ static void note_failure(struct bases *b)
     backoff_extend(&b->retry, ARCHIVE_BASE_RETRY_MAX_MS);
 }
 
+/* While the users or the cluster's clock keep changing, the pause doubles, or the base backups would
+ * fill the disk. */
+static void extend_pause(struct bases *b)
+{
+    const bool was_quiet = clock_now_ms() > b->pause.due_ms + ARCHIVE_BASE_PAUSE_MAX_MS;
+
+    if (was_quiet)
+        b->pause.delay_ms = 0;
+    backoff_extend(&b->pause, ARCHIVE_BASE_PAUSE_MAX_MS);
+}
+
 bool bases_collect(struct bases *b)
 {
     int status = 0;
@@ -204,6 +214,7 @@ bool bases_collect(struct bases *b)
     if (b->child == 0 || waitpid(b->child, &status, WNOHANG) == 0)
         return false;
     b->child = 0;
+    b->lacks_space = job_exit_status(status) == EXIT_LACKS_SPACE;
     if (job_exit_status(status) != EXIT_DONE) {
         note_failure(b);
         return false;
@@ -211,6 +222,8 @@ bool bases_collect(struct bases *b)
     b->failures = 0;
     b->retry = (struct backoff){.due_ms = clock_now_ms() + ARCHIVE_RETRY_MS};
     b->saved_users_state = b->pending_users_state;
+    if (b->is_further_base)
+        extend_pause(b);
     return true;
 }
 
@@ -223,6 +236,7 @@ void bases_tend(struct bases *b, const struct change_stream *s, const struct per
     if (!is_due(b, s, newest))
         return;
     b->pending_users_state = s->users_state;
+    b->is_further_base = change_stream_continues(s, newest);
 
     const pid_t child = job_fork();
     if (child == 0)

@@ -91,7 +91,11 @@ static enum watch_end resume_watch(const struct change_stream *s, int pipe)
         break;
     case CONTINUITY_BROKEN:
         return WATCH_OTHER_HISTORY;
-    case CONTINUITY_UNCHECKED:
+    case CONTINUITY_BEHIND:
+        return WATCH_SERVER_BEHIND;
+    case CONTINUITY_REFUSED:
+        return WATCH_REFUSED;
+    case CONTINUITY_UNAVAILABLE:
         return WATCH_UNAVAILABLE;
     }
     return watch_since(s->client, s->writer.flushed.point.revision, pipe);
