@@ -187,12 +187,16 @@ raftctl_SOURCES = \
 	src/ctl/raftctl.c \
 	src/ctl/rebuild/change_index.c \
 	src/ctl/rebuild/change_index.h \
+	src/ctl/rebuild/change_walk.c \
+	src/ctl/rebuild/change_walk.h \
 	src/ctl/rebuild/draft.c \
 	src/ctl/rebuild/draft.h \
 	src/ctl/rebuild/lease_index.c \
 	src/ctl/rebuild/lease_index.h \
 	src/ctl/rebuild/moment.c \
 	src/ctl/rebuild/moment.h \
+	src/ctl/rebuild/moment_time.c \
+	src/ctl/rebuild/moment_time.h \
 	src/ctl/rebuild/rebuild.c \
 	src/ctl/rebuild/rebuild.h \
 	src/ctl/top/top.c \

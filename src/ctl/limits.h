@@ -281,8 +281,8 @@ _Static_assert(RECORD_TTL_MIN_MS <= LOCK_DEFAULT_TTL_MS, "a member takes the def
 #define ARCHIVE_SILENCE_MAX_MS CLIENT_RESPONSE_MS
 /* Delay before the next watch after a failure, and between two base backups. */
 #define ARCHIVE_RETRY_MS 1000
-/* First delay after a failed base backup or upload, and after a base backup for a change of users.
- * Each further one doubles it, up to the three maximums below. */
+/* First delay after a failed base backup or upload, and after a base backup that is not the first of
+ * its period. Each further one doubles it, up to the three maximums below. */
 #define ARCHIVE_BACKOFF_MIN_MS       5000
 #define ARCHIVE_BASE_RETRY_MAX_MS    (10 * 60 * 1000)
 #define ARCHIVE_COMMAND_RETRY_MAX_MS 60000
@@ -307,17 +307,20 @@ _Static_assert(API_WATCH_DETAILS_MS < ARCHIVE_SILENCE_MAX_MS, "an idle watch is 
 
 /* Bytes of keys that a rebuild sorts in memory at a time. It needs as much again for leases. */
 #define REBUILD_SORT_BYTES (16u << 20)
-/* A time up to this long after the end of the archive gives its newest moment. A later time fails,
- * because the archiver may have missed changes. */
-#define REBUILD_TOLERANCE_MS 3000
+/* A rebuild waits this long for a running archiver to reach a time that is at most this far beyond
+ * the archive's end, and looks again at the second interval. */
+#define REBUILD_WAIT_MS 3000
+#define REBUILD_POLL_MS 100
+/* Lead over this machine's clock beyond which the archive's end counts as set by a wrong clock. */
+#define REBUILD_CLOCK_LEAD_MS 30000
 /* TTL of a lease that had ended before the archiver received its keys, so that the TTL is unknown.
  * The keys must expire, but a client that still holds the lease gets time to renew it. */
 #define REBUILD_GUESSED_TTL_MS 60000
 /* Maximum number of times that a rebuild lists the directory, if that changes meanwhile. */
 #define REBUILD_LISTINGS_MAX 10
 
-_Static_assert(API_WATCH_DETAILS_MS + ARCHIVE_TICK_MS + ARCHIVE_FLUSH_MS < REBUILD_TOLERANCE_MS,
-               "the archive of a running archiver always has the present time");
+_Static_assert(API_WATCH_DETAILS_MS + ARCHIVE_TICK_MS + ARCHIVE_FLUSH_MS < REBUILD_WAIT_MS,
+               "a running archiver reaches the present time during the wait");
 
 /* ---- raftctl init ---- */
 

@@ -52,8 +52,8 @@ START_TEST(a_name_has_one_spelling)
 /* ---- catalogues ---- */
 
 /* A word is a base backup "bFIRST-LAST@HOUR", a change file "cFIRST-LAST@HOUR", an empty base
- * backup "e...", or an open file "oFIRST-FIRST@0". "/" begins a new series, and "//" one of another
- * cluster. */
+ * backup "e...", a file without changes "i...", or an open file "oFIRST-FIRST@0". "/" begins a new
+ * series, and "//" one of another cluster. */
 static struct catalogue catalogue_of(const char *words)
 {
     struct catalogue c = {.directory = "."};
@@ -108,6 +108,10 @@ static const char *const period_cases[][2] = {
     {"b10-10@1 c10-10@9", "p10-10@9"},                   /* the cluster was idle */
     {"b10-10@1 c10-20@2 / b20-20@3", "p10-20@2 w20-20@3"},
     {"b10-10@1 c10-20@2 // c1-15@4 b2-2@3", "p10-20@2 x2-15@4"},
+    /* A clock was ahead for a change, a base backup, or the end of a file. */
+    {"b10-10@1 c10-11@170 c11-20@2", "p10-20@2"},
+    {"b10-10@1 c10-20@2 b15-15@170", "p10-20@2"},
+    {"b10-10@1 c10-20@170 i20-20@2", "p10-20@2"},
 };
 
 START_TEST(periods_follow_from_names)
@@ -123,9 +127,10 @@ START_TEST(periods_follow_from_names)
     catalogue_clear(&c);
 }
 
-#define DAYS "b10-12@1 c10-20@2 c20-30@3 b25-25@3 c30-40@4 / c60-70@7 b62-62@6 o70-70@0"
+#define DRILL "b10-10@1 c10-20@3 c20-30@5 // b25-25@2 c25-90@4"
+#define DAYS  "b10-12@1 c10-20@2 c20-30@3 b25-25@3 c30-40@4 / c60-70@7 b62-62@6 o70-70@0"
 /* The result is the base backup with the revision at which the changes end, or the nearest
- * periods. */
+ * periods, or "rival". */
 static const struct {
     const char *files;
     struct moment wanted;
@@ -142,8 +147,8 @@ static const struct {
     {DAYS, {MOMENT_TIME, 3 * HOUR_MS - 1}, "b10-40@1"},
     {DAYS, {MOMENT_TIME, 4 * HOUR_MS}, "b25-40@3"},
     {DAYS, {MOMENT_TIME, 4 * HOUR_MS + 1}, "<10-40@4 >62-70@7"},
-    {DAYS, {MOMENT_TIME, 7 * HOUR_MS + REBUILD_TOLERANCE_MS}, "b62-70@6"},
-    {DAYS, {MOMENT_TIME, 7 * HOUR_MS + REBUILD_TOLERANCE_MS + 1}, "<62-70@7"},
+    {DAYS, {MOMENT_TIME, 7 * HOUR_MS}, "b62-70@6"},
+    {DAYS, {MOMENT_TIME, 7 * HOUR_MS + 1}, "<62-70@7"},
     /* Files beyond the last period show that it is not the newest moment. */
     {"b10-10@1 c10-20@2 o30-30@0", {MOMENT_NEWEST, 0}, "<10-20@2"},
     {"b10-10@1 c10-20@2 o30-30@0", {MOMENT_TIME, 2 * HOUR_MS + 1}, "<10-20@2"},
@@ -157,6 +162,19 @@ static const struct {
     {"b10-10@1 c10-20@2 // e1-2@3 c2-15@4", {MOMENT_NEWEST, 0}, "b1-15@3"},
     {"b10-10@1 c10-20@2 // e1-2@3", {MOMENT_TIME, 3 * HOUR_MS}, "b1-2@3"},
     {"e1-2@3", {MOMENT_NEWEST, 0}, "b1-2@3"},
+    /* A copy has run beside the cluster. */
+    {DRILL, {MOMENT_NEWEST, 0}, "rival"},
+    {DRILL, {MOMENT_TIME, 2 * HOUR_MS - 1}, "b10-30@1"},
+    {DRILL, {MOMENT_TIME, 3 * HOUR_MS}, "rival"},
+    {DRILL, {MOMENT_TIME, 4 * HOUR_MS + 1}, "b10-30@1"},
+    {DRILL, {MOMENT_REVISION, 24}, "b10-24@1"},
+    {DRILL, {MOMENT_REVISION, 25}, "rival"},
+    {DRILL, {MOMENT_REVISION, 31}, "b25-31@2"},
+    /* The cluster may only have been idle, or its archive has a gap. */
+    {"b10-10@1 c10-20@3 // b25-25@2 c25-90@5", {MOMENT_TIME, 4 * HOUR_MS}, "rival"},
+    {"b10-10@1 / b30-30@5 // b25-25@2 c25-90@4", {MOMENT_TIME, 3 * HOUR_MS}, "rival"},
+    /* A cluster that never had a key is no rival. */
+    {"b10-10@1 c10-20@5 // e1-2@3", {MOMENT_NEWEST, 0}, "b10-20@1"},
 };
 
 START_TEST(a_moment_has_a_base_or_neighbours)
@@ -166,10 +184,12 @@ START_TEST(a_moment_has_a_base_or_neighbours)
     const struct moment_choice choice = moment_choose(&c, &periods, moment_cases[_i].wanted);
     struct bytes text = {.limit = BYTES_NO_LIMIT};
 
-    if (choice.period != NULL) {
+    if (choice.has_rival) {
+        bytes_append_text(&text, "rival");
+    } else if (choice.period != NULL) {
         const struct archive_name *base = &c.entries[choice.plan.base].name;
 
-        append_word(&text, 'b', base->first, (struct archive_point){choice.plan.limit.revision, base->last.time_ms});
+        append_word(&text, 'b', base->first, (struct archive_point){choice.plan.revision, base->last.time_ms});
     }
     if (choice.period == NULL && choice.earlier != NULL)
         append_word(&text, '<', choice.earlier->begin.revision, choice.earlier->end);

@@ -2,11 +2,13 @@
 
 #include <fcntl.h>
 #include <stdio.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/check.h"
 #include "ctl/limits.h"
 #include "store/disk/file.h"
+#include "wire/metadata.h"
 
 void change_writer_init(struct change_writer *w, struct catalogue *catalogue)
 {
@@ -81,6 +83,19 @@ static void write_header(struct change_writer *w)
     bytes_clear(&line);
 }
 
+static uint64_t find_closed_ms(const struct change_writer *w)
+{
+    const struct catalogue *c = w->catalogue;
+
+    for (size_t i = c->count; i-- > 0;) {
+        const struct archive_name *name = &c->entries[i].name;
+
+        if (name->kind == ARCHIVE_CLOSED && archive_name_shares_series(name, &w->name))
+            return name->last.time_ms;
+    }
+    return 0;
+}
+
 void change_writer_open(struct change_writer *w, const struct archive_name *name)
 {
     CHECK(!change_writer_is_open(w));
@@ -88,6 +103,7 @@ void change_writer_open(struct change_writer *w, const struct archive_name *name
     if (w->err != 0)
         return;
     w->name = *name;
+    w->closed_ms = find_closed_ms(w);
     w->flushed = (struct checkpoint){.end = 0};
     w->before_idle = (struct checkpoint){.end = 0};
     w->fd = open(path_of(w).text, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
@@ -133,10 +149,23 @@ void change_writer_add(struct change_writer *w, struct view text)
         spill(w, w->pending.size);
 }
 
+static bool is_set_back(const struct change_writer *w, uint64_t time_ms)
+{
+    const uint64_t last_ms = w->has_mark ? w->mark.point.time_ms : w->flushed.point.time_ms;
+
+    return time_ms != 0 && time_ms + METADATA_DISORDER_MS < MAX(last_ms, w->closed_ms);
+}
+
 void change_writer_mark(struct change_writer *w, struct archive_point point)
 {
+    const bool needs_own_file = is_set_back(w, point.time_ms);
+
+    if (needs_own_file)
+        (void)change_writer_rotate(w);
     w->mark = (struct checkpoint){.point = point, .changes = w->changes, .end = w->pending.size};
     w->has_mark = true;
+    if (needs_own_file)
+        (void)change_writer_rotate(w);
 }
 
 /* Returns the checkpoint for w->mark, which it writes after `previous` and the spilled bytes. */

@@ -22,6 +22,7 @@ struct change_writer {
 
     int fd; /* -1: no file is open */
     struct archive_name name;
+    uint64_t closed_ms;        /* the time of the previous file of the series, or 0 */
     struct checkpoint flushed; /* the last checkpoint in the file */
     /* The checkpoint before `flushed`, if no change lies between the two; otherwise all zeros. The
      * next checkpoint without changes replaces `flushed`, so an idle file does not grow. */
@@ -52,7 +53,9 @@ void change_writer_open(struct change_writer *w, const struct archive_name *name
 
 /* Appends a change's line, or a part of it. */
 void change_writer_add(struct change_writer *w, struct view text);
-/* Records that the lines so far are all changes up to `point`. */
+/* Records that the lines so far are all changes up to `point`. If the time has been set back,
+ * the file is closed before and after this revision. The names of the files then show each such
+ * step, and a reader can find a time without reading them all. */
 void change_writer_mark(struct change_writer *w, struct archive_point point);
 /* Makes the whole revisions durable. */
 void change_writer_flush(struct change_writer *w);

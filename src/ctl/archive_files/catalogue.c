@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "store/disk/file.h"
+#include "wire/metadata.h"
 
 /* ---- entries ---- */
 
@@ -140,12 +141,29 @@ static struct period *find_continued(const struct walk *w, const struct catalogu
     return e->name.first <= last->end.revision ? last : NULL;
 }
 
-static void extend(struct period *p, struct archive_point reach)
+/* A base backup has a time from before its download, so at the same revision only the last
+ * change file of a series is known to be newer. */
+static bool is_newer(const struct catalogue_entry *e, struct archive_point end)
 {
-    if (reach.revision < p->end.revision)
+    if (e->reach.time_ms == 0) /* it has only its header */
+        return false;
+    if (e->reach.revision > end.revision)
+        return true;
+    return e->name.kind == ARCHIVE_OPEN || (e->name.kind == ARCHIVE_CLOSED && e->name.count == 0);
+}
+
+/* A period ends at its newest time, not its highest, which may come from a wrong clock. */
+static void extend(struct period *p, const struct catalogue_entry *e)
+{
+    if (e->reach.revision < p->end.revision)
         return;
-    p->end.revision = reach.revision;
-    p->end.time_ms = MAX(p->end.time_ms, reach.time_ms);
+
+    const bool was_set_back = is_newer(e, p->end) && e->reach.time_ms + METADATA_DISORDER_MS < p->end.time_ms;
+    if (was_set_back)
+        p->earliest_ms = MIN(p->earliest_ms, e->reach.time_ms);
+    if (was_set_back || e->reach.time_ms > p->end.time_ms)
+        p->end.time_ms = e->reach.time_ms;
+    p->end.revision = e->reach.revision;
 }
 
 static enum gap_cause cause_of_gap(const struct walk *w, const struct archive_name *base)
@@ -165,6 +183,7 @@ static struct period *begin_period(struct walk *w, size_t index)
     const struct period period = {.cluster = base->cluster,
                                   .begin = {base->first, base->last.time_ms},
                                   .end = base->last,
+                                  .earliest_ms = base->last.time_ms,
                                   .first_base = index,
                                   .gap = cause_of_gap(w, base)};
 
@@ -181,14 +200,9 @@ static void take_base(struct walk *w, size_t index)
     if (p == NULL)
         p = begin_period(w, index);
     p->last_base = index;
-    extend(p, base->reach);
+    extend(p, base);
     if (w->furthest != NULL)
-        extend(p, w->furthest->reach);
-}
-
-static bool is_further(struct archive_point a, struct archive_point b)
-{
-    return a.revision != b.revision ? a.revision > b.revision : a.time_ms > b.time_ms;
+        extend(p, w->furthest);
 }
 
 static void take_changes(struct walk *w, const struct catalogue_entry *changes)
@@ -196,8 +210,8 @@ static void take_changes(struct walk *w, const struct catalogue_entry *changes)
     struct period *p = find_continued(w, changes);
 
     if (p != NULL)
-        extend(p, changes->reach);
-    if (w->furthest == NULL || is_further(changes->reach, w->furthest->reach))
+        extend(p, changes);
+    if (w->furthest == NULL || is_newer(changes, w->furthest->reach))
         w->furthest = changes;
 }
 
@@ -216,6 +230,12 @@ struct periods catalogue_periods(const struct catalogue *c)
             take_base(&w, i);
         else
             take_changes(&w, e);
+    }
+    for (size_t i = 0; i < w.periods.count; i++) {
+        struct period *p = &w.periods.all[i];
+
+        if (p->begin.time_ms > p->end.time_ms) /* its first base backup is from the future */
+            p->begin.time_ms = p->earliest_ms;
     }
     return w.periods;
 }

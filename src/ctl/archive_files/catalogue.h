@@ -52,6 +52,7 @@ enum gap_cause {
 struct period {
     uint64_t cluster;
     struct archive_point begin, end;
+    uint64_t earliest_ms;         /* it precedes begin.time_ms only if a clock was set back */
     size_t first_base, last_base; /* indexes of entries */
     enum gap_cause gap;
 };

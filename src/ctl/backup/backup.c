@@ -172,7 +172,7 @@ int run_backup(struct ctl *ctl)
     if (!ctl->args.dry_run)
         check_target(target);
     if (ctl->args.archive != NULL)
-        return from_archive_save(&ctl->args, target);
+        return from_archive_save(&ctl->args);
     if (ctl->args.before.when.text[0] != '\0' || ctl->args.revision != 0)
         return save_scheduled(ctl, target);
     save_present(ctl, target);

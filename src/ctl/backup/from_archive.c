@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #include "base/check.h"
 #include "base/clock.h"
@@ -18,6 +19,7 @@
 #include "ctl/limits.h"
 #include "ctl/rebuild/draft.h"
 #include "ctl/rebuild/moment.h"
+#include "ctl/rebuild/moment_time.h"
 #include "ctl/rebuild/rebuild.h"
 
 /* ---- a backup ---- */
@@ -41,8 +43,61 @@ static struct moment moment_of(const struct arguments *args)
     if (text_u64(before, INT64_MAX, &value) == 0)
         return (struct moment){MOMENT_REVISION, value - 1};
     CHECK(timestamp_parse(view_of_text(before), &value, NULL) == 0);
-    value = MIN(value, clock_wall_ms()); /* as when_warn_if_future has said */
     return (struct moment){MOMENT_TIME, MAX(value, 1) - 1};
+}
+
+/* Returns the end of the archive's last period, or 0. */
+static uint64_t find_end_ms(const struct catalogue *c)
+{
+    const struct periods periods = catalogue_periods(c);
+    uint64_t end_ms = 0;
+
+    if (periods.count > 0)
+        end_ms = periods.all[periods.count - 1].end.time_ms;
+    free(periods.all);
+    return end_ms;
+}
+
+static bool has_open_file(const struct catalogue *c)
+{
+    for (size_t i = 0; i < c->count; i++) {
+        if (c->entries[i].name.kind == ARCHIVE_OPEN)
+            return true;
+    }
+    return false;
+}
+
+/* An archiver learns only about once a second that nothing has changed. */
+static void await_time(struct catalogue *c, const struct arguments *args, uint64_t time_ms)
+{
+    const uint64_t until_ms = clock_now_ms() + REBUILD_WAIT_MS;
+
+    while (clock_now_ms() < until_ms && has_open_file(c)) {
+        const uint64_t end_ms = find_end_ms(c);
+
+        if (time_ms <= end_ms || time_ms > end_ms + REBUILD_WAIT_MS)
+            return;
+        usleep(REBUILD_POLL_MS * 1000);
+        catalogue_clear(c);
+        archive_open(c, args->archive, args->cluster);
+    }
+}
+
+/* A future time stands for the present, as when_warn_if_future has said. The cluster's clock may be
+ * ahead of this machine's, so a time that the archive has reached is not in the future. */
+static struct moment open_for_moment(struct catalogue *c, const struct arguments *args)
+{
+    struct moment wanted = moment_of(args);
+
+    archive_open(c, args->archive, args->cluster);
+    if (wanted.kind != MOMENT_TIME)
+        return wanted;
+
+    const uint64_t end_ms = find_end_ms(c);
+    const uint64_t present_ms = MAX(clock_wall_ms() - 1, end_ms);
+    wanted.value = MIN(wanted.value, present_ms);
+    await_time(c, args, wanted.value);
+    return wanted;
 }
 
 static const char *words_for_gap(enum gap_cause cause)
@@ -78,7 +133,7 @@ static void suggest_moment(const char *side, struct archive_point point)
           point.revision, timestamp_of(point.time_ms + 1).text);
 }
 
-static void report_absence(const struct catalogue *c, struct moment wanted, const struct moment_choice *choice)
+static void report_refusal(const struct catalogue *c, struct moment wanted, const char *cause)
 {
     struct why moment = {"its newest moment"};
 
@@ -86,7 +141,31 @@ static void report_absence(const struct catalogue *c, struct moment wanted, cons
         why_set(&moment, 0, "revision %" PRIu64, wanted.value);
     if (wanted.kind == MOMENT_TIME)
         why_set(&moment, 0, "%s", time_in_words(wanted.value + 1).text);
-    warnx("the archive %s cannot provide %s: %s", c->directory, moment.text, explain_absence(choice));
+    warnx("the archive %s cannot provide %s: %s", c->directory, moment.text, cause);
+}
+
+static void report_rivals(const struct catalogue *c, const struct periods *periods, struct moment wanted)
+{
+    report_refusal(c, wanted, "it has several clusters that ran at the same time, so choose one");
+    for (const struct period *p = periods->all; p < periods->all + periods->count; p++) {
+        const struct cluster_span span = moment_span_of(periods, p->cluster);
+
+        if (span.first == p)
+            warnx("for the cluster from %s to %s, add -cluster %" PRIu64, time_in_words(p->begin.time_ms).text,
+                  time_in_words(span.end_ms).text, p->cluster);
+    }
+}
+
+static void report_doubt(const struct catalogue *c, struct moment wanted, const struct period *p)
+{
+    report_refusal(c, wanted, "a clock was wrong, so the changes of that time may be missing");
+    warnx("the period has the revisions %" PRIu64 " to %" PRIu64 ", and ends at %s: use -revision", p->begin.revision,
+          p->end.revision, time_in_words(p->end.time_ms).text);
+}
+
+static void report_absence(const struct catalogue *c, struct moment wanted, const struct moment_choice *choice)
+{
+    report_refusal(c, wanted, explain_absence(choice));
     if (choice->earlier != NULL)
         suggest_moment("earlier", choice->earlier->end);
     if (choice->later != NULL)
@@ -105,6 +184,19 @@ static void warn_of_other_cluster(const struct periods *periods, const struct pe
     if (other != NULL)
         warnx("the archive also has the earlier cluster %" PRIu64 ", until %s: for that, use -before %s",
               other->cluster, time_in_words(other->end.time_ms).text, timestamp_of(other->end.time_ms + 1).text);
+}
+
+/* After a rollback of its disks, a cluster gives out the same revisions again. */
+static void warn_of_rollback(const struct periods *periods, const struct period *chosen, uint64_t revision)
+{
+    for (const struct period *p = periods->all; p < chosen; p++) {
+        const bool has_revision = p->begin.revision <= revision && revision <= p->end.revision;
+        const bool precedes = p->end.time_ms < chosen->begin.time_ms && p->end.revision > chosen->begin.revision;
+
+        if (p->cluster == chosen->cluster && has_revision && precedes)
+            warnx("the cluster was rolled back after %s, and also had this revision before: for that, give a time",
+                  time_in_words(p->end.time_ms).text);
+    }
 }
 
 static void print_rebuilt(const struct arguments *args, const struct period *period, const struct rebuilt *result,
@@ -133,10 +225,33 @@ static void print_needed_files(const struct catalogue *c, struct rebuild_plan pl
 
 enum attempt { ATTEMPT_SAVED, ATTEMPT_FOUND_CORRUPTION, ATTEMPT_IMPOSSIBLE };
 
-static enum attempt try_to_save(const struct arguments *args, struct catalogue *c, const struct periods *periods,
-                                const char *target)
+static enum attempt rebuild_moment(struct catalogue *c, const struct moment_choice *choice, struct moment wanted,
+                                   const char *target, struct rebuilt *out)
 {
-    const struct moment wanted = moment_of(args);
+    struct rebuild_plan plan = choice->plan;
+
+    if (wanted.kind == MOMENT_TIME) {
+        const struct time_query query = {.time_ms = wanted.value, .now_ms = clock_wall_ms()};
+        struct archive_point limit = {.time_ms = wanted.value};
+
+        switch (moment_time_find(c, choice, query, &limit.revision)) {
+        case TIME_FOUND:
+            break;
+        case TIME_DOUBTFUL:
+            report_doubt(c, wanted, choice->period);
+            return ATTEMPT_IMPOSSIBLE;
+        case TIME_CORRUPT:
+            return ATTEMPT_FOUND_CORRUPTION;
+        }
+        plan = moment_plan(c, choice->period, limit);
+    }
+    return rebuild_backup(c, plan, target, out) ? ATTEMPT_SAVED : ATTEMPT_FOUND_CORRUPTION;
+}
+
+static enum attempt try_to_save(const struct arguments *args, struct catalogue *c, const struct periods *periods,
+                                struct moment wanted)
+{
+    const char *target = args->operands[0];
     const struct moment_choice choice = moment_choose(c, periods, wanted);
     struct rebuilt result = {.keys = 0};
 
@@ -144,10 +259,20 @@ static enum attempt try_to_save(const struct arguments *args, struct catalogue *
         report_absence(c, wanted, &choice);
         return ATTEMPT_IMPOSSIBLE;
     }
-    if (args->dry_run)
+    if (choice.has_rival) {
+        report_rivals(c, periods, wanted);
+        return ATTEMPT_IMPOSSIBLE;
+    }
+    if (args->dry_run) {
         print_needed_files(c, choice.plan);
-    else if (!rebuild_backup(c, choice.plan, target, &result))
-        return ATTEMPT_FOUND_CORRUPTION;
+    } else {
+        const enum attempt attempt = rebuild_moment(c, &choice, wanted, target, &result);
+
+        if (attempt != ATTEMPT_SAVED)
+            return attempt;
+    }
+    if (wanted.kind == MOMENT_REVISION)
+        warn_of_rollback(periods, choice.period, wanted.value);
     if (choice.skips_empty_series)
         warnx("the newest part of the archive has no keys, and is skipped");
     if (wanted.kind != MOMENT_TIME)
@@ -159,8 +284,9 @@ static enum attempt try_to_save(const struct arguments *args, struct catalogue *
 
 /* After a corrupt file, an earlier base backup may still lead to the moment. Each attempt that
  * finds corruption lowers the health of a file, so the attempts end. */
-int from_archive_save(const struct arguments *args, const char *target)
+int from_archive_save(const struct arguments *args)
 {
+    const char *target = args->operands[0];
     enum attempt attempt = ATTEMPT_FOUND_CORRUPTION;
     struct archive_name name;
     struct catalogue c;
@@ -169,11 +295,12 @@ int from_archive_save(const struct arguments *args, const char *target)
         errx(EXIT_USAGE, "%s has the name of a file of an archive: choose another name", target);
     if (args->lines || args->stale)
         errx(EXIT_USAGE, "-archive cannot be combined with -lines or -stale");
-    archive_open(&c, args->archive, args->cluster);
+
+    const struct moment wanted = open_for_moment(&c, args);
     while (attempt == ATTEMPT_FOUND_CORRUPTION) {
         const struct periods periods = catalogue_periods(&c);
 
-        attempt = try_to_save(args, &c, &periods, target);
+        attempt = try_to_save(args, &c, &periods, wanted);
         free(periods.all);
     }
     catalogue_clear(&c);

@@ -5,7 +5,7 @@
 
 #include "ctl/args/arguments.h"
 
-int from_archive_save(const struct arguments *args, const char *target);
+int from_archive_save(const struct arguments *args);
 int from_archive_list(const struct arguments *args);
 
 #endif

@@ -1,10 +1,11 @@
 #include "ctl/rebuild/moment.h"
 
 #include <stddef.h>
+#include <stdlib.h>
 #include <sys/param.h>
 
 #include "base/check.h"
-#include "ctl/limits.h"
+#include "wire/metadata.h"
 
 /* ---- the end of the archive ---- */
 
@@ -99,24 +100,84 @@ static void note_neighbour(const struct period *p, struct moment wanted, struct 
         choice->later = p;
 }
 
+static bool covers(const struct period *p, struct moment wanted)
+{
+    const uint64_t first = wanted.kind == MOMENT_REVISION ? p->begin.revision : p->earliest_ms;
+
+    return first <= wanted.value && wanted.value <= value_of(p->end, wanted);
+}
+
 static void choose_given(const struct catalogue *c, const struct periods *periods, struct moment wanted,
                          struct moment_choice *choice)
 {
     for (const struct period *p = periods->all; p < periods->all + periods->count; p++) {
-        if (value_of(p->begin, wanted) <= wanted.value && wanted.value <= value_of(p->end, wanted))
+        if (covers(p, wanted))
             choice->period = p;
         else
             note_neighbour(p, wanted, choice);
     }
-    if (choice->period != NULL)
-        return;
+    if (choice->period == NULL)
+        (void)find_newest(c, periods, c->count, choice);
+}
 
-    const struct period *newest = find_newest(c, periods, c->count, choice);
+/* ---- other clusters ---- */
 
-    /* The archive learns only once a second that nothing has changed. */
-    const bool is_after_end = wanted.kind == MOMENT_TIME && choice->earlier == newest && !choice->has_stranded_files;
-    if (is_after_end && wanted.value <= newest->end.time_ms + REBUILD_TOLERANCE_MS)
-        choice->period = newest;
+struct cluster_span moment_span_of(const struct periods *periods, uint64_t cluster)
+{
+    struct cluster_span span = {.first = NULL};
+
+    for (const struct period *p = periods->all; p < periods->all + periods->count; p++) {
+        if (p->cluster != cluster)
+            continue;
+        if (span.first == NULL)
+            span.first = p;
+        span.end_ms = MAX(span.end_ms, p->end.time_ms);
+    }
+    CHECK(span.first != NULL);
+    return span;
+}
+
+static bool has_had_keys(const struct catalogue *c, uint64_t cluster)
+{
+    for (size_t i = 0; i < c->count; i++) {
+        if (c->entries[i].name.cluster == cluster && c->entries[i].has_data)
+            return true;
+    }
+    return false;
+}
+
+/* A cluster that went on after another had begun was not replaced by it. One of the two is then a
+ * copy, as in a restore drill. The earlier one may also be idle beyond the end of its files. */
+static bool is_rival(const struct periods *periods, const struct period *chosen, const struct period *other,
+                     struct moment wanted)
+{
+    const struct cluster_span ours = moment_span_of(periods, chosen->cluster);
+    const struct cluster_span theirs = moment_span_of(periods, other->cluster);
+    const bool began_earlier = theirs.first < ours.first;
+    const bool overlap =
+        began_earlier ? theirs.end_ms > ours.first->begin.time_ms : ours.end_ms > theirs.first->begin.time_ms;
+
+    if (!overlap)
+        return false;
+    switch (wanted.kind) {
+    case MOMENT_NEWEST:
+        return true;
+    case MOMENT_REVISION:
+        return covers(other, wanted);
+    case MOMENT_TIME:
+        return wanted.value >= theirs.first->begin.time_ms && (began_earlier || wanted.value <= theirs.end_ms);
+    }
+    abort();
+}
+
+static bool has_rival(const struct catalogue *c, const struct periods *periods, const struct period *chosen,
+                      struct moment wanted)
+{
+    for (const struct period *p = periods->all; p < periods->all + periods->count; p++) {
+        if (p->cluster != chosen->cluster && is_rival(periods, chosen, p, wanted) && has_had_keys(c, p->cluster))
+            return true;
+    }
+    return false;
 }
 
 /* ---- the plan ---- */
@@ -130,48 +191,134 @@ bool moment_needs_changes(const struct catalogue *c, struct rebuild_plan plan, s
         return false;
     if (!archive_name_shares_series(&e->name, base))
         return false;
-    return e->reach.revision > base->last.revision && e->name.first < plan.limit.revision;
+    return e->reach.revision > base->last.revision && e->name.first < plan.revision;
 }
 
-/* Returns a revision after which no change is within the plan's time. The first file that ends
- * later may have its time from a member whose clock is ahead, so the second one counts. */
-static uint64_t bound_by_time(const struct catalogue *c, struct rebuild_plan plan)
+struct rebuild_plan moment_plan(const struct catalogue *c, const struct period *p, struct archive_point limit)
 {
-    unsigned later_files = 0;
+    struct rebuild_plan plan = {.base = p->first_base, .revision = limit.revision};
 
-    for (size_t i = 0; i < c->count; i++) {
-        const struct archive_point reach = c->entries[i].reach;
-
-        if (!moment_needs_changes(c, plan, i) || reach.time_ms <= plan.limit.time_ms)
-            continue;
-        later_files++;
-        if (later_files == 2)
-            return MIN(reach.revision, plan.limit.revision);
-    }
-    return plan.limit.revision;
-}
-
-static struct rebuild_plan plan_for(const struct catalogue *c, const struct period *p, struct moment wanted)
-{
-    struct rebuild_plan plan = {.base = p->first_base, .limit = {p->end.revision, UINT64_MAX}};
-
-    if (wanted.kind == MOMENT_REVISION)
-        plan.limit.revision = wanted.value;
-    if (wanted.kind == MOMENT_TIME)
-        plan.limit.time_ms = wanted.value;
-    CHECK(plan.limit.revision <= p->end.revision);
-
+    CHECK(limit.revision <= p->end.revision);
     for (size_t i = p->first_base; i <= p->last_base; i++) {
         const struct catalogue_entry *e = &c->entries[i];
 
         if (e->name.kind != ARCHIVE_BASE || e->health == FILE_UNUSABLE)
             continue;
-        if (e->name.first > plan.limit.revision || e->name.last.time_ms > plan.limit.time_ms)
-            break;
-        plan.base = i;
+        if (e->name.first <= limit.revision && e->name.last.time_ms <= limit.time_ms)
+            plan.base = i;
     }
-    plan.limit.revision = bound_by_time(c, plan);
     return plan;
+}
+
+/* ---- the files for a time ---- */
+
+/* The archiver closes a file before and after a revision whose time is set back (change_writer.h).
+ * So no change precedes both its file's time and the previous file's, apart from the disorder. */
+
+/* What the names of a period's change files show about one time. */
+struct survey {
+    const struct catalogue *catalogue;
+    const struct period *period;
+    uint64_t time_ms;
+
+    uint64_t last_revision;    /* the end of the last file that may have a change by the time */
+    struct archive_point next; /* the end of the file after it, or of the period */
+    bool has_step;             /* the clock was set back from after the time to before it */
+    /* The end of `next`, or of a later file that shows the clock of `next` to have been ahead. */
+    uint64_t needed_revision;
+    uint64_t passed_revision;   /* the end of the first file that has passed the time */
+    struct archive_point start; /* the end of the second file before it, or all zeros */
+};
+
+static bool has_changes(const struct survey *s, size_t entry)
+{
+    const struct rebuild_plan all = {s->period->first_base, s->period->end.revision};
+
+    return s->catalogue->entries[entry].has_data && moment_needs_changes(s->catalogue, all, entry);
+}
+
+static bool precedes(uint64_t time_ms, uint64_t later_ms)
+{
+    return time_ms + METADATA_DISORDER_MS < later_ms;
+}
+
+static void survey_end(struct survey *s)
+{
+    uint64_t previous_ms = 0;
+    bool follows_last = false;
+
+    s->last_revision = s->period->begin.revision;
+    s->next = s->period->end;
+    for (size_t i = 0; i < s->catalogue->count; i++) {
+        if (!has_changes(s, i))
+            continue;
+
+        const struct archive_point reach = s->catalogue->entries[i].reach;
+        const bool is_candidate = !precedes(s->time_ms, MIN(previous_ms, reach.time_ms));
+        if (is_candidate) {
+            s->last_revision = reach.revision;
+            s->next = s->period->end;
+            s->has_step |= previous_ms > s->time_ms && precedes(reach.time_ms, previous_ms);
+        } else if (follows_last) {
+            s->next = reach;
+        } else if (precedes(reach.time_ms, s->next.time_ms)) {
+            s->needed_revision = reach.revision;
+        }
+        follows_last = is_candidate;
+        previous_ms = reach.time_ms;
+    }
+    s->needed_revision = MAX(s->needed_revision, s->next.revision);
+}
+
+/* A time above that of s->next comes from a clock that was far ahead, and does not affect the
+ * result. */
+static void survey_start(struct survey *s)
+{
+    struct archive_point previous = {.revision = 0};
+
+    s->passed_revision = s->period->end.revision;
+    for (size_t i = 0; i < s->catalogue->count; i++) {
+        const struct archive_point reach = s->catalogue->entries[i].reach;
+
+        if (!has_changes(s, i) || precedes(s->next.time_ms, reach.time_ms))
+            continue;
+        if (reach.time_ms > s->time_ms) {
+            s->passed_revision = reach.revision;
+            return;
+        }
+        s->start = previous;
+        previous = reach;
+    }
+}
+
+static uint64_t find_ceiling(const struct periods *periods, const struct period *p)
+{
+    for (const struct period *next = p + 1; next < periods->all + periods->count; next++) {
+        if (next->cluster == p->cluster && next->begin.revision > p->end.revision)
+            return next->begin.time_ms + METADATA_DISORDER_MS;
+    }
+    return 0;
+}
+
+/* After a step of the clock, the result can depend on the time of the last change before the wanted
+ * time. A base backup in between would hide that change. */
+static void plan_for_time(const struct catalogue *c, const struct periods *periods, uint64_t time_ms,
+                          struct moment_choice *choice)
+{
+    struct survey s = {.catalogue = c, .period = choice->period, .time_ms = time_ms};
+
+    survey_end(&s);
+    survey_start(&s);
+
+    const uint64_t base_limit = s.has_step ? s.start.revision : s.passed_revision;
+    choice->plan = moment_plan(c, s.period, (struct archive_point){base_limit, time_ms});
+    choice->plan.revision = s.needed_revision;
+    choice->window = (struct time_window){
+        .start = s.start, .last_revision = s.last_revision, .ceiling_ms = find_ceiling(periods, s.period)};
+
+    const struct archive_name *base = &c->entries[choice->plan.base].name;
+    if (s.start.revision <= base->last.revision)
+        choice->window.start = (struct archive_point){base->first, base->last.time_ms};
 }
 
 struct moment_choice moment_choose(const struct catalogue *c, const struct periods *periods, struct moment wanted)
@@ -184,7 +331,14 @@ struct moment_choice moment_choose(const struct catalogue *c, const struct perio
         choose_newest(c, periods, &choice);
     else
         choose_given(c, periods, wanted, &choice);
-    if (choice.period != NULL)
-        choice.plan = plan_for(c, choice.period, wanted);
+    if (choice.period == NULL)
+        return choice;
+
+    const uint64_t revision = wanted.kind == MOMENT_REVISION ? wanted.value : choice.period->end.revision;
+    choice.has_rival = has_rival(c, periods, choice.period, wanted);
+    if (wanted.kind == MOMENT_TIME)
+        plan_for_time(c, periods, wanted.value, &choice);
+    else
+        choice.plan = moment_plan(c, choice.period, (struct archive_point){revision, UINT64_MAX});
     return choice;
 }

@@ -21,9 +21,22 @@ struct moment {
     uint64_t value;
 };
 
+/* The changes among which the revision of a time lies, as far as the names of the files tell. */
+struct time_window {
+    struct archive_point start; /* no earlier change matters */
+    uint64_t last_revision;     /* no later change has been made by the time */
+    /* The highest time that the cluster can really have reached by the end of the period, according
+     * to its next period. It is 0 if there is none. */
+    uint64_t ceiling_ms;
+};
+
 struct moment_choice {
     const struct period *period; /* NULL: the archive does not have the moment */
+    /* For a time, the plan covers all files that moment_time.h needs to find the revision. */
     struct rebuild_plan plan;
+    struct time_window window;
+    /* True if another cluster may be meant, because it ran at the same time as that of `period`. */
+    bool has_rival;
     /* True if the newest moment is not that of the newest series, because that series is empty. */
     bool skips_empty_series;
 
@@ -33,8 +46,18 @@ struct moment_choice {
     bool has_stranded_files;
 };
 
+/* The times from the first period of a cluster to the end of its last. */
+struct cluster_span {
+    const struct period *first;
+    uint64_t end_ms;
+};
+struct cluster_span moment_span_of(const struct periods *periods, uint64_t cluster);
+
 /* If several periods have the moment, as a revision of different clusters, the newest is chosen. */
 struct moment_choice moment_choose(const struct catalogue *c, const struct periods *periods, struct moment wanted);
+/* Returns the plan for a revision in `p`. Its base backup, which provides the users, is the last
+ * one that was taken by limit.time_ms. */
+struct rebuild_plan moment_plan(const struct catalogue *c, const struct period *p, struct archive_point limit);
 /* Returns whether a rebuild may have to read this entry, besides its base backup. */
 bool moment_needs_changes(const struct catalogue *c, struct rebuild_plan plan, size_t entry);
 

@@ -104,8 +104,8 @@ static void merge_keys(struct merge *m)
 {
     advance_base(m);
     while (m->base->err == 0 && change_index_next(&m->changes))
-        apply_change(m, &m->changes.change);
-    while (has_old_key(m) && !m->changes.is_corrupt) {
+        apply_change(m, &m->changes.walk.change);
+    while (has_old_key(m) && !m->changes.walk.is_corrupt) {
         write_key(m, &m->old);
         advance_base(m);
     }
@@ -170,12 +170,12 @@ static bool write_backup(struct merge *m, const char *target)
     m->draft.progress.label = "writing";
     begin_backup(m);
     merge_keys(m);
-    if (!m->changes.is_corrupt)
+    if (!m->changes.walk.is_corrupt)
         merge_leases(m);
     (void)dump_encode_end(&m->encoder);
     write_piece(m);
     progress_end(&m->draft.progress);
-    if (m->changes.is_corrupt || !m->base->ended) {
+    if (m->changes.walk.is_corrupt || !m->base->ended) {
         backup_draft_discard(&m->draft);
         return false;
     }
@@ -193,7 +193,7 @@ static bool merge_with_changes(struct merge *m, struct catalogue *c, struct rebu
     change_index_build(&m->changes, c, plan, &m->leases, scratch);
     m->result.point = m->changes.last;
 
-    const bool is_written = !m->changes.is_corrupt && write_backup(m, target);
+    const bool is_written = !m->changes.walk.is_corrupt && write_backup(m, target);
     change_index_clear(&m->changes);
     lease_index_close(&m->leases);
     return is_written;

@@ -11,9 +11,8 @@
 
 struct rebuild_plan {
     size_t base; /* the index of its entry */
-    /* The backup has the changes up to this revision, as far as the first one that is later than
-     * this time. The base backup's period must reach that revision. */
-    struct archive_point limit;
+    /* The backup has the changes up to this revision, which the base backup's period must reach. */
+    uint64_t revision;
 };
 
 struct rebuilt {
