@@ -138,6 +138,13 @@ struct archive_metrics {
     uint64_t gaps, base_failures;
     uint64_t uploads_waiting;
     uint64_t oldest_waiting_ms; /* the time of the oldest of those files; 0: there is none */
+
+    /* The newest base backup that a proof has confirmed, and when that proof ended, by the
+     * archiver's wall clock. All zeros: there is none. */
+    struct archive_point proven;
+    uint64_t proof_ms;
+    /* The revision of a base backup whose proof has found a difference or a corrupt file, or 0. */
+    uint64_t disproved_revision;
 };
 int archive_metrics_write(const char *directory, const struct archive_metrics *m, struct why *why);
 
