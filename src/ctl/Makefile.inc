@@ -185,6 +185,8 @@ raftctl_SOURCES = \
 	src/ctl/process/watch_stream.c \
 	src/ctl/process/watch_stream.h \
 	src/ctl/raftctl.c \
+	src/ctl/rebuild/base_file.c \
+	src/ctl/rebuild/base_file.h \
 	src/ctl/rebuild/change_index.c \
 	src/ctl/rebuild/change_index.h \
 	src/ctl/rebuild/change_walk.c \
@@ -193,6 +195,8 @@ raftctl_SOURCES = \
 	src/ctl/rebuild/draft.h \
 	src/ctl/rebuild/lease_index.c \
 	src/ctl/rebuild/lease_index.h \
+	src/ctl/rebuild/merge.c \
+	src/ctl/rebuild/merge.h \
 	src/ctl/rebuild/moment.c \
 	src/ctl/rebuild/moment.h \
 	src/ctl/rebuild/moment_time.c \
