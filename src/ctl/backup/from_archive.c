@@ -314,12 +314,38 @@ static const char *const gap_codes[] = {[GAP_NONE] = "null",
                                         [GAP_OF_WATCH] = "\"watch_ended\"",
                                         [GAP_OTHER_CLUSTER] = "\"other_cluster\""};
 
-static void print_period_as_json(const struct period *p)
+void from_archive_print_fields(const struct period *p)
 {
-    printf("{\"cluster\":%" PRIu64 ",\"first_revision\":%" PRIu64 ",\"first_time\":\"%s\",\"last_revision\":%" PRIu64
-           ",\"last_time\":\"%s\",\"gap_before\":%s}\n",
+    printf("\"cluster\":%" PRIu64 ",\"first_revision\":%" PRIu64 ",\"first_time\":\"%s\",\"last_revision\":%" PRIu64
+           ",\"last_time\":\"%s\",\"gap_before\":%s",
            p->cluster, p->begin.revision, timestamp_of(p->begin.time_ms).text, p->end.revision,
            timestamp_of(p->end.time_ms).text, gap_codes[p->gap]);
+}
+
+void from_archive_print_heading(int width)
+{
+    printf("%-19s  %-19s  %*s  %*s  CLUSTER\n", "FROM", "TO", width, "FIRST REVISION", width, "LAST REVISION");
+}
+
+void from_archive_print_gap(const struct period *p)
+{
+    if (p->gap != GAP_NONE)
+        printf("(gap: %s)\n", words_for_gap(p->gap));
+}
+
+void from_archive_print_row(const struct period *p, int width)
+{
+    printf("%-19s  %-19s  %*" PRIu64 "  %*" PRIu64 "  %" PRIu64 "\n",
+           when_in_local_time(timestamp_of(p->begin.time_ms).text).text,
+           when_in_local_time(timestamp_of(p->end.time_ms).text).text, width, p->begin.revision, width, p->end.revision,
+           p->cluster);
+}
+
+static void print_period_as_json(const struct period *p)
+{
+    putchar('{');
+    from_archive_print_fields(p);
+    puts("}");
 }
 
 static void print_periods_as_table(const struct periods *periods)
@@ -328,14 +354,10 @@ static void print_periods_as_table(const struct periods *periods)
 
     for (size_t i = 0; i < periods->count; i++)
         width = MAX(width, snprintf(NULL, 0, "%" PRIu64, periods->all[i].end.revision));
-    printf("%-19s  %-19s  %*s  %*s  CLUSTER\n", "FROM", "TO", width, "FIRST REVISION", width, "LAST REVISION");
+    from_archive_print_heading(width);
     for (const struct period *p = periods->all; p < periods->all + periods->count; p++) {
-        if (p->gap != GAP_NONE)
-            printf("(gap: %s)\n", words_for_gap(p->gap));
-        printf("%-19s  %-19s  %*" PRIu64 "  %*" PRIu64 "  %" PRIu64 "\n",
-               when_in_local_time(timestamp_of(p->begin.time_ms).text).text,
-               when_in_local_time(timestamp_of(p->end.time_ms).text).text, width, p->begin.revision, width,
-               p->end.revision, p->cluster);
+        from_archive_print_gap(p);
+        from_archive_print_row(p, width);
     }
 }
 
