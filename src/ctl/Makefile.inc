@@ -8,6 +8,8 @@ raftctl_SOURCES = \
 	src/ctl/archive/change_writer.h \
 	src/ctl/archive/continuity.c \
 	src/ctl/archive/metrics.c \
+	src/ctl/archive/proofs.c \
+	src/ctl/archive/proofs.h \
 	src/ctl/archive/retention.c \
 	src/ctl/archive/retention.h \
 	src/ctl/archive/retry.c \
@@ -56,6 +58,7 @@ raftctl_SOURCES = \
 	src/ctl/backup/scheduled.h \
 	src/ctl/backup/trailer.c \
 	src/ctl/backup/trailer.h \
+	src/ctl/backup/verify.c \
 	src/ctl/client/advice.c \
 	src/ctl/client/advice.h \
 	src/ctl/client/client.c \
@@ -201,6 +204,8 @@ raftctl_SOURCES = \
 	src/ctl/rebuild/moment.h \
 	src/ctl/rebuild/moment_time.c \
 	src/ctl/rebuild/moment_time.h \
+	src/ctl/rebuild/proof.c \
+	src/ctl/rebuild/proof.h \
 	src/ctl/rebuild/rebuild.c \
 	src/ctl/rebuild/rebuild.h \
 	src/ctl/top/top.c \

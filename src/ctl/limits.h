@@ -303,6 +303,22 @@ _Static_assert(RECORD_TTL_MIN_MS <= LOCK_DEFAULT_TTL_MS, "a member takes the def
 _Static_assert(ARCHIVE_TICK_MS + ARCHIVE_FLUSH_MS < 1000, "a change is flushed within a second");
 _Static_assert(API_WATCH_DETAILS_MS < ARCHIVE_SILENCE_MAX_MS, "an idle watch is not taken for a broken one");
 
+/* ---- the proofs of an archive ---- */
+
+/* Time after which the newest base backup is proven again. A busy cluster has a new one by then. */
+#define PROOF_REPEAT_MS (ARCHIVE_BASE_EVERY_MS + ARCHIVE_DAY_MS / 24)
+/* Time by which files outlast -keep while a proof is due. A later proof may find no previous base
+ * backup. */
+#define PROOF_GRACE_MS (ARCHIVE_DAY_MS / 4)
+/* Maximum delay after a proof that had no result, or found a corrupt base backup. */
+#define PROOF_RETRY_MAX_MS (60 * 60 * 1000)
+/* The archiver's proofs have the lowest priority. */
+#define PROOF_NICENESS 19
+/* Bytes of lease ids that a proof sorts in memory at a time, besides the memory of a rebuild. */
+#define PROOF_SORT_BYTES (1u << 20)
+/* Maximum bytes of a percent-encoded key in the message about a difference. The rest is omitted. */
+#define PROOF_KEY_SHOWN_BYTES 200
+
 /* ---- raftctl backup -archive ---- */
 
 /* Bytes of keys that a rebuild sorts in memory at a time. It needs as much again for leases. */

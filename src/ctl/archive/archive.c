@@ -17,6 +17,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "ctl/archive/archiver.h"
+#include "ctl/archive/proofs.h"
 #include "ctl/archive/retention.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
@@ -32,6 +33,7 @@ struct archiver {
     struct change_stream stream;
     struct bases bases;
     struct uploads uploads;
+    struct proofs proofs;
 
     uint64_t chores_ms, rescan_ms, metrics_ms; /* when each is due, by clock_now_ms */
     struct archive_metrics published;
@@ -41,17 +43,32 @@ struct archiver {
 
 /* ---- the lock ---- */
 
+/* The node exporter must reach archive.prom, so the new directories are readable, as under the
+ * systemd unit. The other files are private. An existing directory keeps its mode. */
+static void make_directory(const char *directory)
+{
+    struct path part;
+    struct why why;
+
+    for (const char *end = directory; *end != '\0';) {
+        end = strchrnul(end + 1, '/');
+        snprintf(part.text, sizeof part.text, "%.*s", (int)(end - directory), directory);
+
+        const bool is_new = access(part.text, F_OK) != 0;
+        if (dir_make_with_parents(part.text, &why) != 0)
+            errx(EXIT_LOCAL_ERROR, "%s", why.text);
+        if (is_new)
+            (void)chmod(part.text, 0755);
+    }
+}
+
 /* Child processes do not inherit a lock of fcntl, so it ends at once with kill -9. */
 static int lock_directory(const char *directory)
 {
     const struct path path = path_add(directory, "/archive.lock");
     struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
-    struct why why;
-
-    if (dir_make_with_parents(directory, &why) != 0)
-        errx(EXIT_LOCAL_ERROR, "%s", why.text);
-
     const int fd = open(path.text, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+
     if (fd < 0)
         err(EXIT_LOCAL_ERROR, "%s", path.text);
     if (fcntl(fd, F_SETLK, &lock) == 0)
@@ -94,6 +111,7 @@ static struct archive_metrics measure(const struct archiver *a, const struct per
     struct archive_metrics m = {.base_failures = a->bases.failures};
 
     uploads_describe(&a->uploads, &m);
+    proofs_describe(&a->proofs, &m);
     if (periods->count == 0)
         return m;
 
@@ -134,13 +152,26 @@ static bool remove_file(struct archiver *a, const struct archive_name *name)
     return true;
 }
 
+static bool lacks_space(const struct archiver *a)
+{
+    return a->stream.write_problem.text[0] != '\0' || a->bases.lacks_space;
+}
+
 /* Until a watch has begun, the newest period may be that of a lost cluster. On a full disk a watch
  * or a series' first base backup may be impossible, and the expired files must then make room. */
 static bool may_remove(const struct archiver *a, const struct period *newest)
 {
-    if (a->stream.write_problem.text[0] != '\0' || a->bases.lacks_space)
+    if (lacks_space(a))
         return true;
     return a->stream.has_begun && change_stream_continues(&a->stream, newest);
+}
+
+/* A proof needs the previous base backup, but new files need space more. */
+static uint64_t time_to_keep(const struct archiver *a)
+{
+    if (lacks_space(a))
+        return a->keep_ms;
+    return a->keep_ms + proofs_grace_ms(&a->proofs);
 }
 
 /* The earlier of two clocks counts, so one that jumps ahead expires nothing. Neither does time in
@@ -152,7 +183,7 @@ static void remove_expired(struct archiver *a, uint64_t newest_ms)
     const uint64_t until_ms = clock_now_ms() + ARCHIVE_REMOVAL_MS;
     size_t kept = 0;
 
-    retention_select(c, (struct retention){.now_ms = MIN(clock_wall_ms(), newest_ms), .keep_ms = a->keep_ms},
+    retention_select(c, (struct retention){.now_ms = MIN(clock_wall_ms(), newest_ms), .keep_ms = time_to_keep(a)},
                      has_expired);
     for (size_t i = 0; i < c->count; i++) {
         const bool is_due = has_expired[i] && clock_now_ms() < until_ms;
@@ -165,10 +196,20 @@ static void remove_expired(struct archiver *a, uint64_t newest_ms)
     free(has_expired);
 }
 
+/* The base backup that was lost may have been the only one with the present users. */
+static void note_lost_file(struct archiver *a)
+{
+    a->bases.saved_users_state = 0;
+    a->bases.pause = (struct backoff){.due_ms = 0};
+    a->rescan_ms = 0;
+}
+
 static void do_chores(struct archiver *a)
 {
     a->chores_ms = clock_now_ms() + ARCHIVE_CHORES_MS;
     exit_if_lock_is_lost(a);
+    if (proofs_collect(&a->proofs))
+        note_lost_file(a);
     if (bases_collect(&a->bases) || clock_now_ms() >= a->rescan_ms)
         rescan(a);
     change_writer_update_catalogue(&a->stream.writer);
@@ -178,6 +219,7 @@ static void do_chores(struct archiver *a)
     const struct archive_metrics metrics = measure(a, &periods);
     bases_tend(&a->bases, &a->stream, newest);
     uploads_tend(&a->uploads);
+    proofs_tend(&a->proofs);
     publish(a, &metrics);
     if (may_remove(a, newest))
         remove_expired(a, metrics.newest.time_ms);
@@ -250,17 +292,20 @@ int run_archive(struct ctl *ctl)
         warnx("warning: only the moments of the last %" PRIu64 " seconds are kept; a month is -keep 30d",
               a.keep_ms / 1000);
     setlinebuf(stderr); /* the messages of several processes must not interleave */
+    make_directory(a.catalogue.directory);
     a.lock = lock_directory(a.catalogue.directory);
     a.signals = open_signals();
     change_stream_init(&a.stream, &ctl->client, &a.catalogue,
                        args->every_ms != 0 ? args->every_ms : ARCHIVE_DEFAULT_EVERY_MS);
     bases_init(&a.bases, &ctl->client, &a.catalogue);
     uploads_init(&a.uploads, &a.catalogue, args->upload_command);
+    proofs_init(&a.proofs, &ctl->client, &a.catalogue);
 
     const int ending = run_until_signal(&a);
     change_stream_stop(&a.stream);
     bases_stop(&a.bases);
     uploads_stop(&a.uploads);
+    proofs_stop(&a.proofs);
     catalogue_clear(&a.catalogue);
     job_exit_by_signal(ending);
 }

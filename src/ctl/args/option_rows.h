@@ -27,7 +27,8 @@ OPTION(OPTION_JSON, KIND_FLAG, json, "json", .text = "print JSON", .variable = "
        .keeps_abbreviations = true)
 OPTION(OPTION_HELP, KIND_FLAG, help, "help", .text = "print the usage, or the subcommand's help",
        .keeps_abbreviations = true)
-OPTION(OPTION_VERSION, KIND_FLAG, version, "version", .text = "print the version of raftctl")
+OPTION(OPTION_VERSION, KIND_FLAG, version, "version", .text = "print the version of raftctl",
+       .keeps_abbreviations = true)
 
 /* The options that a subcommand accepts only if its row in raftctl.c lists them. */
 OPTION(OPTION_PREFIX, KIND_TEXT, prefix, "prefix", "PREFIX", .text = "select the keys with this prefix",
@@ -93,6 +94,7 @@ OPTION(OPTION_LINES, KIND_FLAG, lines, "lines", .text = "write JSON Lines, which
 OPTION(OPTION_LIST, KIND_FLAG, list, "list", .text = "list the scheduled backups, or an archive's periods")
 OPTION(OPTION_ARCHIVE, KIND_WORD, archive, "archive", "DIR", .text = "use this archive instead of the cluster")
 OPTION(OPTION_CLUSTER, KIND_NUMBER, cluster, "cluster", "ID", .text = "use only this cluster's files of the archive")
+OPTION(OPTION_VERIFY, KIND_FLAG, verify, "verify", .text = "check every file, and prove every base")
 OPTION(OPTION_EVERY, KIND_TIME, every_ms, "every", "TIME", .text = "close a file of changes after TIME; default: 1m")
 OPTION(OPTION_KEEP, KIND_LONG_TIME, keep_ms, "keep", "TIME", .text = "keep every moment of this period; default: 30d")
 OPTION(OPTION_COMMAND, KIND_WORD, upload_command, "command", "PROGRAM",

@@ -67,6 +67,7 @@ gives 64 'token does not take -revision' token a -re 5 # and one of 0.3.0
 gives 64 'token does not take -in-parts' token a -in # and of 0.5.0
 for kept in -keep -kee; do gives 64 'run: missing -- COMMAND' run $kept -prefix a; done # and of 0.7.0
 gives 64 'token does not take -exclude' token a -e b
+for kept in -ve -ver; do gives 0 "^raftctl $version" $kept; done # and of 0.8.0
 gives 64 'did you mean -json' get a -format json
 gives 64 'get does not take -to' get a -to 10m
 while IFS='|' read -r typed error; do
@@ -91,6 +92,11 @@ prepare() {
     case $1 in
     *' del -prefix '*) ctl put cache/a 1 ;;
     *' undo 4711') ctl put app/colour red ;;
+    *' -verify')
+        in_background copied archive archive-copy
+        eventually "an archive has a base" 10 grep -q 'saved a base' copied.log
+        stop_writers
+        ;;
     *' members add '*) start 4 -name kv4 && eventually "a fourth server runs" 10 ready 4 ;;
     *' members replace '*) start 5 -name kv5 && eventually "a fifth server runs" 10 ready 5 ;;
     *' members remove '*) eventually "the replaced member ends" 20 ended 4 ;;
