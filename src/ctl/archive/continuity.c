@@ -15,7 +15,8 @@
 #include "ctl/client/fields.h"
 #include "wire/metadata.h"
 
-/* Returns the newest file of the writer's series that has a change, or NULL. */
+/* Returns the newest file of the writer's series that has a change, or NULL if there is none, or
+ * if it is missing. */
 static const struct archive_name *find_last_file(const struct change_writer *w)
 {
     const struct catalogue *c = w->catalogue;
@@ -26,7 +27,7 @@ static const struct archive_name *find_last_file(const struct change_writer *w)
         const struct archive_name *name = &c->entries[i].name;
 
         if (name->kind == ARCHIVE_CLOSED && name->count > 0 && archive_name_shares_series(name, &w->name))
-            return name;
+            return name->last.revision >= w->name.first ? name : NULL;
     }
     return NULL;
 }
@@ -111,7 +112,10 @@ static struct expectation find_expectation(const struct change_writer *w)
 
     if (base == NULL)
         return e;
-    if (base->first > e.reached || find_last_file(w) == NULL)
+
+    const bool is_ahead = base->first > e.reached;
+    const bool stands_alone = find_last_file(w) == NULL && base->last.revision >= w->name.first;
+    if (is_ahead || stands_alone)
         e = (struct expectation){.reached = e.reached,
                                  .revision = base->first,
                                  .last_ms = base->last.time_ms,
