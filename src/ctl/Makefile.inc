@@ -53,6 +53,10 @@ raftctl_SOURCES = \
 	src/ctl/backup/from_archive.h \
 	src/ctl/backup/member_progress.c \
 	src/ctl/backup/member_progress.h \
+	src/ctl/backup/moment_report.c \
+	src/ctl/backup/moment_report.h \
+	src/ctl/backup/period_print.c \
+	src/ctl/backup/period_print.h \
 	src/ctl/backup/restore.c \
 	src/ctl/backup/scheduled.c \
 	src/ctl/backup/scheduled.h \

@@ -17,7 +17,7 @@
 #include "ctl/archive_files/catalogue.h"
 #include "ctl/archive_files/change_file.h"
 #include "ctl/archive_files/change_line.h"
-#include "ctl/backup/from_archive.h"
+#include "ctl/backup/period_print.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
@@ -260,7 +260,7 @@ static void print_as_json(const struct findings *f)
 {
     for (const struct span *s = f->spans; s < f->spans + f->count; s++) {
         putchar('{');
-        from_archive_print_fields(&s->part);
+        period_print_fields(&s->part);
         printf(",\"result\":\"%s\"}\n", verdict_names[s->verdict]);
     }
 }
@@ -272,11 +272,11 @@ static void print_as_table(const struct findings *f)
     for (size_t i = 0; i < f->count; i++)
         width = MAX(width, snprintf(NULL, 0, "%" PRIu64, f->spans[i].part.end.revision));
     printf("%-9s  ", "RESULT");
-    from_archive_print_heading(width);
+    period_print_heading(width);
     for (const struct span *s = f->spans; s < f->spans + f->count; s++) {
-        from_archive_print_gap(&s->part);
+        period_print_gap(&s->part);
         printf("%-9s  ", verdict_names[s->verdict]);
-        from_archive_print_row(&s->part, width);
+        period_print_row(&s->part, width);
     }
 }
 
