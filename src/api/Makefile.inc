@@ -1,5 +1,7 @@
 noinst_LIBRARIES += libapi.a
 libapi_a_SOURCES = \
+	src/api/admin/archive.c \
+	src/api/admin/archive.h \
 	src/api/admin/backup.c \
 	src/api/admin/cluster.c \
 	src/api/admin/info.c \

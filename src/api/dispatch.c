@@ -167,6 +167,8 @@ static bool has_forwardable_route(const struct exchange *x)
         return true;
     if (x->type == FAMILY_MEMBERS)
         return false;
+    if (x->action->handle == api_archive_report) /* each member keeps its own */
+        return false;
     return !http_request_reads(x->request);
 }
 

@@ -124,6 +124,8 @@ static const struct route raftd_list[] = {
     {"/undo", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
         {ON_POST, api_undo_post, FOR_USER, .thread = IN_WORKER, .type = FAMILY_UNDO, .parameters = UNDO,
          .repeated = "prefix"}}},
+    {"/archive/reports", PATH_EXACTLY, ALLOW_POST, .actions = {
+        {ON_POST, api_archive_report, FOR_USER, .thread = IN_LOOP}}},
     {"/cluster/identity", PATH_EXACTLY, ALLOW_READ, .actions = {
         {ON_READ, api_members_get_identity, FOR_ANYBODY, .thread = IN_LOOP}}},
     {"/cluster/invitation", PATH_EXACTLY, ALLOW_POST, .actions = {

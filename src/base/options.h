@@ -117,6 +117,7 @@ struct options {
     const char *audit_reads;                 /* the prefix whose reads are audited; NULL: none */
     const char *backup_dir, *backup_command; /* NULL: no scheduled backups, or no command */
     uint64_t backup_every_ms, backup_keep, backup_keep_daily, backup_keep_weekly;
+    bool expects_archive;
     const char *secret, *users; /* paths of the files; NULL: none */
     /* File paths. If `tls_cert` is NULL, TLS is off. If `tls_key` is NULL, the key is in the file
      * `tls_cert`. If `tls_ca` is NULL, the system's CAs are used. */

@@ -31,6 +31,7 @@ libserver_a_SOURCES = \
 	src/server/service/long_read.h \
 	src/server/service/service.c \
 	src/server/service/service.h \
+	src/server/service/service_archives.c \
 	src/server/service/service_auth.c \
 	src/server/service/service_auth.h \
 	src/server/service/service_backup.c \
@@ -61,6 +62,8 @@ libserver_a_SOURCES = \
 	src/server/service/service_undo.c \
 	src/server/start.c \
 	src/server/start.h \
+	src/server/state/archives.c \
+	src/server/state/archives.h \
 	src/server/state/availability.c \
 	src/server/state/availability.h \
 	src/server/state/backup_schedule.c \

@@ -192,6 +192,16 @@ _Static_assert(JSON_LINE_MAX_BYTES >= JSON_ESCAPED_MAX * OPTIONS_VALUE_SIZE_MAX 
 #define SIZES_LIMIT_DEFAULT 100u
 #define SIZES_LIMIT_MAX     1000u
 
+/* Interval at which raftctl archive reports to each member. */
+#define ARCHIVE_REPORT_MS 3000u
+/* Interval at which it lists the members, to report to new ones. */
+#define ARCHIVE_MEMBERS_MS 10000u
+/* Size of the HOST:DIRECTORY in a report, with its NUL. raftctl shortens a longer one. */
+#define ARCHIVE_LOCATION_MAX 256
+/* Maximum number of archives that a member tracks. The reports of further ones are rejected,
+ * unless one is silent, or the new archive is disproved. */
+#define ARCHIVES_MAX 8u
+
 _Static_assert(JSON_LINE_BEGIN_BYTES <= JSON_LINE_SCANNED_BYTES, "the brace is looked for in bytes that have come");
 
 #endif

@@ -1025,6 +1025,20 @@ void service_conditions(struct node *n, struct conditions *out)
     memset(out, 0, sizeof *out);
 }
 
+/* The fake keeps no reports: tests/e2e/archive/status.sh has those. */
+void service_archives(struct node *n, struct service_archives *out)
+{
+    (void)n;
+    memset(out, 0, sizeof *out);
+}
+
+int service_report_archive(struct node *n, const struct archive_report *report)
+{
+    (void)n;
+    (void)report;
+    return ERR_INVALID;
+}
+
 struct service_load service_load(struct node *n)
 {
     (void)n;

@@ -8,6 +8,8 @@ server_test_libs = tests/server/libsupport.a tests/store/libsupport.a \
 	libserver.a libetcd_files.a libstore.a libnet.a libwire.a libraft.a libbase.a \
 	$(LMDB_LIBS) $(XXHASH_LIBS) $(CRYPTO_LIBS) $(JANSSON_LIBS) $(CHECK_LIBS)
 
+check_PROGRAMS += tests/server/test_archives
+tests_server_test_archives_LDADD = $(server_test_libs)
 check_PROGRAMS += tests/server/test_audit_changes
 tests_server_test_audit_changes_LDADD = $(server_test_libs)
 check_PROGRAMS += tests/server/test_availability

@@ -5,7 +5,7 @@
  *   "store_used","store_file","store_max","log_file"
  *   (bytes),"history" (null, or {"floor","floor_time","bytes"}),
  *   "uptime_ms","requests_waiting","map_hash" (16 hexadecimal digits, because JSON parsers
- *   would round a number),"map_index","map_trusted","backups","progress","conditions",
+ *   would round a number),"map_index","map_trusted","backups","archive","progress","conditions",
  *   "ready","reason"}; "reason" only if it is not ready. A condition is
  *   {"code","severity","stops_writes","message"}.
  * - /livez is 200 `alive`. /readyz is 200 `ready`, or 503 with the reason. */
@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "api/admin/archive.h"
 #include "api/exchange/access.h"
 #include "api/exchange/json_fields.h"
 #include "api/handlers.h"
@@ -139,6 +140,7 @@ void api_info_status(struct exchange *x)
     json_add_number(object, "map_index", s.store_hash_index);
     json_add_flag(object, "map_trusted", !s.store_quarantined);
     json_object_set_new(object, "backups", backups_of(&s.backups));
+    json_object_set_new(object, "archive", archive_status_of(x));
     json_object_set_new(object, "progress",
                         json_pack("{s:I, s:I}", "backup_bytes", (json_int_t)s.backup_bytes, "restore_percent",
                                   (json_int_t)s.restore_percent));
@@ -162,7 +164,7 @@ void api_info_root(struct exchange *x)
         send_line(x,
                   "raftd: /db/KEY /db/?prefix= /db/?watch /ttl/KEY /txn /history/KEY /history/?prefix= /undo /cluster "
                   "/backup /backups /status /livez /readyz /leader /metrics /events /samples /activity /user "
-                  "/users /sizes /ui /openapi.json, see raftd-http(7)\n");
+                  "/users /sizes /archive/reports /ui /openapi.json, see raftd-http(7)\n");
 }
 
 void api_info_livez(struct exchange *x)

@@ -171,6 +171,19 @@ static void append_backups(struct bytes *out, const struct service_backups *b)
                    "Runs of -backup-command that have failed.");
 }
 
+static void append_archives(struct bytes *out, struct node *node)
+{
+    struct service_archives all;
+    uint64_t reporting = 0;
+
+    service_archives(node, &all);
+    for (unsigned i = 0; i < all.count; i++)
+        if (!all.list[i].is_silent)
+            reporting++;
+    metric_gauge(out, "raftd_archives_reported", reporting,
+                 "Archives that raftctl archive is reporting to this member.");
+}
+
 static void append_conditions(struct bytes *out, struct node *node)
 {
     struct conditions *all = xmalloc(sizeof *all);
@@ -414,6 +427,7 @@ void api_metrics_get(struct exchange *x)
     append_integrity(out, &status);
     append_history(out, &status);
     append_backups(out, &status.backups);
+    append_archives(out, x->api->node);
     append_conditions(out, x->api->node);
     append_members(out, x->api->node);
     append_traffic(out, &status.counters);

@@ -114,6 +114,8 @@ static const struct option options[] = {
      .text = "also keep the first backup of each of the last N weeks", .default_text = "4; 0 with -backup-keep"},
     {ALL, KIND_TEXT, "backup-command", AT(backup_command), "PROGRAM",
      .text = "run this program with the path of each backup, without a shell"},
+    {RAFTD, KIND_FLAG, "expect-archive", AT(expects_archive),
+     .text = "raise a condition if the archive of raftctl archive is missing, late or disproved"},
     {ALL, KIND_TEXT, "record", AT(record), "FILE", .text = "record the inputs of the Raft core for raftd replay"},
     {ALL, KIND_SIZE, "record-size", AT(record_size), "BYTES", MIB / 8, 16 * GIB, 128 * MIB,
      .text = "size of the recording, which keeps the latest inputs"},

@@ -55,6 +55,9 @@ const struct condition_kind condition_kinds[CONDITIONS] = {
     [CONDITION_BACKUP_OVERDUE] = {.code = "backup_overdue"},
     [CONDITION_BACKUP_COMMAND_FAILS] = {.code = "backup_command_fails",
                                         .public_message = "-backup-command fails; an administrator can see the cause"},
+    [CONDITION_ARCHIVE_DISPROVED] = {.code = "archive_disproved"},
+    [CONDITION_ARCHIVE_MISSING] = {.code = "archive_missing"},
+    [CONDITION_ARCHIVE_LATE] = {.code = "archive_late"},
     [CONDITION_AUDIT_LOG_FAILS] = {.code = "audit_log_fails",
                                    .public_message =
                                        "the audit log cannot be written; an administrator can see the cause"},

@@ -494,6 +494,15 @@ struct service_status {
 void service_status(struct node *n, struct service_status *out); /* does not block */
 void service_conditions(struct node *n, struct conditions *out); /* does not block */
 
+struct service_archives {
+    bool is_expected; /* -expect-archive */
+    struct service_archive list[ARCHIVES_MAX];
+    unsigned count;
+};
+void service_archives(struct node *n, struct service_archives *out); /* does not block */
+/* Does not block. Returns the errors of archives_record (state/archives.h). */
+int service_report_archive(struct node *n, const struct archive_report *report);
+
 /* The figures for the web console's graphs. Unlike service_status, service_load reads only
  * memory. */
 struct service_load {

@@ -86,6 +86,9 @@ void service_conditions(struct node *n, struct conditions *out)
         conditions_raise(out, CONDITION_BOOTSTRAP_INCOMPLETE, "%s", bootstrap_explain(s).text);
     voter_links_add_condition(s, clock_now_ms(), out);
     backup_schedule_add_condition(s, clock_now_ms(), out);
+    archives_expire(&s->archives, s->self.cluster, clock_now_ms());
+    if (n->options.expects_archive)
+        archives_add_conditions(&s->archives, clock_now_ms(), out);
     history_conditions_add(s, clock_now_ms(), s->envelopes.wall_ms(s->envelopes.clock), out);
     node_unlock(n, &s);
     add_forecasts(n, quota_remedy, out);

@@ -269,4 +269,36 @@ struct service_backups {
     struct service_uploads uploads;
 };
 
+/* A revision and its Unix time. All zeros: there is none. */
+struct archive_moment {
+    uint64_t revision, time_ms;
+};
+
+/* The report of raftctl archive about its archive. Times are Unix times, or 0 for none. */
+struct archive_report {
+    uint64_t cluster;
+    uint64_t id;                         /* tells the archives of a cluster apart */
+    char location[ARCHIVE_LOCATION_MAX]; /* HOST:DIRECTORY; any UTF-8 */
+    bool is_following;                   /* true if a running watch continues `newest` */
+    struct archive_moment newest;        /* the newest moment that can be rebuilt */
+    uint64_t oldest_ms, gaps, base_failures;
+    struct archive_moment proven; /* the newest base backup that a proof has confirmed */
+    uint64_t proof_ms;            /* when that proof ended */
+    uint64_t disproved_revision;  /* of a base backup whose proof has failed, or 0 */
+    struct {
+        bool has_command, is_failing;
+        struct archive_moment newest; /* the newest moment that the uploaded files can rebuild */
+        uint64_t waiting;             /* the number of files that await their upload */
+        uint64_t waiting_revision;    /* the lowest revision at which one of them ends */
+    } uploads;
+};
+
+/* An archive's last report, and this member's judgement of it (state/archives.h). */
+struct service_archive {
+    struct archive_report report;
+    uint64_t age_ms;
+    bool is_silent;
+    bool is_late, are_uploads_late; /* at the time of the report */
+};
+
 #endif

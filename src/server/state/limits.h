@@ -249,6 +249,22 @@ _Static_assert(SNAPSHOT_WINDOW_MIN <= SNAPSHOT_WINDOW_FIRST && SNAPSHOT_WINDOW_F
  * time, which allows for startup. */
 #define BACKUP_OVERDUE_MIN_MS 10000u
 
+/* ---- archives ---- */
+
+/* Time without a report after which an archive counts as silent. */
+#define ARCHIVE_SILENT_MS 20000u
+/* Time for which a member that has started or joined waits for the first report. */
+#define ARCHIVE_GRACE_MS 30000u
+/* A silent archive is forgotten when another one is reported this long after its last report. */
+#define ARCHIVE_RETIRED_MS 3600000u
+/* Lag at which an archive is late, and so are uploads whose last attempt has failed. */
+#define ARCHIVE_LATE_MS 60000u
+/* Lag at which other uploads are late. It allows for the upload of a large base backup. */
+#define ARCHIVE_UPLOADS_LATE_MS 900000u
+
+_Static_assert(4 * ARCHIVE_REPORT_MS < ARCHIVE_SILENT_MS, "a few lost reports are no silence");
+_Static_assert(2 * ARCHIVE_MEMBERS_MS + ARCHIVE_REPORT_MS < ARCHIVE_GRACE_MS, "a new member gets a report in time");
+
 /* ---- members ---- */
 
 /* Time that a commit of the store should take (commit_pace.h). On a saturated disk, a write waits

@@ -18,6 +18,7 @@
 #include "raft/raft.h"
 #include "server/service/condition.h"
 #include "server/service/service_types.h"
+#include "server/state/archives.h"
 #include "server/state/availability.h"
 #include "server/state/backup_schedule.h"
 #include "server/state/bootstrap.h"
@@ -288,6 +289,7 @@ struct shared {
     struct space space;
     struct retention retention;
     struct backup_schedule backups;
+    struct archives archives;
     struct clocks clocks;
     struct tail tail;
     struct requests requests;

@@ -227,6 +227,11 @@ def compacted(revision):
 
 
 def monitoring(follower):
+    moment = {"revision": 1, "time": "2027-01-01T00:00:00Z"}
+    report = {"cluster": call("getCluster").body["cluster"], "id": 1, "location": "vault:/archive"}
+    call("reportArchive", 204, body=report)
+    call("reportArchive", 204, body={**report, "id": 2, "newest": moment, "uploads": {"newest": moment, "waiting": 0}})
+    call("reportArchive", 409, body={**report, "cluster": 1})
     for port in call.port, follower:
         for name in "getStatus", "getCluster", "listEvents", "listSamples", "getActivity", "getMetrics":
             call(name, port=port)
@@ -279,7 +284,7 @@ def redirects(follower):
     call("setAuthentication", body={"on": True}, dry_run=True, port=follower)
     call("addUser", body={"name": "old"})
     for o in call.operations:
-        if o.name == "getTtl" or (o.method != "GET" and o.name != "invite"):
+        if o.name == "getTtl" or (o.method != "GET" and o.name not in ("invite", "reportArchive")):
             location = call(o.name, 307, port=follower, **o.example).headers["Location"]
             target, _ = encode_parameters(o, {name: value for name, value in o.example.items() if name != "body"})
             expect(location == f"http://localhost:{call.port}{target}", f"{o.name} redirects to {location}")

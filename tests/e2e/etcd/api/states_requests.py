@@ -107,6 +107,7 @@ HTTP_REQUESTS = reads_of_store("stale") + reads_of_store("stale=0") + list(map(g
     Http("PUT", "/cluster/members/missing?dry-run&force", '{"role":"learner"}', refused=404),
     Http("DELETE", "/cluster/members/missing?dry-run&force", refused=404),
     Http("POST", "/cluster/leader", "missing", refused=404),
+    post("/archive/reports", 409, cluster=1, id=1, location="vault:/archive"),
     post("/cluster/invitation", 400, cluster=1),  # a complete one would make an empty server leave
     post("/join", 409, name="new", connectionString="http://127.0.0.1:1"),
 ]
