@@ -10,6 +10,8 @@ raftctl_SOURCES = \
 	src/ctl/archive/metrics.c \
 	src/ctl/archive/proofs.c \
 	src/ctl/archive/proofs.h \
+	src/ctl/archive/reports.c \
+	src/ctl/archive/reports.h \
 	src/ctl/archive/retention.c \
 	src/ctl/archive/retention.h \
 	src/ctl/archive/retry.c \
@@ -83,6 +85,8 @@ raftctl_SOURCES = \
 	src/ctl/cluster/status.c \
 	src/ctl/cluster/status_advice.c \
 	src/ctl/cluster/status_advice.h \
+	src/ctl/cluster/status_archive.c \
+	src/ctl/cluster/status_archive.h \
 	src/ctl/cluster/status_table.c \
 	src/ctl/cluster/status_table.h \
 	src/ctl/ctl.h \

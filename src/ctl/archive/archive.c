@@ -18,6 +18,7 @@
 #include "base/clock.h"
 #include "ctl/archive/archiver.h"
 #include "ctl/archive/proofs.h"
+#include "ctl/archive/reports.h"
 #include "ctl/archive/retention.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
@@ -34,6 +35,7 @@ struct archiver {
     struct bases bases;
     struct uploads uploads;
     struct proofs proofs;
+    struct reports reports;
 
     uint64_t chores_ms, rescan_ms, metrics_ms; /* when each is due, by clock_now_ms */
     struct archive_metrics published;
@@ -100,6 +102,7 @@ static void rescan(struct archiver *a)
     struct why why;
 
     a->rescan_ms = clock_now_ms() + ARCHIVE_RESCAN_MS;
+    a->uploads.has_missed_file = false;
     if (catalogue_read(&a->catalogue, &why) != 0) {
         archiver_report(&a->problem, why.text);
         a->rescan_ms = clock_now_ms() + ARCHIVE_RETRY_MS;
@@ -210,7 +213,7 @@ static void do_chores(struct archiver *a)
     exit_if_lock_is_lost(a);
     if (proofs_collect(&a->proofs))
         note_lost_file(a);
-    if (bases_collect(&a->bases) || clock_now_ms() >= a->rescan_ms)
+    if (bases_collect(&a->bases) || a->uploads.has_missed_file || clock_now_ms() >= a->rescan_ms)
         rescan(a);
     change_writer_update_catalogue(&a->stream.writer);
 
@@ -218,6 +221,7 @@ static void do_chores(struct archiver *a)
     const struct period *newest = periods.count > 0 ? &periods.all[periods.count - 1] : NULL;
     const struct archive_metrics metrics = measure(a, &periods);
     bases_tend(&a->bases, &a->stream, newest);
+    reports_tend(&a->reports, &metrics, newest);
     uploads_tend(&a->uploads);
     proofs_tend(&a->proofs);
     publish(a, &metrics);
@@ -300,8 +304,10 @@ int run_archive(struct ctl *ctl)
     bases_init(&a.bases, &ctl->client, &a.catalogue);
     uploads_init(&a.uploads, &a.catalogue, args->upload_command);
     proofs_init(&a.proofs, &ctl->client, &a.catalogue);
+    reports_init(&a.reports, &a.stream, &a.uploads);
 
     const int ending = run_until_signal(&a);
+    reports_stop(&a.reports);
     change_stream_stop(&a.stream);
     bases_stop(&a.bases);
     uploads_stop(&a.uploads);

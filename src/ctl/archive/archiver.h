@@ -119,6 +119,7 @@ struct uploads {
     struct archive_name done[UPLOAD_KINDS];
     struct archive_name running;
     struct backoff retry[UPLOAD_KINDS];
+    bool has_missed_file; /* the catalogue lists a file that was removed before its upload */
     struct why problem;
 };
 
@@ -128,6 +129,13 @@ bool uploads_is_waiting(const struct uploads *u, const struct archive_name *name
 struct archive_metrics;
 /* Sets the metrics about uploads. */
 void uploads_describe(const struct uploads *u, struct archive_metrics *m);
+struct upload_progress {
+    struct archive_point newest; /* the newest moment that the uploaded files rebuild, or zeros */
+    uint64_t waiting_revision;   /* the lowest revision at which a waiting file ends, or 0 */
+    bool is_failing;
+};
+/* `newest` is a moment of `cluster`. It copies the catalogue, so do not call it for each chore. */
+struct upload_progress uploads_progress(const struct uploads *u, uint64_t cluster);
 void uploads_stop(struct uploads *u);
 
 /* ---- metrics.c: the metrics file ---- */

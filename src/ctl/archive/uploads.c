@@ -3,6 +3,7 @@
 #include <err.h>
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "base/check.h"
@@ -72,6 +73,45 @@ void uploads_describe(const struct uploads *u, struct archive_metrics *m)
     }
 }
 
+/* The destination has the periods that the uploaded files form on their own. */
+static struct archive_point find_uploaded_reach(const struct uploads *u, uint64_t cluster)
+{
+    struct catalogue uploaded = {.directory = u->catalogue->directory};
+    struct archive_point reach = {.revision = 0};
+
+    for (size_t i = 0; i < u->catalogue->count; i++) {
+        const struct archive_name *name = &u->catalogue->entries[i].name;
+
+        if (name->cluster == cluster && name->kind != ARCHIVE_OPEN && !uploads_is_waiting(u, name))
+            catalogue_add(&uploaded, name);
+    }
+
+    const struct periods periods = catalogue_periods(&uploaded);
+    if (periods.count > 0)
+        reach = periods.all[periods.count - 1].end;
+    free(periods.all);
+    catalogue_clear(&uploaded);
+    return reach;
+}
+
+struct upload_progress uploads_progress(const struct uploads *u, uint64_t cluster)
+{
+    CHECK(u->command.program != NULL);
+    struct upload_progress progress = {.newest = find_uploaded_reach(u, cluster)};
+
+    for (size_t i = 0; i < u->catalogue->count; i++) {
+        const struct archive_name *name = &u->catalogue->entries[i].name;
+
+        if (!uploads_is_waiting(u, name))
+            continue;
+        if (progress.waiting_revision == 0 || name->last.revision < progress.waiting_revision)
+            progress.waiting_revision = name->last.revision;
+        if (u->retry[name->kind].delay_ms != 0)
+            progress.is_failing = true;
+    }
+    return progress;
+}
+
 /* Returns the oldest waiting file, or NULL. Each kind has its own delay after a failure, so a base
  * backup that is too large for the destination does not hold up the changes. */
 static const struct archive_name *find_next(const struct uploads *u)
@@ -123,6 +163,7 @@ static void start_next(struct uploads *u)
     if (access(path.text, F_OK) != 0 && errno == ENOENT) {
         warnx("%s was removed before it was uploaded", path.text);
         u->done[next->kind] = *next;
+        u->has_missed_file = true;
         return;
     }
     if (backup_command_start(&u->command, path.text, &why) != 0)

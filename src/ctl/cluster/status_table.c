@@ -11,6 +11,7 @@
 
 #include "ctl/args/when.h"
 #include "ctl/client/fields.h"
+#include "ctl/cluster/status_archive.h"
 #include "ctl/io/output.h"
 #include "ctl/io/shell.h"
 #include "ctl/io/visible.h"
@@ -274,6 +275,7 @@ void status_table_print(const json_t *members, enum status_source source, const 
         print_priorities(members);
     for (size_t i = 0; i < json_array_size(members); i++)
         print_backups(json_object_get(json_array_get(members, i), "status"));
+    status_print_archives(members);
     for (size_t i = 0; i < json_array_size(members); i++)
         status_print_conditions(json_object_get(json_array_get(members, i), "status"), invocation);
 }
