@@ -2,6 +2,7 @@
 console_files = \
 	src/console/activity_tab.js \
 	src/console/api.js \
+	src/console/archive.js \
 	src/console/backups_tab.js \
 	src/console/bytes.js \
 	src/console/cluster_tab.js \

@@ -1,4 +1,5 @@
-// The tab Cluster: a headline, the problems, the members, and graphs.
+// The tab Cluster: a headline, the problems, the members, the archive, and graphs.
+import {archiveSection} from './archive.js';
 import {badge, choice, el, factList, fill, icon} from './dom.js';
 import {SPANS, graphs} from './graphs.js';
 import {healthOf, problems, seenByLeader, verdict, versionOf} from './health.js';
@@ -115,7 +116,8 @@ export function clusterTab(root) {
   const headline = el('section', {id: 'headline'}), cards = el('div', {id: 'members', class: 'grid'});
   const note = el('p', {id: 'reach', class: 'soft footnote'}), spans = el('div');
   const curves = el('div', {id: 'graphs', class: 'grid'}), gaps = el('p', {id: 'gaps', class: 'soft footnote'});
-  root.append(headline, el('h2', '', 'Members'), cards, note,
+  const archive = el('section', {id: 'archive'});
+  root.append(headline, el('h2', '', 'Members'), cards, note, archive,
     el('div', 'row load', el('h2', '', 'Load'), el('span', 'spacer'), spans), curves, gaps);
 
   return (parameters, signal) => {
@@ -128,6 +130,7 @@ export function clusterTab(root) {
       fill(headline, headlineCard());
       fill(cards, ...members().map(memberCard));
       fill(note, ...reachNote());
+      fill(archive, ...archiveSection());
       fill(gaps, failing().length > 0 && `The graphs may be incomplete. ${explainFailure(failing())}`);
       if (failing().length === members().filter(isReached).length) drawGraphs(); // no response will do it
     }, signal);

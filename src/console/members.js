@@ -9,11 +9,16 @@ import {hasTimedToken, user} from './session.js';
  * @typedef {{code: string, severity: string, stops_writes: boolean, message: string}} Condition
  * @typedef {{count: number, newest: {age_ms: number} | null, checked_ms: number, failures: number,
  *   command_failures: number, uploaded?: {time: string} | null}} Backups
+ * @typedef {{time: string, revision: number}} ArchiveMoment
+ * @typedef {{id: number, location?: string, report_age_ms: number, silent: boolean, late: boolean,
+ *   newest: ArchiveMoment | null, oldest_time: string | null, gaps: number, base_failures: number,
+ *   proven: ArchiveMoment | null, proof_time: string | null, disproved_revision: number,
+ *   uploads: {newest: ArchiveMoment | null, waiting: number, failing: boolean, late: boolean} | null}} Archive
  * @typedef {{id: number, cluster: number, name: string, version: string, role: string, term: number,
  *   leader: string | null, leader_id: number | null, keys: number, log_last: number, commit: number,
  *   applied: number, store_used: number, store_max: number, uptime_ms: number, ready: boolean, reason?: string,
  *   history: {floor: number, floor_time: string | null, bytes: number} | null, conditions?: Condition[],
- *   backups?: Backups | null}} Status
+ *   backups?: Backups | null, archive?: {expected: boolean, reports: Archive[]}}} Status
  * @typedef {{cluster: number, term: number, commit: number, leader_id: number | null, members: Listed[]}} Overview
  * @typedef {{id: number, name: string, role: string, voter: boolean, client: string, peer: string, version?: string,
  *   tls?: boolean, active?: boolean, match?: number, lag?: number, last_contact_ms?: number | null,
