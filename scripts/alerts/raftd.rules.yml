@@ -120,6 +120,22 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations: {summary: "the archive {{ $labels.directory }} on {{ $labels.instance }} cannot take a base or upload: see the log of raftctl archive"}
+      # Members with -expect-archive raise these conditions. They concern the cluster, so each gives
+      # one alert, which outlasts a member's restart. The archiver need not reach every member.
+      - alert: RaftdArchiveMissing
+        expr: max by (job) (raftd_condition{code="archive_missing"}) == 1 unless on (job) raftd_archives_reported > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "no archiver is reporting to the cluster: start raftctl archive"}
+      - alert: RaftdArchiveLate
+        expr: max by (job) (raftd_condition{code="archive_late"}) == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "the archive or its uploads are late: see raftctl status and the log of raftctl archive"}
+      - alert: RaftdArchiveDisproved
+        expr: max by (job) (raftd_condition{code="archive_disproved"}) == 1
+        labels: {severity: critical}
+        annotations: {summary: "the archive has failed its proof: see raftd-recovery(7), Watching the archive"}
       - alert: RaftdHistoryShort
         expr: raftd_condition{code=~"history_cut_for_.*"} == 1
         for: 1m
@@ -131,7 +147,7 @@ groups:
       # This alert has the condition's severity. Each excluded condition has a rule above, which
       # also covers members of release 0.3.0, or has a different delay.
       - alert: RaftdCondition
-        expr: raftd_condition{code!~"store_quarantined|stores_differ|(store|disk)_nearly_full|users_differ|certificate_ends|history_cut_for_.*|backup_.*|link_broken"} == 1
+        expr: raftd_condition{code!~"store_quarantined|stores_differ|(store|disk)_nearly_full|users_differ|certificate_ends|history_cut_for_.*|backup_.*|archive_.*|link_broken"} == 1
         for: 1m
         annotations: {summary: "{{ $labels.instance }} reports {{ $labels.code }}: see raftctl status for the next step"}
       - alert: RaftdLogLinesDropped

@@ -259,6 +259,41 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: node, instance: v, directory: /a}
             exp_annotations: {summary: "the archive /a on v cannot take a base or upload: see the log of raftctl archive"}
+  - name: an archive is missing only if no member hears it, even one that does not expect it
+    interval: 1m
+    input_series:
+      - {series: 'raftd_condition{job="raftd",instance="a",code="archive_missing",severity="warning"}', values: 1x40}
+      - {series: 'raftd_condition{job="raftd",instance="b",code="archive_missing",severity="warning"}', values: 0x40}
+      - {series: 'raftd_archives_reported{job="raftd",instance="a"}', values: 0x40}
+      - {series: 'raftd_archives_reported{job="raftd",instance="b"}', values: 1x20 0x20}
+    alert_rule_test:
+      - {alertname: RaftdArchiveMissing, eval_time: 25m, exp_alerts: []}
+      - {alertname: RaftdCondition, eval_time: 40m, exp_alerts: []}
+      - alertname: RaftdArchiveMissing
+        eval_time: 27m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd}
+            exp_annotations: {summary: "no archiver is reporting to the cluster: start raftctl archive"}
+  - name: a late or disproved archive raises one alert, even while the members restart in turn
+    interval: 1m
+    input_series:
+      - {series: 'raftd_condition{job="raftd",instance="a",code="archive_late",severity="warning"}', values: 0x20 1 0 1x18}
+      - {series: 'raftd_condition{job="raftd",instance="b",code="archive_late",severity="warning"}', values: 0x20 1x2 0 1x16}
+      - {series: 'raftd_condition{job="raftd",instance="a",code="archive_disproved",severity="warning"}', values: 0x30 1x10}
+      - {series: 'raftd_condition{job="raftd",instance="b",code="archive_disproved",severity="warning"}', values: 0x30 1x10}
+    alert_rule_test:
+      - {alertname: RaftdArchiveLate, eval_time: 25m, exp_alerts: []}
+      - {alertname: RaftdArchiveDisproved, eval_time: 30m, exp_alerts: []}
+      - alertname: RaftdArchiveLate
+        eval_time: 26m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd}
+            exp_annotations: {summary: "the archive or its uploads are late: see raftctl status and the log of raftctl archive"}
+      - alertname: RaftdArchiveDisproved
+        eval_time: 31m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: raftd}
+            exp_annotations: {summary: "the archive has failed its proof: see raftd-recovery(7), Watching the archive"}
   - name: a broken link raises one alert, without a further delay
     interval: 1m
     input_series:
