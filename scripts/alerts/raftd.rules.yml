@@ -120,6 +120,10 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations: {summary: "the archive {{ $labels.directory }} on {{ $labels.instance }} cannot take a base or upload: see the log of raftctl archive"}
+      - alert: RaftdArchiveProofFails
+        expr: raftd_archive_disproved_revision > 0
+        labels: {severity: critical}
+        annotations: {summary: "the archive {{ $labels.directory }} on {{ $labels.instance }} has failed its proof: run raftctl backup -archive DIR -verify"}
       # Members with -expect-archive raise these conditions. They concern the cluster, so each gives
       # one alert, which outlasts a member's restart. The archiver need not reach every member.
       - alert: RaftdArchiveMissing

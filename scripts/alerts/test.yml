@@ -259,6 +259,17 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: node, instance: v, directory: /a}
             exp_annotations: {summary: "the archive /a on v cannot take a base or upload: see the log of raftctl archive"}
+  - name: an archive whose proof has failed
+    interval: 1m
+    input_series:
+      - {series: 'raftd_archive_disproved_revision{job="node",instance="v",directory="/a"}', values: 0x20 4711x20}
+    alert_rule_test:
+      - {alertname: RaftdArchiveProofFails, eval_time: 20m, exp_alerts: []}
+      - alertname: RaftdArchiveProofFails
+        eval_time: 21m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: node, instance: v, directory: /a}
+            exp_annotations: {summary: "the archive /a on v has failed its proof: run raftctl backup -archive DIR -verify"}
   - name: an archive is missing only if no member hears it, even one that does not expect it
     interval: 1m
     input_series:
