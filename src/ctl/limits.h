@@ -281,8 +281,8 @@ _Static_assert(RECORD_TTL_MIN_MS <= LOCK_DEFAULT_TTL_MS, "a member takes the def
 #define ARCHIVE_SILENCE_MAX_MS CLIENT_RESPONSE_MS
 /* Delay before the next watch after a failure, and between two base backups. */
 #define ARCHIVE_RETRY_MS 1000
-/* First delay after a failed base backup or upload, and after a base backup that is not the first of
- * its period. Each further one doubles it, up to the three maximums below. */
+/* First delay after a failed base backup or upload, and after a base backup that is not the first
+ * of its period. Each further one doubles it, up to the three maximums below. */
 #define ARCHIVE_BACKOFF_MIN_MS       5000
 #define ARCHIVE_BASE_RETRY_MAX_MS    (10 * 60 * 1000)
 #define ARCHIVE_COMMAND_RETRY_MAX_MS 60000

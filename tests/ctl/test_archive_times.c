@@ -1,6 +1,6 @@
 /* A rebuild by time agrees with the history (wire/revision_times.h), or refuses. The archiver's
- * writer records a cluster whose clock is sometimes wrong, and each search reads only the files that
- * their names select. */
+ * writer records a cluster whose clock is sometimes wrong, and each search reads only the files
+ * that their names select. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -196,8 +196,8 @@ static void note_failure(struct bases *b)
     backoff_extend(&b->retry, ARCHIVE_BASE_RETRY_MAX_MS);
 }
 
-/* While the users or the cluster's clock keep changing, the pause doubles, or the base backups would
- * fill the disk. */
+/* While the users or the cluster's clock keep changing, the pause doubles, or the base backups
+ * would fill the disk. */
 static void extend_pause(struct bases *b)
 {
     const bool was_quiet = clock_now_ms() > b->pause.due_ms + ARCHIVE_BASE_PAUSE_MAX_MS;

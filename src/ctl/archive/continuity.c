@@ -99,8 +99,8 @@ static const struct archive_name *find_last_base(const struct change_writer *w)
     return NULL;
 }
 
-/* A base backup can be ahead of the watch. Members of 0.8.0 could send a change with a time slightly
- * before that in their history. */
+/* A base backup can be ahead of the watch. Members of 0.8.0 could send a change with a time
+ * slightly before that in their history. */
 static struct expectation find_expectation(const struct change_writer *w)
 {
     const struct archive_point change = find_last_change(w);
@@ -142,7 +142,8 @@ static enum outcome get(struct client *client, struct request *r)
     return outcome;
 }
 
-/* The history has no change up to the archive's end. That is right only if it has been compacted. */
+/* The history has no change up to the archive's end. That is right only if it has been
+ * compacted. */
 static enum continuity check_compaction(const struct expectation *e, struct client *client)
 {
     struct request r = {.http.wants = WANTS_LINES};
@@ -155,7 +156,8 @@ static enum continuity check_compaction(const struct expectation *e, struct clie
     return outcome == OUTCOME_DONE ? CONTINUITY_BROKEN : continuity_after_failure(client, outcome);
 }
 
-/* A search by revision would omit the keys that the user may not read. This request fails instead. */
+/* A search by revision would omit the keys that the user may not read. This request fails
+ * instead. */
 static enum continuity check_last_change(const struct expectation *e, struct client *client)
 {
     struct request r = {.http.wants = WANTS_LINES};

@@ -215,7 +215,7 @@ struct rebuild_plan moment_plan(const struct catalogue *c, const struct period *
 /* The archiver closes a file before and after a revision whose time is set back (change_writer.h).
  * So no change precedes both its file's time and the previous file's, apart from the disorder. */
 
-/* What the names of a period's change files show about one time. */
+/* The place of one time among a period's change files, according to their names. */
 struct survey {
     const struct catalogue *catalogue;
     const struct period *period;

@@ -1,5 +1,6 @@
-/* Change files are read forwards, and the rule walks backwards. So the revisions and their times are
- * first listed in a temporary file. Of several revisions with one time, the list has the last. */
+/* Change files are read forwards, and the rule walks backwards. So the revisions and their times
+ * are first listed in a temporary file. Of several revisions with one time, the list has the
+ * last. */
 #include "ctl/rebuild/moment_time.h"
 
 #include <stdlib.h>
@@ -35,8 +36,8 @@ static void append_last(struct timeline *t)
         write_points(t);
 }
 
-/* Only a change ends the list. Members of 0.8.0 gave the checkpoints, and so the names of the files,
- * the times of their own clocks. */
+/* Only a change ends the list. Members of 0.8.0 gave the checkpoints, and so the names of the
+ * files, the times of their own clocks. */
 static bool take_change(void *timeline, const struct change_line *change, const struct change_location *location)
 {
     struct timeline *t = timeline;

@@ -69,7 +69,7 @@ uint64_t clocks_time_of_leader(const struct shared *s, raft_time now, uint64_t o
     const struct peer *leader = peer_find(s, raft_leader(s->raft));
     if (leader == NULL || !leader->clock.is_known)
         return 0;
-    if (leader->clock.term != raft_current_term(s->raft)) /* it has sent its own clock, as a follower */
+    if (leader->clock.term != raft_current_term(s->raft)) /* it reported as a follower */
         return 0;
     return (uint64_t)MAX((int64_t)now + leader->clock.offset_ms, 1);
 }

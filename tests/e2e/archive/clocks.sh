@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# An archive claims a time only if it has that time's changes, and then agrees with get -at, although
-# a member falls behind or a clock is wrong. tests/ctl/test_archive_times has more wrong clocks.
+# An archive claims a time only if it has that time's changes, and then agrees with get -at,
+# although a member falls behind or a clock is wrong. tests/ctl/test_archive_times has more wrong
+# clocks.
 . "$(dirname "$0")/../lib.sh"
 begin 16
 need_shim tests/nemesis/clock.so

@@ -99,6 +99,9 @@ end_archiver TERM
 
 # ---- a new series, whose base fits only without the expired files ----
 
+has_passed_time() { # SECONDS
+    [ "$(gauge newest_timestamp_seconds)" -gt "$1" ]
+}
 if may_mount; then
     archive=$dir/node.7/archive
     small_disk "$dir/node.7" 8
@@ -107,8 +110,7 @@ if may_mount; then
         start_archiver
         eventually "a small disk has space for base $bases" 20 has_bases $bases
         continues_with $bases "base $bases"
-        present=$EPOCHSECONDS
-        eventually "the archive goes on" 10 eval '[ "$(gauge newest_timestamp_seconds)" -gt $((present + 1)) ]'
+        eventually "the archive goes on" 10 has_passed_time $((EPOCHSECONDS + 1))
         end_archiver TERM
         ctl put gap 1
         ctl compact "$(ctl -json put gap 2 | grep -oP '"etag":\K\d+')" -yes >/dev/null
