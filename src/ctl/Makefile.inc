@@ -100,10 +100,22 @@ raftctl_SOURCES = \
 	src/ctl/files/manifest.h \
 	src/ctl/files/spelling.c \
 	src/ctl/files/spelling.h \
+	src/ctl/history/archive_scan.c \
+	src/ctl/history/archive_scan.h \
+	src/ctl/history/archive_search.c \
+	src/ctl/history/archive_search.h \
 	src/ctl/history/compact.c \
 	src/ctl/history/history.c \
 	src/ctl/history/history_table.c \
 	src/ctl/history/history_table.h \
+	src/ctl/history/search_previous.c \
+	src/ctl/history/search_query.c \
+	src/ctl/history/search_query.h \
+	src/ctl/history/search_rows.c \
+	src/ctl/history/search_rows.h \
+	src/ctl/history/timeline.c \
+	src/ctl/history/timeline.h \
+	src/ctl/history/timeline_times.c \
 	src/ctl/history/undo.c \
 	src/ctl/import/consul.c \
 	src/ctl/import/definitions.c \

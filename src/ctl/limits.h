@@ -338,6 +338,12 @@ _Static_assert(API_WATCH_DETAILS_MS < ARCHIVE_SILENCE_MAX_MS, "an idle watch is 
 _Static_assert(API_WATCH_DETAILS_MS + ARCHIVE_TICK_MS + ARCHIVE_FLUSH_MS < REBUILD_WAIT_MS,
                "a running archiver reaches the present time during the wait");
 
+/* ---- raftctl history -archive ---- */
+
+/* Maximum number of rows that a search of an archive selects at a time, at about 150 bytes each.
+ * For a greater -limit, it reads some files again. */
+#define SEARCH_BATCH_ROWS 200000
+
 /* ---- raftctl init ---- */
 
 /* Default lifetime (-ttl) of the certificates that raftctl init creates. */

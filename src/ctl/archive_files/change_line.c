@@ -10,11 +10,14 @@ enum {
     KEY,
     ETAG,
     TIME,
+    USER,
+    CLIENT,
     CREATED,
     KEY_VERSION,
     VALUE,
     VALUE_BASE64,
     DELETED,
+    EXPIRED,
     TTL_MS,
     LEASE,
     LEASE_ETAG,
@@ -22,9 +25,9 @@ enum {
     LEASE_OWNER,
     FIELDS
 };
-static const char *const field_names[FIELDS] = {"key",        "etag",         "time",       "created", "version",
-                                                "value",      "value_base64", "deleted",    "ttl_ms",  "lease",
-                                                "lease_etag", "lease_ttl",    "lease_owner"};
+static const char *const field_names[FIELDS] = {
+    "key",          "etag",    "time",    "user",   "client", "created",    "version",   "value",
+    "value_base64", "deleted", "expired", "ttl_ms", "lease",  "lease_etag", "lease_ttl", "lease_owner"};
 
 void change_line_init(struct change_line *c)
 {
@@ -46,11 +49,11 @@ static uint64_t number_of(const struct json_line_field *field)
     return json_line_u64(field, &number) ? number : 0;
 }
 
-static bool take_key(struct change_line *c, const struct json_line_field *fields)
+static bool take_key(struct change_line *c, struct view encoded)
 {
     size_t size = 0;
 
-    if (text_percent_decode(fields[KEY].text, c->key, sizeof c->key, &size) != 0)
+    if (text_percent_decode(encoded, c->key, sizeof c->key, &size) != 0)
         return false;
     c->record.key = view_of(c->key, size);
     return size > 0;
@@ -100,11 +103,14 @@ bool change_line_parse(struct change_line *c, struct view line)
     if (!json_line_parse(&json, view_of(line.data, line.size - 1)))
         return false;
     c->is_deletion = fields[DELETED].kind != LINE_ABSENT;
+    c->is_expiry = fields[EXPIRED].kind != LINE_ABSENT;
+    c->user = fields[USER].text;
+    c->client = fields[CLIENT].text;
     c->record = (struct record){.revision = number_of(&fields[ETAG])};
     c->grant = (struct lease_grant){.revision = 0};
     if (timestamp_parse(fields[TIME].text, &c->time_ms, NULL) != 0)
         c->time_ms = 0;
-    if (!record_exists(&c->record) || !take_key(c, fields))
+    if (!record_exists(&c->record) || !take_key(c, fields[KEY].text))
         return false;
     if (c->is_deletion)
         return true;
@@ -113,4 +119,12 @@ bool change_line_parse(struct change_line *c, struct view line)
     if (c->record.value.size > ENTRY_PAYLOAD_MAX)
         return false;
     return take_attributes(c, fields);
+}
+
+/* The key is the first field, and its percent-encoding leaves nothing for JSON to escape. */
+bool change_line_parse_key(struct change_line *c, struct view line)
+{
+    if (!text_skip(&line, "{\"key\":\""))
+        return false;
+    return take_key(c, text_cut(&line, '"'));
 }

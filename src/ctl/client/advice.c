@@ -36,7 +36,7 @@ static const struct phrase missing_credentials[] = {
 static const struct phrase hints[] = {
     {"would_stop", "with raftctl, add -force"},
     {"address_taken", "with raftctl, use: raftctl members remove NAME"},
-    {"gone", "older keys and values are only in backups"},
+    {"gone", "older keys and values are only in backups, and in an archive: see -archive in raftctl(1)"},
     {"old_format", "raftctl status shows the version of each member"},
     {"no_space", "raftctl status shows what is full, and raftctl du the largest directories"},
     {"would_lock_out", "with raftctl, pass the token with -token-file, or override this check with -force"},

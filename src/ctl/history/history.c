@@ -1,4 +1,5 @@
-/* The subcommand history: asks for the changes page by page, the newest first. */
+/* The subcommand history: asks for the changes page by page, the newest first. The pages come from
+ * the cluster, or in the same form from an archive. */
 #include <err.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -9,6 +10,7 @@
 #include "ctl/args/operand.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
+#include "ctl/history/archive_search.h"
 #include "ctl/history/history_table.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
@@ -18,6 +20,7 @@ struct history {
     const struct arguments *args;
     struct operand subject; /* the key, if there is one */
     struct history_table table;
+    struct archive_search *search;     /* NULL without -archive */
     char before[ARGUMENT_BEFORE_SIZE]; /* where the next page begins; "": at the newest change */
     uint64_t row_count;                /* that have been printed */
 };
@@ -83,16 +86,22 @@ static void print_as_json(const json_t *rows)
     }
 }
 
-/* Returns whether there may be older changes. A page of a search may be short, or empty. */
-static bool print_page(struct history *h, struct client *client, uint64_t rows)
+static const struct bytes *request_page(const struct history *h, struct client *client, uint64_t rows)
 {
     struct request r = {.is_part = h->before[0] != '\0'};
 
     set_path(h, rows, &r.http);
     client_request_or_exit(client, &r);
     http_request_clear(&r.http);
+    return &client->body;
+}
 
-    json_auto_t *lines = fields_parse_lines(&client->body);
+/* Returns whether there may be older changes. A page of a search may be short, or empty. */
+static bool print_page(struct history *h, struct client *client, uint64_t rows)
+{
+    const struct bytes *page = h->search != NULL ? archive_search_page(h->search, rows) : request_page(h, client, rows);
+    json_auto_t *lines = fields_parse_lines(page);
+
     if (lines == NULL)
         errx(EXIT_NOT_APPLIED, "the response is malformed: try again");
     const bool has_more = take_next(h, lines);
@@ -107,13 +116,15 @@ static bool print_page(struct history *h, struct client *client, uint64_t rows)
 
 static void warn_of_no_changes(const struct history *h)
 {
+    const char *source = h->search != NULL ? "the archive" : "the retained history";
+
     if (h->args->since.text[0] != '\0' || h->args->until.text[0] != '\0')
-        warnx("no matching change in that period in the retained history");
+        warnx("no matching change in that period in %s", source);
     else if (h->table.rows == HISTORY_OF_KEY)
-        warnx("no matching change of this key in the retained history; for all keys with this prefix, use -prefix %s",
+        warnx("no matching change of this key in %s; for all keys with this prefix, use -prefix %s", source,
               h->subject.encoded);
     else
-        warnx("no matching change in the retained history");
+        warnx("no matching change in %s", source);
 }
 
 /* Both times are in UTC and have one form, so they compare as texts. No -since is before all. */
@@ -138,7 +149,7 @@ static void warn_if_cut(struct ctl *ctl, const struct when *since)
 
     if (field_has_text(history, "floor_time") && is_before_compact_revision(since, history))
         warnx("the history begins with revision %ld of %s. For older keys, %s undo -prefix PREFIX -to WHEN shows how "
-              "to restore from a backup",
+              "to restore from a backup. If the cluster has an archive, add -archive DIR to search that",
               field_number(history, "floor"), when_with_zone(field_text(history, "floor_time")).text,
               ctl->args.invocation);
 }
@@ -153,14 +164,21 @@ int run_history(struct ctl *ctl)
         .table = {.rows = rows_for(args), .with_diffs = args->diff},
     };
     bool has_more = true;
+    bool is_intact = true;
 
+    if (args->cluster != 0 && args->archive == NULL)
+        errx(EXIT_USAGE, "history takes -cluster only with -archive");
+    if (args->archive != NULL)
+        h.search = archive_search_open(args, h.table.rows, limit);
     if (args->before.position != NULL)
         snprintf(h.before, sizeof h.before, "%s", args->before.position);
     while (has_more && h.row_count < limit)
         has_more = print_page(&h, &ctl->client, MIN(limit - h.row_count, HISTORY_PAGE_ROWS));
     if (h.row_count == 0)
         warn_of_no_changes(&h);
-    if (!has_more && args->revision == 0 && (h.row_count == 0 || args->since.text[0] != '\0'))
+    if (h.search != NULL)
+        is_intact = archive_search_close(h.search);
+    else if (!has_more && args->revision == 0 && (h.row_count == 0 || args->since.text[0] != '\0'))
         warn_if_cut(ctl, &args->since);
     if (has_more && args->json)
         printf("{\"next\":\"%s\"}\n", h.before);
@@ -168,5 +186,7 @@ int run_history(struct ctl *ctl)
         warnx("there %s more: add -before %s, or a greater -limit", strchr(h.before, '.') != NULL ? "are" : "may be",
               h.before);
     operand_clear(&h.subject);
+    if (!is_intact)
+        return EXIT_REFUSED;
     return h.row_count > 0 ? EXIT_DONE : EXIT_UNMET;
 }

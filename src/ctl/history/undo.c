@@ -230,28 +230,55 @@ static void end_command(struct bytes *out, const char *before)
     bytes_append_text(out, ".dump\n");
 }
 
-/* Prints the commands that restore the prefixes from a backup older than `before`. If `count` is 0,
- * the user must fill in the prefix. */
-static void print_restore_commands(const struct arguments *args, const char *before, const struct operand *prefixes,
-                                   size_t count)
+/* If `count` is 0, the user must fill in the prefix. */
+static void append_restores(struct bytes *text, const struct arguments *args, const char *before,
+                            const struct operand *prefixes, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        bytes_printf(text, "  %s restore ", args->invocation);
+        operand_quote_prefix(text, &prefixes[i]);
+        end_command(text, before);
+    }
+    if (count == 0) {
+        bytes_printf(text, "  %s restore -prefix PREFIX", args->invocation);
+        end_command(text, before);
+        bytes_append_text(text, "Replace PREFIX with the prefix of the keys, which is no longer known. With -all "
+                                "-dry-run instead of -prefix, restore shows all keys that differ.\n");
+    }
+}
+
+/* Indented commands can be pasted as they are, but this one lacks its directory. */
+static void append_archive_advice(struct bytes *text, const char *before)
+{
+    bytes_append_text(text, "If the cluster has an archive, raftctl history -archive DIR shows the changes. Reading "
+                            "an archive usually needs root on its machine. For a backup of the exact moment, replace "
+                            "the first command below by: raftctl backup -archive DIR -before ");
+    shell_quote(text, before);
+    end_command(text, before);
+}
+
+static bool lacks_admin_permission(struct client *client)
+{
+    if (client_request(client, &(struct request){.http.path = "/user"}) != OUTCOME_DONE)
+        return false;
+    json_auto_t *user = fields_parse(&client->body);
+    return json_is_false(json_object_get(user, "admin"));
+}
+
+/* Prints the commands that restore the prefixes from a backup older than `before`. */
+static void print_restore_commands(struct ctl *ctl, const char *before, const struct operand *prefixes, size_t count)
 {
     struct bytes text = {.limit = BYTES_NO_LIMIT};
 
+    append_archive_advice(&text, before);
+    if (lacks_admin_permission(&ctl->client))
+        bytes_append_text(&text, "You need an administrator to download a backup, which has all keys. To restore a "
+                                 "prefix from it, permission to read and write that prefix is enough.\n");
     bytes_append_text(&text, "A scheduled backup may contain these keys. To download it and restore them:\n");
-    bytes_printf(&text, "  %s backup -before ", args->invocation);
+    bytes_printf(&text, "  %s backup -before ", ctl->args.invocation);
     shell_quote(&text, before);
     end_command(&text, before);
-    for (size_t i = 0; i < count; i++) {
-        bytes_printf(&text, "  %s restore ", args->invocation);
-        operand_quote_prefix(&text, &prefixes[i]);
-        end_command(&text, before);
-    }
-    if (count == 0) {
-        bytes_printf(&text, "  %s restore -prefix PREFIX", args->invocation);
-        end_command(&text, before);
-        bytes_append_text(&text, "Replace PREFIX with the prefix of the keys, which is no longer known. With -all "
-                                 "-dry-run instead of -prefix, restore shows all keys that differ.\n");
-    }
+    append_restores(&text, &ctl->args, before, prefixes, count);
     fwrite(text.data, 1, text.size, stderr);
     bytes_clear(&text);
 }
@@ -275,8 +302,9 @@ static struct when backup_bound_of(struct when to)
 }
 
 /* Without -prefix and -all it is not known which keys the user of -by has changed. */
-static void print_way_back(const struct arguments *args)
+static void print_way_back(struct ctl *ctl)
 {
+    const struct arguments *args = &ctl->args;
     const size_t count = args->all ? 1 : (size_t)args->prefix_count;
     struct operand *prefixes = xcalloc(count + 1, sizeof *prefixes);
 
@@ -284,19 +312,19 @@ static void print_way_back(const struct arguments *args)
         warnx("a backup does not record who changed a key: the commands below undo the changes of all users");
     for (size_t i = 0; i < count; i++)
         prefixes[i] = operand_parse(args->all ? "" : args->prefixes[i]);
-    print_restore_commands(args, backup_bound_of(args->to).text, prefixes, count);
+    print_restore_commands(ctl, backup_bound_of(args->to).text, prefixes, count);
     for (size_t i = 0; i < count; i++)
         operand_clear(&prefixes[i]);
     free(prefixes);
 }
 
-static _Noreturn void exit_below_compact_revision(const struct ctl *ctl, const struct undoing *u)
+static _Noreturn void exit_below_compact_revision(struct ctl *ctl, const struct undoing *u)
 {
     warnx("%s", ctl->client.response.why.text);
     if (u->revision != 0)
-        print_restore_commands(&ctl->args, when_of_revision(u->revision).text, NULL, 0);
+        print_restore_commands(ctl, when_of_revision(u->revision).text, NULL, 0);
     else
-        print_way_back(&ctl->args);
+        print_way_back(ctl);
     exit(EXIT_REFUSED);
 }
 

@@ -3,7 +3,6 @@
 # moment comes back. Then a new cluster appears at the same address, files are corrupted, and days
 # pass. faults.sh has the archiver's own failures, and tests/ctl/test_archive the rules.
 . "$(dirname "$0")/../etcd/lib.sh"
-need_programs jq
 begin 13
 . "$top/tests/e2e/backups/lib.sh"
 . "$top/tests/e2e/archive/lib.sh"
@@ -49,7 +48,7 @@ check "so is the revision before a transaction" rebuilds first -before "$revisio
 check "and a revision by its number" rebuilds first -revision "$first"
 HOME=$dir while_paused type_example archive-recover "s|/var/lib/raftd-archive|'$archive'|; s/4711/$revision/"
 cd "$dir" || exit
-matches "the manual's search finds the values" '"value":"blue".*"value":"green"' "$typed"
+matches "the manual's search finds the values" 'deleted.*changed: "green".*created: "blue"' "$typed"
 check "and its backup is that of the moment" python3 "$top/tests/nemesis/archives.py" same first.dump moment.dump
 
 ctl user add web write:app/ >/dev/null 2>&1
