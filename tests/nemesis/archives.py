@@ -45,8 +45,14 @@ def read_backup(path):
     return Backup(cluster, revision, users, keys, leases)
 
 
-def differences(real, rebuilt, guessed=0):
-    """So many leases may have the TTL that raftctl gives to one that had ended before it was archived."""
+def timely_leases(backup, ends, claims):
+    """The leases with a key that was in the archive before they could end. ends: {lease: time}."""
+    return {record.lease for record in backup.keys.values() if record.lease in ends
+            and any(c.revision >= record.revision and c.returned < ends[record.lease] for c in claims)}
+
+
+def differences(real, rebuilt, guessed=0, timely=frozenset()):
+    """So many leases, but no timely one, may have the TTL for a lease that had ended before it was archived."""
     found = [] if real.cluster == rebuilt.cluster else ["the clusters differ"]
     found += [f"{key}: {real.keys.get(key)!s:.200} is rebuilt as {rebuilt.keys.get(key)!s:.200}"
               for key in sorted(real.keys.keys() | rebuilt.keys.keys()) if real.keys.get(key) != rebuilt.keys.get(key)]
@@ -54,7 +60,8 @@ def differences(real, rebuilt, guessed=0):
     if used != rebuilt.leases.keys():
         return found + [f"the keys have the leases {sorted(used)}, not {sorted(rebuilt.leases)}"]
     wrong = [lease for lease in used if real.leases[lease] != rebuilt.leases[lease]]
-    if len(wrong) > guessed or any(rebuilt.leases[lease].ttl_ms != GUESSED_TTL_MS for lease in wrong):
+    excused = [lease for lease in wrong if lease not in timely and rebuilt.leases[lease].ttl_ms == GUESSED_TTL_MS]
+    if len(wrong) > min(guessed, len(excused)):
         found += [f"lease {lease}: {real.leases[lease]} is rebuilt as {rebuilt.leases[lease]}" for lease in wrong]
     return found
 

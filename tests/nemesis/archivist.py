@@ -25,10 +25,16 @@ class Archivist(User):
         self.process = None
         self.kills = self.backup_at = self.kill_at = 0
         self.backups = {}  # revision: path
+        self.spared = False  # True: the archiver is not killed
+        self.lease_ends = {}  # lease: (Unix ms of its grant, its TTL in ms, which is 0 if it is revoked at once)
 
     def start_archiver(self):
+        """It usually watches a follower."""
+        leader = self.cluster.leader() if self.rng.random() < 0.8 else None
+        servers = sorted(self.cluster.inside(), key=lambda m: (m is leader, self.rng.random()))
+        self.cluster.watched = servers[0]
         command = [self.raftctl, "archive", self.directory, "-every", "1s", "-timeout", f"{2 * self.cluster.slow}s",
-                   "-servers", ",".join(f"{m.real}:{CLIENT_PORT}" for m in self.cluster.members if m.in_cluster)]
+                   "-servers", ",".join(f"{m.real}:{CLIENT_PORT}" for m in servers)]
         if self.cluster.token:
             with open(self.directory + ".token", "w") as f:
                 f.write(self.cluster.token)
@@ -54,10 +60,13 @@ class Archivist(User):
         return json.loads(answer.body) if answer.status == 200 else {}
 
     def use_lease(self):
-        lease = self.call("lease/grant", TTL=self.rng.randint(2, 30)).get("ID")
+        invoked, ttl, revokes = 1000 * time.time(), self.rng.randint(2, 30), self.rng.random() < 0.3
+        lease = self.call("lease/grant", TTL=ttl).get("ID")
+        if lease:
+            self.lease_ends[int(lease)] = (invoked, 0 if revokes else 1000 * ttl)
         for _ in range(self.rng.randint(0, 2) if lease else 0):
             self.call("kv/put", key=LEASED + b"%d" % self.rng.randrange(20), value=self.rng.randbytes(9), lease=lease)
-        if lease and self.rng.random() < 0.3:
+        if lease and revokes:
             self.call("lease/revoke", ID=lease)
 
     def take_backup(self):
@@ -72,7 +81,7 @@ class Archivist(User):
         return revision
 
     def step(self):
-        if self.process and time.monotonic() > self.kill_at:
+        if self.process and time.monotonic() > self.kill_at and not self.spared:
             self.end_archiver()
             self.kills += 1
         elif not self.process and self.rng.random() < 0.3:
@@ -82,15 +91,17 @@ class Archivist(User):
             self.backup_at = time.monotonic() + 0.5 * self.cluster.slow
         self.stopping.wait(0.05)
 
-    # ---- after the faults, in the main thread ----
-
     def backup(self, *arguments):
         return subprocess.run([self.raftctl, "backup", "-archive", self.directory, *arguments], capture_output=True,
                               text=True, check=False)
 
+    def periods(self):
+        return [json.loads(line) for line in self.backup("-list", "-json").stdout.splitlines()]
+
+    # ---- after the faults, in the main thread ----
+
     def covers(self, revision):
-        periods = map(json.loads, self.backup("-list", "-json").stdout.splitlines())
-        return any(p["first_revision"] <= revision <= p["last_revision"] for p in periods)
+        return any(p["first_revision"] <= revision <= p["last_revision"] for p in self.periods())
 
     def restart_for_good(self):
         self.end_archiver()
@@ -111,7 +122,9 @@ class Archivist(User):
             self.join()
         self.end_archiver()
 
-    def check(self):
+    def check(self, claims, rate):
+        """claims: how far the archive was when (moments.py). rate: that of the fastest clock."""
+        ends = {lease: granted + ttl / rate for lease, (granted, ttl) in self.lease_ends.items()}
         self.end_archiver(signal.SIGTERM)
         compared, rebuilt = 0, self.directory + ".rebuilt"
         for revision, path in sorted(self.backups.items()):
@@ -122,7 +135,9 @@ class Archivist(User):
                 self.wrong(f"revision {revision} is not rebuilt: {result.stderr}")
                 continue
             guessed = sum(map(int, re.findall(r"lacks the TTL of (\d+)", result.stderr)))
-            for difference in archives.differences(*map(archives.read_backup, (path, rebuilt)), guessed)[:3]:
+            real = archives.read_backup(path)
+            timely = archives.timely_leases(real, ends, claims)
+            for difference in archives.differences(real, archives.read_backup(rebuilt), guessed, timely)[:3]:
                 self.wrong(f"at revision {revision} of the archive, {difference}")
             compared += 1
         count, faults = archives.faults_of_changes(self.directory)

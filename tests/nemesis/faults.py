@@ -376,6 +376,51 @@ def clock_jumps(cluster, rng):
     return lambda world, t: world.clock.update({member: f"1 {3600 if t % 0.5 < 0.25 else -3600}"})
 
 
+# ---- what can mislead an archive: faults of the member that the archiver watches, and wrong times ----
+
+CLOCK_ERRORS_S = (-2 * 86400, -600, -90, 90, 600, 7 * 86400)
+
+
+def watched(cluster, rng):
+    return cluster.watched if cluster.watched in cluster.inside() else one(cluster, rng)
+
+
+def wrong_clocks(members, rng):
+    error = rng.choice(CLOCK_ERRORS_S)
+    return lambda world, t: world.clock.update((m, f"1 {error}") for m in members)
+
+
+@kind("archive")
+def full_disk_of_watched(cluster, rng):
+    return disk([watched(cluster, rng)], "write:*:ENOSPC")
+
+
+@kind("archive")
+def slow_link_to_watched(cluster, rng):
+    """It stays behind, but keeps hearing from its leader."""
+    far, rule = watched(cluster, rng), rng.choice(({"delay": 1000}, {"rate": 10_000}))
+    return lambda world, t: [world.link(m, far, **rule) for m in others(cluster, far)]
+
+
+@kind("archive")
+def wrong_clock_of_watched(cluster, rng):
+    """Only a watch without changes asks a clock. The clients never rest, but a full disk stops the changes."""
+    member = watched(cluster, rng)
+    wishes = [wrong_clocks([member], rng), disk([member] if rng.random() < 0.7 else [], "write:*:ENOSPC")]
+    return lambda world, t: [wish(world, t) for wish in wishes]
+
+
+@kind("archive")
+def wrong_clock_of_leader(cluster, rng):
+    return wrong_clocks([leader(cluster, rng)], rng)
+
+
+@kind("archive")
+def wrong_clock_of_all(cluster, rng):
+    """As with a lone member, no majority corrects the time."""
+    return wrong_clocks(cluster.inside(), rng)
+
+
 # ---- DNS (names.py) ----
 
 @kind("dns")
@@ -454,7 +499,8 @@ Planned = collections.namedtuple("Planned", "begin end name seed")
 
 # Simultaneous faults should be of different kinds: an isolated leader that is then killed loses
 # more than with either fault.
-LANES = (("link",), ("process", "failpoint", "power"), ("disk", "clock", "descriptors", "memory", "lead", "dns"))
+LANES = (("link",), ("process", "failpoint", "power"),
+         ("disk", "clock", "descriptors", "memory", "lead", "dns", "archive"))
 
 
 def plan(seed, seconds, lanes, kinds):

@@ -35,6 +35,12 @@ Those of historians.py have keys of up to 4096 bytes. replay.py checks them agai
 
 archivist.py runs raftctl archive, kills it at random, and takes real backups. Each of them that the archive covers
 is rebuilt from it with the same keys, attributes and leases. No series of the archive repeats or omits a change.
+A lease's TTL may be guessed only if the lease can have ended before the archive had its keys.
+
+examiners.py rebuilds times from the archive, during the faults and after them. moments.py compares them with the
+replay of all changes: each is what get -at gives, or is refused, and none of a healthy period is refused. Neither -list
+nor archive.prom claims a time without the writes that were acknowledged by then. The faults of the group "archive" give
+the watched member a full disk, a slow link or a wrong clock, or make the cluster's time wrong.
 
 A run with an odd seed, or in which members rejoin, has a secret and checks its clients. permissions.py then adds
 users, and revokes their permissions, tokens or the users. No request that begins after an acknowledged revocation
@@ -55,7 +61,7 @@ histories of the single keys for Porcupine (jepsen.py).
 
 The seed gives the plan of the faults and what each client wants; what the machine makes of it is
 never quite the same. A run that fails says how to repeat it and leaves its directory, with the faults
-in "events" and the histories in "history", "revisions" and "past"."""
+in "events" and the histories in "history", "revisions", "past" and "moments"."""
 import argparse
 import os
 import random
@@ -72,6 +78,7 @@ import traceback
 sys.dont_write_bytecode = True  # the source tree stays as it is
 
 from archivist import Archivist  # noqa: E402
+import examiners  # noqa: E402
 import faults  # noqa: E402
 from clients import Client, IDS  # noqa: E402
 from gateway import GatewayClient  # noqa: E402
@@ -80,6 +87,7 @@ import jepsen  # noqa: E402
 from links import Links  # noqa: E402
 import logins  # noqa: E402
 from members import CLIENT_PORT, Cluster, PowerDisk  # noqa: E402
+import moments  # noqa: E402
 import names  # noqa: E402
 import namespaces  # noqa: E402
 from operators import Operator  # noqa: E402
@@ -108,14 +116,14 @@ class Run:
         self.lock = threading.Lock()
         self.kinds = self.choose()
         groups = {faults.KINDS[name][0] for name in self.kinds}
-        if {"disk", "clock"} & groups or options.haste > 1:
+        if {"disk", "clock", "archive"} & groups or options.haste > 1:
             self.cluster.shims = [os.path.join(options.build, name) for name in SHIMS]
         election = options.election * self.slow * options.haste
         self.cluster.options = ["-election-timeout", str(election), "-heartbeat", str(election // 6),
                                 "-log-max-entries", str(options.log), "-threads", "48"]
         if options.history:
             self.cluster.options += ["-history-size", options.history]
-        self.only_compact = not options.history and not {"disk", "power"} & groups
+        self.only_compact = not options.history and not {"disk", "power", "archive"} & groups
         if self.only_compact and shutil.disk_usage(self.directory).free <= AMPLE_BYTES:
             print(f"SKIPPED in part: the check that only Compact trims the history needs {AMPLE_BYTES >> 30} GiB free")
             self.only_compact = False
@@ -160,6 +168,8 @@ class Run:
         self.holders = [user(logins.Holder, account) for account in accounts]
         self.followers = [user(logins.Follower, account) for account in accounts]
         self.archivist = user(Archivist)
+        self.annalist = user(examiners.Annalist)
+        self.examiner = user(examiners.Examiner, self.archivist, self.annalist)
         self.operator = Operator(self.cluster, options.seed, changes, self.note, self.trouble)
         self.excused = {}  # (member, status): until when it may end so
         self.applied = {}  # member: the conditions that it has
@@ -175,9 +185,10 @@ class Run:
         if not os.environ.get("TEST_NAMESPACES") or self.options.namespaces:
             missing.add("dns")
         if self.cluster.sanitized:
-            missing |= {"disk", "clock", "memory"}  # a sanitizer's runtime stands neither other libraries nor a limit
+            # A sanitizer's runtime stands neither other libraries nor a limit.
+            missing |= {"disk", "clock", "archive", "memory"}
         if self.options.haste > 1:
-            missing.add("clock")
+            missing |= {"clock", "archive"}
         if asked is None:
             if missing:
                 print(f"SKIPPED in part: faults that this build or machine lacks: {', '.join(sorted(missing))}")
@@ -292,6 +303,10 @@ class Run:
     def run_plan(self):
         """Runs the plan from its first fault to its last."""
         waiting = faults.plan(self.options.seed, self.options.seconds, self.options.lanes, self.kinds)
+        aimed = [f for f in waiting if faults.KINDS[f.name][0] == "archive"]  # these need an open watch
+        if aimed and aimed[0] is waiting[0]:
+            self.archivist.spared = True
+            self.until("the archive does not begin", self.archivist.periods)
         active = []
         start = time.monotonic()
         now = 0
@@ -307,6 +322,7 @@ class Run:
             for fault, wish in [a for a in active if a[0].end <= now]:
                 active.remove((fault, wish))
                 self.note(f"end   {fault.name}")
+            self.archivist.spared = any(f.begin - 1 <= now < f.end for f in aimed)
             world = faults.World(self.cluster)
             for fault, wish in active:
                 wish(world, now - fault.begin)
@@ -446,6 +462,31 @@ class Run:
             self.trouble(f"{rule}: {text}")
         return f"locks: {sum(locker.taken for locker in self.lockers)}, {check.summary()}"
 
+    def check_archive(self):
+        self.until("the archive lacks the last revision", self.archivist.has_caught_up)
+        healed_at = examiners.now_ms()
+        self.until("the archive's time stands still", lambda: self.examiner.has_reached(healed_at))
+        self.stop([self.examiner])
+        self.examiner.examine_all(healed_at)
+        last = max((p["last_revision"] for p in self.archivist.periods()), default=0)
+        self.until("the replay of all keys lacks the last revision", lambda: self.annalist.revision >= last)
+        self.stop([self.annalist])
+
+        epoch = time.time() - time.monotonic()
+        history = self.annalist.history + self.examiner.history
+        history += [moments.Acknowledged(record.revision, int(1000 * (epoch + record.returned)))
+                    for writer in self.writers for record in writer.history
+                    if isinstance(record, revisions.Write) and record.outcome == "done" and record.sets]
+        if any("clock" in name for name in self.kinds):
+            history.append(moments.WrongClocks())
+        revisions.save(history, os.path.join(self.directory, "moments"))
+        check = moments.Check(history)
+        for rule, text in dict(reversed(check.wrong)).items():  # the first of each rule
+            self.trouble(f"{rule}: {text}")
+        claims = [record for record in history if isinstance(record, moments.Claim)]
+        rate = max([1, *(rate for m in self.cluster.members for rate, _, _ in m.fast_clocks())])
+        return f"{self.archivist.check(claims, rate)}; by time: {check.summary()}"
+
     def check_permissions(self):
         check = permissions.Check([record for client in self.wardens for record in client.history])
         for rule, text in check.wrong[:10]:
@@ -545,7 +586,8 @@ class Run:
         workers = list(self.clients)
         self.chronicler.start()
         self.until("the replay does not begin", lambda: self.chronicler.watch)
-        for client in workers + self.writers + self.watchers + self.historians + self.wardens + [self.archivist]:
+        archivists = [self.archivist, self.annalist, self.examiner]
+        for client in workers + self.writers + self.watchers + self.historians + self.wardens + archivists:
             client.start()
         if self.operator.changes:
             self.operator.start()
@@ -565,8 +607,7 @@ class Run:
         self.stop(workers + self.writers)
         self.finish_users()
         past = self.check_past()
-        self.until("the archive lacks the last revision", self.archivist.has_caught_up)
-        archived = self.archivist.check()
+        archived = self.check_archive()
         self.until("the stores differ", self.stores_agree)
         if self.operator.unstarted:
             self.check_unstarted()
@@ -606,7 +647,7 @@ def parse():
     p.add_argument("-lanes", type=int, default=3, help="faults at a time")
     p.add_argument("-faults", type=lambda text: text.split(","),
                    help="groups: process, link, disk, clock, power, descriptors, memory, failpoint, lead, dns, "
-                        "members, rejoin, places, auth; or single kinds (faults.py)")
+                        "archive, members, rejoin, places, auth; or single kinds (faults.py)")
     p.add_argument("-clients", type=int, default=8, help="of single keys")
     p.add_argument("-election", type=int, default=300, help="election timeout in milliseconds")
     p.add_argument("-log", type=int, default=2000,

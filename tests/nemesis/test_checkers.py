@@ -10,10 +10,13 @@ import unittest
 
 sys.dont_write_bytecode = True
 
+import archives  # noqa: E402
 from clients import Answer  # noqa: E402
 import historians  # noqa: E402
 import jepsen  # noqa: E402
 import logins  # noqa: E402
+import moments  # noqa: E402
+from moments import Acknowledged, Claim, Refused, Result, Start, Step, WrongClocks  # noqa: E402
 import replay  # noqa: E402
 from replay import Changes, Compact, Edit, CompactRevision, OnlyCompact, Read, Refusal, Undo  # noqa: E402
 import permissions  # noqa: E402
@@ -376,6 +379,71 @@ class Logins(unittest.TestCase):
     def test_only_a_compaction_excuses_missing_events(self):
         for versions, rules in ((1, 2), []), ((1, None, 5, 6), []), ((1, 3), ["events"]), ((1, 1), ["events"]):
             self.assertEqual(self.rules(*(logins.Event("web", version) for version in versions)), rules)
+
+
+class Moments(unittest.TestCase):
+    """Revision N is made at second 1000 + 2 * N by a right clock, and is seen 100 ms later. Its digest is N."""
+
+    @staticmethod
+    def at(revision):
+        return 1000 * (1000 + 2 * revision)
+
+    def rules(self, *records, errors=None):
+        """errors: {revision: milliseconds by which the cluster's time is wrong}, in a run with faults of clocks."""
+        history = [Start(0, 0), *([] if errors is None else [WrongClocks()])]
+        history += [Step(n, n, self.at(n) + (errors or {}).get(n, 0), self.at(n) + 100) for n in range(1, 10)]
+        return sorted({rule for rule, _ in moments.Check([*history, *records]).wrong})
+
+    def rebuilt(self, time, reached, revision):
+        return Result("rebuilds", time, reached, revision, revision)
+
+    def test_a_rebuild_has_exactly_the_changes_up_to_its_time(self):
+        for time, revision, rules in ((self.at(4), 4, []), (self.at(4) - 1, 3, []), (self.at(4) - 1, 4, ["exact"]),
+                                      (self.at(4), 3, ["exact"]), (self.at(5) - 1, 3, ["acknowledged", "exact"])):
+            self.assertEqual(self.rules(self.rebuilt(time, 9, revision)), rules)
+
+    def test_a_rebuild_has_the_keys_of_its_revision(self):
+        self.assertEqual(self.rules(Result("rebuilds", self.at(4), 9, 4, 5)), ["keys"])
+
+    def test_the_end_of_an_archive_may_lack_only_what_was_not_committed(self):
+        result = self.rebuilt(self.at(4) + 50, 3, 3)
+        self.assertEqual(self.rules(result), [])
+        self.assertEqual(self.rules(result, Acknowledged(4, self.at(4) + 10)), ["acknowledged", "exact"])
+
+    def test_the_wrong_clock_of_a_follower_excuses_nothing(self):
+        self.assertEqual(self.rules(self.rebuilt(self.at(6), 3, 3), errors={}), ["acknowledged", "exact"])
+        self.assertEqual(self.rules(Claim("-list", 3, self.at(6), self.at(6)), errors={}), ["claim"])
+        self.assertEqual(self.rules(Refused(self.at(6), True, False, ""), errors={}), ["refused"])
+
+    def test_a_clock_that_was_ahead_hides_no_later_change(self):
+        ahead = {4: 600000}
+        self.assertEqual(self.rules(self.rebuilt(self.at(7), 9, 7), errors=ahead), [])
+        self.assertEqual(self.rules(self.rebuilt(self.at(7), 9, 3), errors=ahead), ["exact"])
+        self.assertEqual(self.rules(self.rebuilt(self.at(7), 4, 3), errors=ahead), [])
+
+    def test_a_clock_that_was_behind_adds_no_later_change(self):
+        behind = {6: -90000}
+        self.assertEqual(self.rules(self.rebuilt(self.at(2), 9, 2), errors=behind), [])
+        self.assertEqual(self.rules(self.rebuilt(self.at(2), 9, 6), errors=behind), ["exact"])
+
+    def test_the_end_time_has_all_acknowledged_writes(self):
+        for revision, time, rules in (4, self.at(5), []), (3, self.at(5), ["claim"]), (9, self.at(20), ["future"]):
+            self.assertEqual(self.rules(Claim("archive.prom", revision, time, self.at(10))), rules)
+
+    def test_only_a_gap_or_a_wrong_time_excuses_a_refusal(self):
+        self.assertEqual(self.rules(Refused(self.at(4), False, False, "")), [])
+        self.assertEqual(self.rules(Refused(self.at(4), True, False, "")), ["refused"])
+        self.assertEqual(self.rules(Refused(self.at(4), True, False, ""), errors={4: 600000}), [])
+        self.assertEqual(self.rules(Refused(self.at(9), True, True, ""), errors={4: 600000}), ["refused"])
+
+    def test_only_a_late_archive_may_guess_a_lease(self):
+        def backup(ttl_ms):
+            return archives.Backup(1, 5, [], {b"k": archives.Record(5, 5, 1, 7, 0, b"")},
+                                   {7: archives.Record(4, 4, 1, 0, ttl_ms, b"")})
+        real, guessed = backup(9000), backup(archives.GUESSED_TTL_MS)
+        for archived, count in (8000, 1), (10000, 0):
+            timely = archives.timely_leases(real, {7: 9000}, [Claim("-list", 5, 0, archived)])
+            self.assertEqual(len(archives.differences(real, guessed, 1, timely)), count)
 
 
 class SlowMember(unittest.TestCase):
