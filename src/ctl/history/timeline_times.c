@@ -58,21 +58,24 @@ static struct revision_pair walk_from(struct timeline *t, size_t segment, uint64
 }
 
 /* Returns the segment at which the walk may begin, because the names of the newer files say that
- * all their changes are later than that time. */
+ * all their changes are later than that time. A file in which the clock was set back may have any
+ * time. */
 static size_t skip_later_files(const struct timeline *t, uint64_t time_ms)
 {
     size_t start = 0;
     size_t previous = 0;
+    uint64_t previous_ms = UINT64_MAX;
 
     for (size_t i = 0; i < t->count; i++) {
         const struct catalogue_entry *e = &t->scan.catalogue.entries[t->segments[i].entry];
 
         if (e->name.kind == ARCHIVE_BASE || !e->has_data)
             continue;
-        if (e->reach.time_ms <= time_ms)
+        if (e->reach.time_ms <= time_ms || e->reach.time_ms > previous_ms)
             break;
         start = previous;
         previous = i;
+        previous_ms = e->reach.time_ms;
     }
     return start;
 }

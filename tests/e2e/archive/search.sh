@@ -89,16 +89,21 @@ write lost 2
 write app/gone again
 end_file
 
-# The clock is a minute behind for one write, and then a week ahead for another.
+# The clock is a minute behind for one write, and then a week ahead for three files.
 write clock before
 before_errors=@$EPOCHREALTIME
-for error in 0 -60 0 604800 0; do
+for error in 0 -60 0 604800 604801 604802 0; do
     echo $error >wrong
     write clock "error $error"
-    [ $error != -60 ] || eventually "time passes" 5 has_archived "$revision"
+    [ $error = 0 ] || end_file
 done
 after_errors=@$EPOCHREALTIME
 write last 1
+after_last=@$EPOCHREALTIME
+for _ in 1 2; do
+    write last again
+    end_file
+done
 last=$revision
 eventually "all is archived" 10 has_archived "$last"
 
@@ -127,6 +132,7 @@ agrees -since "$start" -until "$middle_time"
 agrees -since "$before_errors"
 agrees -since "$before_errors" -until "$after_errors"
 agrees -since "$after_errors"
+agrees -since "$start" -until "$after_last"
 end_archiver TERM
 
 gives 1 "no matching change of this key in the archive.*ends with revision $last .*begins after revision $((start - 1))\$" \
@@ -155,7 +161,8 @@ gives 0 '"previous_compacted":true.*lacks the previous value for 1 change$' \
     history -archive copy -revision "$first_change" -json
 
 copy
-flip_bit copy/*.dump $(($(grep -abo two copy/*.dump | cut -d : -f 1)))
+bases=(copy/*.dump)
+flip_bit "${bases[0]}" "$(grep -abo two "${bases[0]}" | cut -d : -f 1)"
 gives 2 '\.dump, .*"previous_compacted":true' history -archive copy -revision "$first_change" -json
 
 copy
