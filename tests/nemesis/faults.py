@@ -376,7 +376,7 @@ def clock_jumps(cluster, rng):
     return lambda world, t: world.clock.update({member: f"1 {3600 if t % 0.5 < 0.25 else -3600}"})
 
 
-# ---- what can mislead an archive: faults of the member that the archiver watches, and wrong times ----
+# ---- what can mislead an archive: faults of the watched member, and wrong times ----
 
 CLOCK_ERRORS_S = (-2 * 86400, -600, -90, 90, 600, 7 * 86400)
 

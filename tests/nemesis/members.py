@@ -252,7 +252,7 @@ class Cluster:
         self.members = []
         self.founders = []
         self.formed = self.has_names = False
-        self.watched = None  # the member that the archiver tries first
+        self.watched = None  # the first server of raftctl archive
         self.token = None  # of an administrator, if clients are checked
         with open(raftd, "rb") as program:
             code = program.read()

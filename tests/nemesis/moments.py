@@ -24,7 +24,7 @@ Step = collections.namedtuple("Step", "revision digest time seen")
 Acknowledged = collections.namedtuple("Acknowledged", "revision returned")
 # The end of the archive, according to -list or archive.prom.
 Claim = collections.namedtuple("Claim", "source revision time returned")
-# The keys at a time, from a source that had reached a revision before. digest: None if only the revision is known.
+# The keys at a time, from a source that had reached a revision before. digest: None if unknown.
 Result = collections.namedtuple("Result", "source time reached revision digest")
 # listed: -list had the time within a period. healed: the time is after all faults.
 Refused = collections.namedtuple("Refused", "time listed healed message")

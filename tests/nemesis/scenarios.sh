@@ -58,7 +58,7 @@ else
         -faults rejoin,process,link -members 5 -lanes 2
     scenario "watches fall behind a short log and history, leaders hand over, minutes pass" -seed 7 -seconds 5 \
         -faults halves,lead -lanes 2 -log 100 -history 256K -haste 15
-    scenario "the archiver's member has a full disk, a slow link or a wrong clock" -seed 5576 -seconds 14 \
+    scenario "an archive's member has a full disk, a slow link or a wrong clock" -seed 5576 -seconds 14 \
         -faults archive -lanes 1
 fi
 if [ -n "${TEST_NAMESPACES:-}" ]; then

@@ -186,7 +186,7 @@ static bool search_bases(const struct pending *p, struct timeline *t, struct rev
 
 /* ---- the whole ---- */
 
-/* Returns the number of rows up to the oldest of the first `count` that lacks its previous record. */
+/* Lowers `count` until it ends with a row that lacks its previous record. */
 static size_t count_to_oldest_unknown(const struct search_rows *r, size_t count)
 {
     while (count > 0 && r->all[count - 1].source != PREVIOUS_UNKNOWN)

@@ -36,7 +36,7 @@ bool timeline_continues(struct timeline *t, size_t segment);
 void timeline_report_missing(struct timeline *t, struct revisions searched);
 
 /* Returns the revisions of the two changes between which a time lies, as a member finds them. The
- * field `after` is 0 if there is no earlier change, and `last` UINT64_MAX if there is no later one. */
+ * field `after` is 0 without an earlier change, and `last` is UINT64_MAX without a later one. */
 struct revisions timeline_find_time(struct timeline *t, uint64_t time_ms);
 
 #endif

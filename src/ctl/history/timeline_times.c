@@ -9,7 +9,7 @@
 struct walk {
     struct timeline *timeline;
     size_t next_segment;
-    struct bytes points; /* the revisions of one segment that are yet to be passed, in their order */
+    struct bytes points; /* the remaining revisions of one segment, in their order */
 };
 
 static void read_segment(struct walk *w)
