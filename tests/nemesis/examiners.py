@@ -74,6 +74,8 @@ class Annalist(User):
                 elif line.startswith(b'{"revision":'):
                     self.take(changes)
                     self.revision, changes = max(self.revision, json.loads(line)["revision"]), []
+                    if time.monotonic() > until:  # a stream that never pauses causes no timeout
+                        return
 
     def step(self):
         member = self.rng.choice(self.cluster.inside())
