@@ -145,6 +145,9 @@ class Archivist(User):
             faults += [f"archive.log: {line}" for line in log if ALARMS.search(line)]
         if "a file is missing" in self.backup("-list").stdout:
             faults.append("a series of the archive lacks a file")
+        verified = self.backup("-verify")
+        if verified.returncode != 0:
+            faults.append(f"-verify ends with status {verified.returncode}: {verified.stderr}")
         for fault in faults[:5]:
             self.wrong(fault)
         return f"{compared} of {len(self.backups)} backups rebuilt from {count} changes, after {self.kills} kills"
