@@ -68,7 +68,7 @@ _Static_assert(TXN_BYTES_MAX + 3 * (size_t)RECORD_KEY_MAX < COMMAND_PART_MAX, "a
 
 /* Minimum interval between the barriers that confirm the time of a watch with details. */
 #define WATCH_BARRIER_MS 500u
-_Static_assert(WATCH_BARRIER_MS + HTTP_TICK_MS < API_WATCH_DETAILS_MS, "each line of an idle watch has a new time");
+_Static_assert(WATCH_BARRIER_MS + HTTP_TICK_MS < API_WATCH_DETAILS_MS, "a barrier precedes each line of an idle watch");
 
 /* Maximum value of the query parameter `preview`, the number of bytes that a listing shows of each
  * value. */

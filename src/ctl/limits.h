@@ -325,17 +325,18 @@ _Static_assert(API_WATCH_DETAILS_MS < ARCHIVE_SILENCE_MAX_MS, "an idle watch is 
 #define REBUILD_SORT_BYTES (16u << 20)
 /* A rebuild waits this long for a running archiver to reach a time that is at most this far beyond
  * the archive's end, and looks again at the second interval. */
-#define REBUILD_WAIT_MS 3000
+#define REBUILD_WAIT_MS 5000
 #define REBUILD_POLL_MS 100
-/* Lead over this machine's clock beyond which the archive's end counts as set by a wrong clock. */
-#define REBUILD_CLOCK_LEAD_MS 30000
+/* Difference from raftctl's clock beyond which the beginning or the end of a period counts as set
+ * by a wrong clock. */
+#define REBUILD_CLOCK_SKEW_MS 30000
 /* TTL of a lease that had ended before the archiver received its keys, so that the TTL is unknown.
  * The keys must expire, but a client that still holds the lease gets time to renew it. */
 #define REBUILD_GUESSED_TTL_MS 60000
 /* Maximum number of times that a rebuild lists the directory, if that changes meanwhile. */
 #define REBUILD_LISTINGS_MAX 10
 
-_Static_assert(API_WATCH_DETAILS_MS + ARCHIVE_TICK_MS + ARCHIVE_FLUSH_MS < REBUILD_WAIT_MS,
+_Static_assert(NODE_REPORT_MS + API_WATCH_DETAILS_MS + ARCHIVE_TICK_MS + ARCHIVE_FLUSH_MS < REBUILD_WAIT_MS,
                "a running archiver reaches the present time during the wait");
 
 /* ---- raftctl history -archive ---- */

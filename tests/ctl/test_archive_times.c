@@ -220,6 +220,28 @@ START_TEST(a_clock_that_was_behind_does_not_extend_the_archive_into_the_past)
     ck_assert_uint_eq(revision_in_archive(&catalogue, START_MS + 500, NULL), 1);
 }
 
+/* The cluster's clock is ten minutes behind when the second series begins. The evidence is the
+ * first series, or the name of the second. */
+START_TEST(a_period_that_begins_in_the_past_does_not_cover_the_skipped_time)
+{
+    change_at(START_MS + 9000);
+    change_writer_end_series(&writer);
+    if (_i == 1)
+        catalogue_clear(&catalogue);
+    revision += 5;
+    times[revision] = START_MS - 590000;
+    begin_series(_i == 0 ? 2000 : START_MS + 10000);
+    add_base(0);
+    change_at(START_MS - 589000);
+    change_at(START_MS + 12000);
+    change_at(START_MS + 13000);
+    change_writer_end_series(&writer);
+    real_ms = START_MS + 14000;
+    ck_assert_uint_eq(revision_in_archive(&catalogue, START_MS - 5000, NULL), 0);
+    ck_assert_uint_eq(revision_in_archive(&catalogue, START_MS + 5000, NULL), 0);
+    ck_assert_uint_eq(revision_in_archive(&catalogue, START_MS + 12500, NULL), revision - 1);
+}
+
 int main(void)
 {
     TCase *all = new_cases("archive times");
@@ -228,5 +250,6 @@ int main(void)
     tcase_add_loop_test(all, a_time_selects_the_same_revision_as_in_the_history, 0, 10 * COUNT(errors_ms));
     tcase_add_loop_test(all, a_period_that_ends_in_the_future_does_not_cover_the_skipped_time, 0, 4);
     tcase_add_test(all, a_clock_that_was_behind_does_not_extend_the_archive_into_the_past);
+    tcase_add_loop_test(all, a_period_that_begins_in_the_past_does_not_cover_the_skipped_time, 0, 2);
     return run_cases("archive times", all);
 }

@@ -18,12 +18,15 @@ static void end_barrier(void *watch_time)
     feed_make_due(&t->api->watches.feed, t->watch);
 }
 
-/* Changes can still follow in the current millisecond, so the one before it is noted. */
+/* Changes can still follow in the current millisecond, so the one before it is noted. A follower
+ * gets the same time until the leader's next report, and changes may have overtaken it. */
 static void begin_barrier(struct watch_time *t)
 {
     const uint64_t cluster_ms = service_cluster_time(t->api->node);
+    const bool is_new = cluster_ms != 0 && cluster_ms != t->read_ms;
 
-    t->noted_ms = cluster_ms > 0 ? cluster_ms - 1 : 0;
+    t->noted_ms = is_new ? cluster_ms - 1 : 0;
+    t->read_ms = cluster_ms;
     t->index = 0;
     t->next_ms = t->api->loop->now_ms + WATCH_BARRIER_MS;
     stopwatch_start(&t->stopwatch, TIME_QUEUE, clock_now_us());

@@ -23,9 +23,10 @@ struct watch_time {
     struct bytes value; /* a call needs these two; a barrier reads no value */
     struct stopwatch stopwatch;
 
-    /* The cluster's time when the last barrier began. It is 0 if that is unknown, has been used, or
-     * is superseded by a change. */
+    /* The cluster's time when the last barrier began. It is 0 if that is unknown, is not new, has
+     * been used, or is superseded by a change. */
     uint64_t noted_ms;
+    uint64_t read_ms;      /* the last result of service_cluster_time */
     raft_index index;      /* the result of the last barrier; 0: it is open, or has failed */
     uint64_t next_ms;      /* when the next barrier is due, by the loop's clock */
     uint64_t confirmed_ms; /* when a barrier last succeeded, by the loop's clock */

@@ -63,8 +63,9 @@ struct change_stream {
     uint64_t watch_ms, flush_ms, rotate_ms; /* when each is due, by clock_now_ms */
     struct why problem, write_problem;      /* the last messages about the watch and the disk */
 
-    /* The cluster's time and archiver_users_state, from the current watch. 0: not yet known. */
-    uint64_t time_ms, users_state;
+    /* The cluster's revision, time and archiver_users_state, from the current watch. 0: not yet
+     * known. */
+    uint64_t revision, time_ms, users_state;
 };
 
 /* Returns a number that rises with each change of users. Enabling authentication is the only

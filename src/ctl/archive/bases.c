@@ -76,7 +76,8 @@ static void download(struct download *d, struct client *client)
     fail_unless_written(d, dump_file_append(d->file, &d->piece, NULL));
 }
 
-/* Completes *name, which has the series, and a time at which the cluster had no later state. */
+/* Completes *name, which has the series and the watch's last point. Unless a key has changed since,
+ * the cluster had no later state at that point's time. */
 static void verify(const struct download *d, struct archive_name *name)
 {
     struct reader *in = dump_file_reader(d->file);
@@ -90,6 +91,8 @@ static void verify(const struct download *d, struct archive_name *name)
     if (in->header.cluster != name->cluster)
         fail("the server belongs to another cluster");
     name->first = in->header.metadata.store_revision;
+    if (name->first > name->last.revision)
+        name->last.time_ms = 0;
     name->last.revision = in->header.position.index;
     name->last.time_ms = MAX(name->last.time_ms, in->header.metadata.latest_ms);
     name->count = in->keys;
@@ -104,7 +107,7 @@ static _Noreturn void run_child(const struct bases *b, const struct change_strea
     struct archive_name name = {.kind = ARCHIVE_BASE,
                                 .series_ms = s->writer.name.series_ms,
                                 .cluster = s->writer.name.cluster,
-                                .last.time_ms = s->time_ms};
+                                .last = {s->revision, s->time_ms}};
 
     for (unsigned i = 0; i < b->failures % b->client->options.server_count; i++)
         client_next_server(b->client);

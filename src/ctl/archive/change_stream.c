@@ -234,6 +234,7 @@ static void take_revision(struct change_stream *s, const struct json_line_field 
         s->must_restart = true;
         return;
     }
+    s->revision = revision;
     if (fields[TIME].kind == LINE_STRING)
         (void)timestamp_parse(fields[TIME].text, &s->time_ms, NULL);
     if (s->time_ms != 0 || has_new_changes)
@@ -338,6 +339,7 @@ static void end_watch(struct change_stream *s)
     s->is_in_change = false;
     s->has_begun = false;
     s->must_restart = false;
+    s->revision = 0;
     s->time_ms = 0;
     s->users_state = 0;
     if (change_writer_is_open(&s->writer))

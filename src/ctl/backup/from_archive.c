@@ -62,7 +62,7 @@ static bool has_open_file(const struct catalogue *c)
     return false;
 }
 
-/* An archiver learns only about once a second that nothing has changed. */
+/* An archiver learns only every few seconds that nothing has changed. */
 static void await_time(struct catalogue *c, const struct arguments *args, uint64_t time_ms)
 {
     const uint64_t until_ms = clock_now_ms() + REBUILD_WAIT_MS;

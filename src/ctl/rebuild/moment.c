@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "base/check.h"
+#include "ctl/limits.h"
 #include "wire/metadata.h"
 
 /* ---- the end of the archive ---- */
@@ -300,6 +301,24 @@ static uint64_t find_ceiling(const struct periods *periods, const struct period 
     return 0;
 }
 
+/* The evidence is the archiver's clock, which names the series, or else an earlier file of the
+ * cluster. */
+static uint64_t find_floor(const struct catalogue *c, const struct period *p)
+{
+    const struct archive_name *base = &c->entries[p->first_base].name;
+
+    if (base->last.time_ms + REBUILD_CLOCK_SKEW_MS < base->series_ms)
+        return base->series_ms;
+    for (size_t i = p->first_base; i-- > 0;) {
+        const struct catalogue_entry *e = &c->entries[i];
+        const bool is_before = e->name.cluster == p->cluster && e->reach.revision <= base->last.revision;
+
+        if (is_before && precedes(base->last.time_ms, e->reach.time_ms))
+            return e->reach.time_ms;
+    }
+    return 0;
+}
+
 /* After a step of the clock, the result can depend on the time of the last change before the wanted
  * time. A base backup in between would hide that change. */
 static void plan_for_time(const struct catalogue *c, const struct periods *periods, uint64_t time_ms,
@@ -313,8 +332,10 @@ static void plan_for_time(const struct catalogue *c, const struct periods *perio
     const uint64_t base_limit = s.has_step ? s.start.revision : s.passed_revision;
     choice->plan = moment_plan(c, s.period, (struct archive_point){base_limit, time_ms});
     choice->plan.revision = s.needed_revision;
-    choice->window = (struct time_window){
-        .start = s.start, .last_revision = s.last_revision, .ceiling_ms = find_ceiling(periods, s.period)};
+    choice->window = (struct time_window){.start = s.start,
+                                          .last_revision = s.last_revision,
+                                          .ceiling_ms = find_ceiling(periods, s.period),
+                                          .floor_ms = find_floor(c, s.period)};
 
     const struct archive_name *base = &c->entries[choice->plan.base].name;
     if (s.start.revision <= base->last.revision)

@@ -28,6 +28,9 @@ struct time_window {
     /* The highest time that the cluster can really have reached by the end of the period, according
      * to its next period. It is 0 if there is none. */
     uint64_t ceiling_ms;
+    /* A later time than that of the period's first base backup, which had been reached before that
+     * backup was taken; or 0. */
+    uint64_t floor_ms;
 };
 
 struct moment_choice {

@@ -106,21 +106,33 @@ static struct revision_pair search(struct timeline *t)
  * it is this machine's clock that differs. */
 static bool is_implausible(const struct timeline *t, uint64_t time_ms)
 {
-    const uint64_t present_ms = t->query.now_ms + REBUILD_CLOCK_LEAD_MS;
+    const uint64_t present_ms = t->query.now_ms + REBUILD_CLOCK_SKEW_MS;
 
     if (t->choice->window.ceiling_ms != 0)
         return time_ms > t->choice->window.ceiling_ms;
     return time_ms > present_ms && t->query.time_ms <= present_ms;
 }
 
+/* Returns the first time that the archive has after the wanted one. */
+static uint64_t next_time_of(const struct timeline *t, struct revision_pair pair)
+{
+    return pair.later.revision != 0 ? pair.later.time_ms : t->choice->period->end.time_ms;
+}
+
 /* If a period ends while the clock is ahead, it seems to cover the time that the clock has skipped.
  * But the cluster went through that time after the period's end. */
 static bool may_lie_after_period(const struct timeline *t, struct revision_pair pair)
 {
-    const uint64_t end_ms = t->choice->period->end.time_ms;
-    const uint64_t next_ms = pair.later.revision != 0 ? pair.later.time_ms : end_ms;
+    return is_implausible(t, t->choice->period->end.time_ms) && is_implausible(t, next_time_of(t, pair));
+}
 
-    return is_implausible(t, end_ms) && is_implausible(t, next_ms);
+/* Likewise, if a period begins while the clock is behind, the cluster went through the skipped time
+ * before the period's beginning. */
+static bool may_lie_before_period(const struct timeline *t, struct revision_pair pair)
+{
+    const uint64_t floor_ms = t->choice->window.floor_ms;
+
+    return t->query.time_ms < floor_ms && next_time_of(t, pair) >= floor_ms;
 }
 
 static enum time_verdict find_in_list(struct timeline *t, uint64_t *revision)
@@ -129,7 +141,7 @@ static enum time_verdict find_in_list(struct timeline *t, uint64_t *revision)
 
     if (t->has_passed_start && t->choice->window.start.time_ms > t->query.time_ms)
         return TIME_DOUBTFUL;
-    if (may_lie_after_period(t, pair))
+    if (may_lie_before_period(t, pair) || may_lie_after_period(t, pair))
         return TIME_DOUBTFUL;
     *revision = point_at(t, pair.earlier.revision).revision;
     return TIME_FOUND;

@@ -33,8 +33,8 @@
 struct node;
 
 void service_stamp(struct node *n, struct service_stamp *out); /* does not block */
-/* Returns the Unix time, in milliseconds, that the leader would give to a change now, or a slightly
- * earlier one. Returns 0 if this member does not know it. It does not block. */
+/* Returns the Unix time, in milliseconds, that the leader would give to a change now. A follower
+ * returns the last time that it was told, or 0. It does not block. */
 uint64_t service_cluster_time(struct node *n);
 
 /* ---- keys ---- */

@@ -67,11 +67,11 @@ uint64_t clocks_time_of_leader(const struct shared *s, raft_time now, uint64_t o
         return 0;
 
     const struct peer *leader = peer_find(s, raft_leader(s->raft));
-    if (leader == NULL || !leader->clock.is_known)
+    if (leader == NULL)
         return 0;
     if (leader->clock.term != raft_current_term(s->raft)) /* it reported as a follower */
         return 0;
-    return (uint64_t)MAX((int64_t)now + leader->clock.offset_ms, 1);
+    return leader->space.theirs.wall_ms;
 }
 
 raft_time clocks_steady_ms(struct clocks *c, raft_time now, uint64_t time_ms)

@@ -44,8 +44,8 @@ void clocks_reported(struct shared *s, raft_time now, struct peer *p, uint64_t w
 /* On the leader, returns the cluster's time in ms since 1970, given that this member's wall clock
  * shows `own_ms`. */
 uint64_t clocks_time(const struct clocks *c, raft_time now, uint64_t own_ms);
-/* On any member, returns the cluster's time, or 0 if it is unknown. A follower disregards `own_ms`.
- * Its result is early by the time that the leader's last report took to arrive. */
+/* On any member, returns a time that the cluster has reached, or 0 if none is known. A follower
+ * trusts neither of its clocks, and returns the time in its leader's last report. */
 uint64_t clocks_time_of_leader(const struct shared *s, raft_time now, uint64_t own_ms);
 /* Returns for how long the cluster's time has been observed to run without jumping by more than
  * CLOCKS_STEP_MS. `time_ms` is the cluster's current time. */
