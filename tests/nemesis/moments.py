@@ -90,8 +90,7 @@ class Span:
         self.times = [step.time for step in steps]
         self.last = self.revisions[-1] if steps else start.revision
         self.jumps = [i for i in range(1, len(steps)) if abs(self.times[i] - self.times[i - 1]) > DISORDER_MS]
-        self.mistimed = [step.revision for step in steps if step.time > step.seen + DISORDER_MS]
-        self.mistimed += [self.revisions[i] for i in self.jumps if self.times[i] < self.times[i - 1]]
+        self.mistimed = [self.revisions[i] for i in self.jumps if self.times[i] < self.times[i - 1]]
 
     def index(self, revision):
         return bisect.bisect_right(self.revisions, revision) - 1
@@ -110,6 +109,8 @@ class Check(Findings):
         self.wrong_clocks = bool(of[WrongClocks])
         known = sorted([(a.returned, a.revision) for a in of[Acknowledged]] + [(s.seen, s.revision) for s in of[Step]])
         self.committed = list(itertools.accumulate(known, lambda before, now: (now[0], max(before[1], now[1]))))
+        for span in self.spans:  # only a clock that is ahead dates a revision after its commit
+            span.mistimed += [s.revision for s in span.steps if self.committed_before(s.time) >= s.revision]
         for claim in of[Claim]:
             self.check_claim(claim)
         for result in of[Result]:

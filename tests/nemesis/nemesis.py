@@ -128,6 +128,8 @@ class Run:
             print(f"SKIPPED in part: the check that only Compact trims the history needs {AMPLE_BYTES >> 30} GiB free")
             self.only_compact = False
         changes = {"members", "rejoin", "places"} & set(options.faults or ("members", "places"))
+        if "dns" in groups:  # members with host names refuse the loopback addresses of places
+            changes.discard("places")
         if options.seed % 2 and "members" in changes:
             changes.add("rejoin")
         toggles = options.seed % 4 == 2 if options.faults is None else "auth" in options.faults

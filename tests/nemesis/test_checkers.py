@@ -421,6 +421,10 @@ class Moments(unittest.TestCase):
         self.assertEqual(self.rules(self.rebuilt(self.at(7), 9, 3), errors=ahead), ["exact"])
         self.assertEqual(self.rules(self.rebuilt(self.at(7), 4, 3), errors=ahead), [])
 
+    def test_a_clock_that_is_slightly_ahead_dates_a_write_after_its_commit(self):
+        self.assertEqual(self.rules(self.rebuilt(self.at(4) + 200, 9, 3), errors={4: 300}), [])
+        self.assertEqual(self.rules(self.rebuilt(self.at(4) + 200, 9, 3), errors={4: 50}), ["acknowledged", "exact"])
+
     def test_a_clock_that_was_behind_adds_no_later_change(self):
         behind = {6: -90000}
         self.assertEqual(self.rules(self.rebuilt(self.at(2), 9, 2), errors=behind), [])
