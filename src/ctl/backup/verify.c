@@ -61,6 +61,14 @@ static bool lacks_predecessor(const struct catalogue *c, const struct periods *p
     return e->name.kind != ARCHIVE_BASE || proof_changes_reach(c, &e->name, e->name.first);
 }
 
+/* A gap can end a series before its first base backup is complete. No period claims such files. */
+static bool is_of_abandoned_series(const struct catalogue *c, const struct periods *periods, size_t entry)
+{
+    const struct archive_name *name = &c->entries[entry].name;
+
+    return !series_has_base(c, periods, name) && !archive_name_shares_series(&c->entries[c->count - 1].name, name);
+}
+
 /* Reports the first of each run of files that lack a predecessor, and returns the number of
  * runs. */
 static uint64_t count_missing(const struct catalogue *c)
@@ -70,13 +78,18 @@ static uint64_t count_missing(const struct catalogue *c)
     bool is_in_run = false;
 
     for (size_t i = 0; i < c->count; i++) {
-        const bool was_in_run = is_in_run;
+        const bool was_in_run = is_in_run && archive_name_shares_series(&c->entries[i - 1].name, &c->entries[i].name);
 
         is_in_run = lacks_predecessor(c, &periods, i);
         if (!is_in_run || was_in_run)
             continue;
-        warnx("a base or a file of changes is missing before %s",
-              archive_name_path(c->directory, &c->entries[i].name).text);
+
+        const struct path path = archive_name_path(c->directory, &c->entries[i].name);
+        if (is_of_abandoned_series(c, &periods, i)) {
+            warnx("warning: the series of %s has no base, so its moments cannot be rebuilt", path.text);
+            continue;
+        }
+        warnx("a base or a file of changes is missing before %s", path.text);
         runs++;
     }
     free(periods.all);

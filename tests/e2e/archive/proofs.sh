@@ -176,6 +176,8 @@ finds 'is missing before .*jsonl' rm "$first" "$second"
 copy
 printf '{"key":"torn\n{"ke' >>"$open"
 gives 0 proven backup -archive copy -verify
+cp "$middle" "copy/2020${middle#copy/????}"
+gives 0 'warning: the series of copy/2020.* has no base' backup -archive copy -verify
 
 # ---- a base that is ahead of the watch, with a lease that ends before the watch reports it ----
 
