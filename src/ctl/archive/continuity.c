@@ -150,7 +150,7 @@ static enum continuity check_compaction(const struct expectation *e, struct clie
 
     if (e->may_be_without_changes || e->revision == 1)
         return CONTINUITY_PRESUMED;
-    http_set_path(&r.http, "/db/?at=%" PRIu64 "&keys&limit=1", e->revision - 1);
+    http_set_path(&r.http, "/db/?at=%" PRIu64 "&limit=1", e->revision - 1);
 
     const enum outcome outcome = get(client, &r);
     return outcome == OUTCOME_DONE ? CONTINUITY_BROKEN : continuity_after_failure(client, outcome);
