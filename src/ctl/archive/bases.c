@@ -31,7 +31,8 @@ struct download {
     struct bytes piece;
 };
 
-#define EXIT_LACKS_SPACE EXIT_LOCAL_ERROR
+/* The child's exit status if the disk is full. No other failure has it. */
+#define EXIT_LACKS_SPACE 28
 
 static _Noreturn void fail_with(int status, const char *cause)
 {
