@@ -261,6 +261,8 @@ _Static_assert(RECORD_TTL_MIN_MS <= LOCK_DEFAULT_TTL_MS, "a member takes the def
  * defaults keep at most 43200 files. */
 #define ARCHIVE_DEFAULT_EVERY_MS 60000
 #define ARCHIVE_DEFAULT_KEEP_MS  (30 * ARCHIVE_DAY_MS)
+/* With -command, the time after which a change file is closed although it has no changes. */
+#define ARCHIVE_IDLE_FILE_MS (10 * 60 * 1000)
 /* Minimum of -every. */
 #define ARCHIVE_EVERY_MIN_MS 1000
 /* Age of the newest base backup at which the next one is taken, if a key has changed. */

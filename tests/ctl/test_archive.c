@@ -112,6 +112,9 @@ static const char *const period_cases[][2] = {
     {"b10-10@1 c10-11@170 c11-20@2", "p10-20@2"},
     {"b10-10@1 c10-20@2 b15-15@170", "p10-20@2"},
     {"b10-10@1 c10-20@170 i20-20@2", "p10-20@2"},
+    /* An idle cluster has files without changes. */
+    {"b10-10@1 i10-12@2 i12-12@3 b10-12@4", "p10-12@4"},
+    {"i10-10@1 b10-10@2 i10-10@3 c10-20@4", "p10-20@4"},
 };
 
 START_TEST(periods_follow_from_names)
@@ -212,6 +215,8 @@ static const char *const retention_cases[][2] = {
     {"b10-10@1 c10-20@2 / b5-5@3 b40-40@4", "b5-5@3"},       /* the disks were rolled back */
     {"b10-10@1 c10-20@60 b20-20@60 c20-30@70 b30-30@2", ""}, /* a clock was behind */
     {"b10-10@1 b20-20@900 b30-30@3", "b10-10@1 b20-20@900"}, /* a clock was ahead */
+    {"b10-10@1 i10-10@2 i10-12@3 i12-12@4 i12-12@60 i12-12@70", "c10-10@2 c12-12@4"},
+    {"b10-10@1 i10-10@2 i10-10@3 / b30-30@99", "c10-10@2"},
 };
 
 START_TEST(only_files_that_no_kept_moment_needs_expire)

@@ -100,12 +100,15 @@ static void run_for(uint64_t steps, const int64_t *error_ms)
         const uint64_t action = random_below(20);
 
         real_ms += 1 + random_below(action < 8 ? 5 : 4000);
+        writer.wall_ms = real_ms;
         if (action < 14)
             change_at(real_ms + (uint64_t)*error_ms);
         else
             idle_at(real_ms + (uint64_t)*error_ms);
         if (random_below(6) == 0)
             (void)change_writer_rotate(&writer);
+        if (random_below(6) == 0)
+            (void)change_writer_rotate_idle(&writer);
         if (action == 19 && random_below(2) == 0)
             add_base(real_ms + (uint64_t)*error_ms);
     }
@@ -141,8 +144,10 @@ static uint64_t revision_in_archive(struct catalogue *c, uint64_t time_ms, struc
 
     if (choice.period != NULL)
         ck_assert_int_ne(moment_time_find(c, &choice, (struct time_query){time_ms, real_ms}, &found), TIME_CORRUPT);
-    for (size_t i = 0; needed != NULL && choice.period != NULL && i < c->count; i++) {
-        if (i == choice.plan.base || moment_needs_changes(c, choice.plan, i))
+
+    const bool is_fetched = needed != NULL && choice.period != NULL && !moment_time_may_be_doubtful(&choice, time_ms);
+    for (size_t i = 0; is_fetched && i < c->count; i++) {
+        if (moment_needs_file(c, &choice, i))
             catalogue_add(needed, &c->entries[i].name);
     }
     free(periods.all);
@@ -172,6 +177,9 @@ START_TEST(a_time_selects_the_same_revision_as_in_the_history)
     }
     run_for(30, &errors_ms[0]);
     change_at(++real_ms);
+    (void)change_writer_rotate(&writer);
+    real_ms += 9000;
+    idle_at(real_ms);
     change_writer_end_series(&writer);
 
     for (uint64_t i = 0; i < 2 * revision; i++) {
@@ -187,9 +195,15 @@ START_TEST(a_time_selects_the_same_revision_as_in_the_history)
     }
 }
 
-/* The archive lacks what the cluster did after its clock was put right. */
+/* The archive lacks what the cluster did after its clock was put right. The evidence is the present
+ * time; or, weeks later, the next period or the archiver's clock. */
+enum evidence { OF_PRESENT, OF_NEXT_PERIOD, OF_ARCHIVER, EVIDENCES };
+
 START_TEST(a_period_that_ends_in_the_future_does_not_cover_the_skipped_time)
 {
+    const enum evidence evidence = (enum evidence)(_i / 2);
+
+    writer.wall_ms = evidence == OF_ARCHIVER ? START_MS + 3000 : 0;
     change_at(START_MS + 1000);
     change_at(START_MS + 2000);
     if (_i % 2 == 0)
@@ -197,16 +211,37 @@ START_TEST(a_period_that_ends_in_the_future_does_not_cover_the_skipped_time)
     else
         idle_at(START_MS + WEEK_MS);
     change_writer_end_series(&writer);
-    real_ms = START_MS + 90000;
-    if (_i >= 2) { /* after a week, only the next period shows that the time was wrong */
-        real_ms += 2 * WEEK_MS;
+    real_ms = evidence == OF_PRESENT ? START_MS + 90000 : START_MS + 2 * WEEK_MS;
+    if (evidence == OF_NEXT_PERIOD) {
         revision += 5;
+        times[revision] = START_MS + 60000;
         begin_series(2000);
-        add_base(START_MS + 60000);
+        add_base(0);
     }
     ck_assert_uint_eq(revision_in_archive(&catalogue, START_MS + 1999, NULL), 2);
-    ck_assert_uint_eq(revision_in_archive(&catalogue, START_MS + 30000, NULL), 0);
-    ck_assert_uint_eq(revision_in_archive(&catalogue, START_MS + 80000, NULL), 0);
+    for (uint64_t time_ms = START_MS + 30000; time_ms < START_MS + 90000; time_ms += 50000) {
+        struct catalogue fetched = {.directory = directory};
+
+        ck_assert_uint_eq(revision_in_archive(&catalogue, time_ms, &fetched), 0);
+        ck_assert_uint_eq(revision_in_archive(&fetched, time_ms, NULL), 0);
+        catalogue_clear(&fetched);
+    }
+}
+
+START_TEST(a_cluster_that_has_been_idle_since_its_base_has_each_time)
+{
+    for (unsigned i = 0; i < 3; i++) {
+        real_ms += 600000;
+        idle_at(real_ms);
+        ck_assert(change_writer_rotate_idle(&writer));
+    }
+    for (uint64_t time_ms = START_MS; time_ms <= real_ms; time_ms += 300000) {
+        struct catalogue fetched = {.directory = directory};
+
+        expect_revision(&catalogue, time_ms, &fetched);
+        expect_revision(&fetched, time_ms, NULL);
+        catalogue_clear(&fetched);
+    }
 }
 
 START_TEST(a_clock_that_was_behind_does_not_extend_the_archive_into_the_past)
@@ -248,8 +283,9 @@ int main(void)
 
     tcase_add_checked_fixture(all, begin_archive, remove_archive);
     tcase_add_loop_test(all, a_time_selects_the_same_revision_as_in_the_history, 0, 10 * COUNT(errors_ms));
-    tcase_add_loop_test(all, a_period_that_ends_in_the_future_does_not_cover_the_skipped_time, 0, 4);
+    tcase_add_loop_test(all, a_period_that_ends_in_the_future_does_not_cover_the_skipped_time, 0, 2 * EVIDENCES);
     tcase_add_test(all, a_clock_that_was_behind_does_not_extend_the_archive_into_the_past);
     tcase_add_loop_test(all, a_period_that_begins_in_the_past_does_not_cover_the_skipped_time, 0, 2);
+    tcase_add_test(all, a_cluster_that_has_been_idle_since_its_base_has_each_time);
     return run_cases("archive times", all);
 }

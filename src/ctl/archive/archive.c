@@ -301,6 +301,7 @@ int run_archive(struct ctl *ctl)
     a.signals = open_signals();
     change_stream_init(&a.stream, &ctl->client, &a.catalogue,
                        args->every_ms != 0 ? args->every_ms : ARCHIVE_DEFAULT_EVERY_MS);
+    a.stream.closes_idle_files = args->upload_command != NULL;
     bases_init(&a.bases, &ctl->client, &a.catalogue);
     uploads_init(&a.uploads, &a.catalogue, args->upload_command);
     proofs_init(&a.proofs, &ctl->client, &a.catalogue);

@@ -48,6 +48,8 @@ struct change_stream {
     struct client *client;
     struct change_writer writer;
     uint64_t every_ms;
+    bool closes_idle_files; /* the caller sets it if files are uploaded */
+    uint64_t idle_ms;       /* when the last file without changes was closed, by clock_now_ms */
 
     pid_t child; /* receives the watch; 0: none */
     int pipe;    /* from the child; -1: none */

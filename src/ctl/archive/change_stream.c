@@ -415,11 +415,23 @@ void change_stream_receive(struct change_stream *s)
     const ssize_t size = TEMP_FAILURE_RETRY(read(s->pipe, piece, sizeof piece));
 
     if (size > 0) {
+        s->writer.wall_ms = clock_wall_ms();
         take_piece(s, view_of(piece, (size_t)size));
         return;
     }
     end_watch(s);
     note_end(s);
+}
+
+/* Without such files, the uploads of an idle cluster would look like those of one that has
+ * ended. */
+static bool is_idle_file_due(const struct change_stream *s, uint64_t now_ms)
+{
+    const bool is_idle = s->has_begun && s->writer.flushed.changes == 0 && !s->writer.has_mark;
+
+    if (!s->closes_idle_files || !is_idle)
+        return false;
+    return now_ms >= MAX(s->rotate_ms, s->idle_ms) + ARCHIVE_IDLE_FILE_MS;
 }
 
 static void tend_file(struct change_stream *s)
@@ -439,6 +451,8 @@ static void tend_file(struct change_stream *s)
     }
     if (w->flushed.changes > 0 && now_ms >= s->rotate_ms && change_writer_rotate(w))
         s->rotate_ms = now_ms + s->every_ms;
+    if (is_idle_file_due(s, now_ms) && change_writer_rotate_idle(w))
+        s->idle_ms = now_ms;
 }
 
 static void recover_from_write_error(struct change_stream *s)

@@ -90,7 +90,7 @@ static uint64_t find_closed_ms(const struct change_writer *w)
     for (size_t i = c->count; i-- > 0;) {
         const struct archive_name *name = &c->entries[i].name;
 
-        if (name->kind == ARCHIVE_CLOSED && archive_name_shares_series(name, &w->name))
+        if (name->kind == ARCHIVE_CLOSED && name->count > 0 && archive_name_shares_series(name, &w->name))
             return name->last.time_ms;
     }
     return 0;
@@ -163,6 +163,8 @@ void change_writer_mark(struct change_writer *w, struct archive_point point)
     if (needs_own_file)
         (void)change_writer_rotate(w);
     w->mark = (struct checkpoint){.point = point, .changes = w->changes, .end = w->pending.size};
+    if (w->wall_ms != 0 && point.time_ms > w->wall_ms + REBUILD_CLOCK_SKEW_MS)
+        w->mark.recorded_ms = w->wall_ms;
     w->has_mark = true;
     if (needs_own_file)
         (void)change_writer_rotate(w);
@@ -174,18 +176,20 @@ static struct checkpoint write_checkpoint(struct change_writer *w, struct checkp
     struct bytes line = {.limit = BYTES_NO_LIMIT};
     struct checkpoint next = w->mark;
 
-    next.sum = change_file_append_checkpoint(&line, w->sum, next.point);
+    next.sum = change_file_append_checkpoint(&line, w->sum, &next);
     next.end = previous.end + w->spilled + line.size;
     write_at(w, previous.end + w->spilled, bytes_view(&line));
     bytes_clear(&line);
     return next;
 }
 
-/* The new line is never shorter than the one that it replaces. It is not flushed, because its loss
+/* The new line replaces the previous one, unless it is shorter. It is not flushed, because its loss
  * loses no change. */
 static void write_idle_checkpoint(struct change_writer *w)
 {
-    if (w->before_idle.end == 0)
+    const bool is_shorter = w->flushed.recorded_ms != 0 && w->mark.recorded_ms == 0;
+
+    if (w->before_idle.end == 0 || is_shorter)
         w->before_idle = w->flushed;
     checksum_stream_reset(w->sum, w->before_idle.sum);
 
@@ -265,19 +269,35 @@ static void close_file(struct change_writer *w)
     catalogue_add(w->catalogue, &closed);
 }
 
-bool change_writer_rotate(struct change_writer *w)
+static void begin_next_file(struct change_writer *w)
 {
     struct archive_name next = w->name;
 
-    change_writer_flush(w);
-    if (w->err != 0 || w->flushed.changes == 0 || w->spilled > 0)
-        return false;
     close_file(w);
     if (w->err != 0)
-        return true;
+        return;
     next.first = w->flushed.point.revision;
     next.last.revision = next.first;
     change_writer_open(w, &next);
+}
+
+bool change_writer_rotate(struct change_writer *w)
+{
+    change_writer_flush(w);
+    if (w->err != 0 || w->flushed.changes == 0 || w->spilled > 0)
+        return false;
+    begin_next_file(w);
+    return true;
+}
+
+bool change_writer_rotate_idle(struct change_writer *w)
+{
+    change_writer_flush(w);
+    if (w->err != 0 || w->flushed.changes > 0 || w->spilled > 0)
+        return false;
+    if (w->flushed.point.time_ms == 0)
+        return false;
+    begin_next_file(w);
     return true;
 }
 

@@ -17,12 +17,13 @@
 
 struct change_writer {
     struct catalogue *catalogue; /* has the directory, and gets each closed file */
+    uint64_t wall_ms;            /* this machine's clock, which the caller sets; or 0 */
     int err;
     struct why why;
 
     int fd; /* -1: no file is open */
     struct archive_name name;
-    uint64_t closed_ms;        /* the time of the previous file of the series, or 0 */
+    uint64_t closed_ms;        /* the time of the series' previous file with changes, or 0 */
     struct checkpoint flushed; /* the last checkpoint in the file */
     /* The checkpoint before `flushed`, if no change lies between the two; otherwise all zeros. The
      * next checkpoint without changes replaces `flushed`, so an idle file does not grow. */
@@ -67,6 +68,8 @@ void change_writer_update_catalogue(const struct change_writer *w);
 /* Closes the file and opens the next one, unless the file has no changes, or ends within a large
  * revision. Returns whether it has tried to. */
 bool change_writer_rotate(struct change_writer *w);
+/* The same for a file without changes, which shows for how long nothing has changed. */
+bool change_writer_rotate_idle(struct change_writer *w);
 /* Closes the last file of a series, even if it only shows for how long nothing has changed. */
 void change_writer_end_series(struct change_writer *w);
 /* Gives up the file and all that is not flushed, and clears the error. */

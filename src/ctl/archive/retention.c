@@ -70,6 +70,21 @@ static bool is_superseded(const struct archive_name *name, const struct archive_
     return name->last.revision < anchor->last.revision;
 }
 
+/* An idle cluster gets no newer base backup, so the files that only show its idleness expire by
+ * age. The last one stays, and so does one that leads to a higher revision. */
+static bool is_outdated_idle_file(const struct catalogue *c, struct retention rule, size_t entry)
+{
+    const struct archive_name *name = &c->entries[entry].name;
+
+    if (name->kind != ARCHIVE_CLOSED || name->count > 0 || name->first != name->last.revision)
+        return false;
+    if (name->last.time_ms + rule.keep_ms > rule.now_ms || entry + 1 == c->count)
+        return false;
+
+    const struct archive_name *next = &c->entries[entry + 1].name;
+    return next->kind == ARCHIVE_CLOSED && archive_name_shares_series(name, next);
+}
+
 void retention_select(const struct catalogue *c, struct retention rule, bool *has_expired)
 {
     if (c->count == 0)
@@ -78,7 +93,9 @@ void retention_select(const struct catalogue *c, struct retention rule, bool *ha
 
     const struct archive_name *anchor = find_anchor(c, rule, has_expired);
     for (size_t i = 0; i < c->count; i++) {
-        if (anchor == NULL || !is_superseded(&c->entries[i].name, anchor))
+        const bool is_needless = anchor != NULL && is_superseded(&c->entries[i].name, anchor);
+
+        if (!is_needless && !is_outdated_idle_file(c, rule, i))
             has_expired[i] = false;
     }
 }

@@ -141,28 +141,38 @@ static struct period *find_continued(const struct walk *w, const struct catalogu
     return e->name.first <= last->end.revision ? last : NULL;
 }
 
-/* A base backup has a time from before its download, so at the same revision only the last
- * change file of a series is known to be newer. */
-static bool is_newer(const struct catalogue_entry *e, struct archive_point end)
+/* Returns whether the end of `e` is known to have been written after that of `other`, which has an
+ * earlier name. At one revision, the open file is the newest, and closed files follow their names.
+ * A base backup has no place in that order. */
+static bool is_newer(const struct catalogue_entry *e, const struct catalogue_entry *other)
 {
     if (e->reach.time_ms == 0) /* it has only its header */
         return false;
-    if (e->reach.revision > end.revision)
+    if (e->reach.revision != other->reach.revision)
+        return e->reach.revision > other->reach.revision;
+    if (e->name.kind == ARCHIVE_OPEN)
         return true;
-    return e->name.kind == ARCHIVE_OPEN || (e->name.kind == ARCHIVE_CLOSED && e->name.count == 0);
+    return e->name.kind == ARCHIVE_CLOSED && other->name.kind == ARCHIVE_CLOSED;
 }
 
 /* A period ends at its newest time, not its highest, which may come from a wrong clock. */
-static void extend(struct period *p, const struct catalogue_entry *e)
+static void extend(const struct walk *w, struct period *p, const struct catalogue_entry *e)
 {
+    const struct catalogue_entry *last = &w->catalogue->entries[p->last_file];
+
     if (e->reach.revision < p->end.revision)
         return;
+    if (e->reach.revision == p->end.revision && last->name.kind == ARCHIVE_OPEN)
+        return;
 
-    const bool was_set_back = is_newer(e, p->end) && e->reach.time_ms + METADATA_DISORDER_MS < p->end.time_ms;
+    const bool was_set_back = is_newer(e, last) && e->reach.time_ms + METADATA_DISORDER_MS < p->end.time_ms;
+    const bool sets_time = was_set_back || e->reach.time_ms > p->end.time_ms;
     if (was_set_back)
         p->earliest_ms = MIN(p->earliest_ms, e->reach.time_ms);
-    if (was_set_back || e->reach.time_ms > p->end.time_ms)
+    if (sets_time)
         p->end.time_ms = e->reach.time_ms;
+    if (sets_time || e->reach.revision > p->end.revision)
+        p->last_file = (size_t)(e - w->catalogue->entries);
     p->end.revision = e->reach.revision;
 }
 
@@ -185,6 +195,7 @@ static struct period *begin_period(struct walk *w, size_t index)
                                   .end = base->last,
                                   .earliest_ms = base->last.time_ms,
                                   .first_base = index,
+                                  .last_file = index,
                                   .gap = cause_of_gap(w, base)};
 
     w->periods.all = xrealloc(w->periods.all, (w->periods.count + 1) * sizeof period);
@@ -200,9 +211,9 @@ static void take_base(struct walk *w, size_t index)
     if (p == NULL)
         p = begin_period(w, index);
     p->last_base = index;
-    extend(p, base);
+    extend(w, p, base);
     if (w->furthest != NULL)
-        extend(p, w->furthest);
+        extend(w, p, w->furthest);
 }
 
 static void take_changes(struct walk *w, const struct catalogue_entry *changes)
@@ -210,8 +221,8 @@ static void take_changes(struct walk *w, const struct catalogue_entry *changes)
     struct period *p = find_continued(w, changes);
 
     if (p != NULL)
-        extend(p, changes);
-    if (w->furthest == NULL || is_newer(changes, w->furthest->reach))
+        extend(w, p, changes);
+    if (w->furthest == NULL || is_newer(changes, w->furthest))
         w->furthest = changes;
 }
 

@@ -54,6 +54,7 @@ struct period {
     struct archive_point begin, end;
     uint64_t earliest_ms;         /* it precedes begin.time_ms only if a clock was set back */
     size_t first_base, last_base; /* indexes of entries */
+    size_t last_file;             /* the entry that provides `end` */
     enum gap_cause gap;
 };
 

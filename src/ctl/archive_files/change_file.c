@@ -45,11 +45,14 @@ uint64_t change_file_append_header(struct bytes *out, struct checksum_stream *su
     return append_sum(out, begin, sum);
 }
 
-uint64_t change_file_append_checkpoint(struct bytes *out, struct checksum_stream *sum, struct archive_point point)
+uint64_t change_file_append_checkpoint(struct bytes *out, struct checksum_stream *sum, const struct checkpoint *c)
 {
     const size_t begin = out->size;
 
-    bytes_printf(out, "{\"revision\":%" PRIu64 ",\"time\":\"%s\"", point.revision, timestamp_of(point.time_ms).text);
+    bytes_printf(out, "{\"revision\":%" PRIu64 ",\"time\":\"%s\"", c->point.revision,
+                 timestamp_of(c->point.time_ms).text);
+    if (c->recorded_ms != 0)
+        bytes_printf(out, ",\"recorded\":\"%s\"", timestamp_of(c->recorded_ms).text);
     return append_sum(out, begin, sum);
 }
 
@@ -104,8 +107,8 @@ static bool take_line(struct change_file *f, struct view *line)
     return false;
 }
 
-enum { FORMAT, CLUSTER, REVISION, TIME, FIELDS };
-static const char *const field_names[FIELDS] = {"raftd_archive", "cluster", "revision", "time"};
+enum { FORMAT, CLUSTER, REVISION, TIME, RECORDED, FIELDS };
+static const char *const field_names[FIELDS] = {"raftd_archive", "cluster", "revision", "time", "recorded"};
 
 static bool check_sum(struct change_file *f, struct view line, uint64_t *sum)
 {
@@ -155,6 +158,8 @@ static bool take_checkpoint(struct change_file *f, struct view line)
         return false;
     if (!is_header && timestamp_parse(fields[TIME].text, &next.point.time_ms, NULL) != 0)
         return fail(f, "the checkpoint has no time");
+    if (fields[RECORDED].kind == LINE_STRING)
+        (void)timestamp_parse(fields[RECORDED].text, &next.recorded_ms, NULL);
     f->verified = next;
     return true;
 }

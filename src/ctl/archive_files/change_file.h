@@ -8,7 +8,9 @@
  * revision and time. Its checksum covers the bytes since the previous checkpoint, up to its own
  * digits, and has the previous checksum as its seed. The header is the first checkpoint. A file
  * counts as far as its last valid checkpoint, so a torn write never yields part of a
- * transaction. */
+ * transaction.
+ *
+ * If a checkpoint's time is far ahead of the archiver's clock, that clock is in "recorded". */
 #ifndef CTL_ARCHIVE_FILES_CHANGE_FILE_H
 #define CTL_ARCHIVE_FILES_CHANGE_FILE_H
 
@@ -27,6 +29,7 @@ struct checkpoint {
     uint64_t changes;           /* the number of changes before it */
     uint64_t end;               /* the offset after its line */
     uint64_t sum;
+    uint64_t recorded_ms; /* the archiver's clock, or 0 */
 };
 
 /* Returns whether a line of a change file or of a watch, or its beginning, is that of a change. */
@@ -35,7 +38,7 @@ bool change_file_is_change(struct view line);
 /* These functions append a line, and return its checksum. `sum` must have the bytes since the
  * previous checkpoint. They restart it for the next one. */
 uint64_t change_file_append_header(struct bytes *out, struct checksum_stream *sum, const struct archive_name *name);
-uint64_t change_file_append_checkpoint(struct bytes *out, struct checksum_stream *sum, struct archive_point point);
+uint64_t change_file_append_checkpoint(struct bytes *out, struct checksum_stream *sum, const struct checkpoint *c);
 
 /* ---- reading ---- */
 

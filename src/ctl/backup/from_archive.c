@@ -111,10 +111,10 @@ static void print_rebuilt(const struct arguments *args, const struct period *per
                 when_with_zone(timestamp_of(point.time_ms).text).text, point.revision, output_keys(result->keys).text);
 }
 
-static void print_needed_files(const struct catalogue *c, struct rebuild_plan plan)
+static void print_needed_files(const struct catalogue *c, const struct moment_choice *choice)
 {
     for (size_t i = 0; i < c->count; i++) {
-        if (i == plan.base || moment_needs_changes(c, plan, i))
+        if (moment_needs_file(c, choice, i))
             puts(archive_name_format(&c->entries[i].name).text);
     }
 }
@@ -159,8 +159,12 @@ static enum attempt try_to_save(const struct arguments *args, struct catalogue *
         moment_report_rivals(c, periods, wanted);
         return ATTEMPT_IMPOSSIBLE;
     }
+    if (args->dry_run && wanted.kind == MOMENT_TIME && moment_time_may_be_doubtful(&choice, wanted.value)) {
+        moment_report_doubt(c, wanted, choice.period);
+        return ATTEMPT_IMPOSSIBLE;
+    }
     if (args->dry_run) {
-        print_needed_files(c, choice.plan);
+        print_needed_files(c, &choice);
     } else {
         const enum attempt attempt = rebuild_moment(c, &choice, wanted, target, &result);
 

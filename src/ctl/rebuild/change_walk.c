@@ -210,6 +210,21 @@ bool change_walk_read_again(struct change_walk *w, const struct change_location 
     return true;
 }
 
+struct checkpoint change_walk_read_end(struct change_walk *w, size_t entry)
+{
+    struct change_file file;
+
+    open_file(w, entry);
+    if (w->fd < 0)
+        return (struct checkpoint){.end = 0};
+    change_file_init(&file, w->fd, &w->catalogue->entries[entry].name);
+    change_file_verify(&file);
+
+    const struct checkpoint last = file.verified;
+    change_file_clear(&file);
+    return last;
+}
+
 void change_walk_clear(struct change_walk *w)
 {
     close_file(w);

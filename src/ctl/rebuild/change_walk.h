@@ -12,6 +12,7 @@
 
 #include "base/bytes.h"
 #include "ctl/archive_files/catalogue.h"
+#include "ctl/archive_files/change_file.h"
 #include "ctl/archive_files/change_line.h"
 #include "ctl/io/progress.h"
 #include "ctl/rebuild/rebuild.h"
@@ -46,6 +47,8 @@ void change_walk_init(struct change_walk *w, struct catalogue *c, change_taker *
 void change_walk_run(struct change_walk *w, struct rebuild_plan plan, uint64_t since);
 /* Sets w->change to a write that the walk has delivered. Returns false if its file is corrupt. */
 bool change_walk_read_again(struct change_walk *w, const struct change_location *location);
+/* Returns the last valid checkpoint of any change file, or all zeros. It reports no corruption. */
+struct checkpoint change_walk_read_end(struct change_walk *w, size_t entry);
 void change_walk_clear(struct change_walk *w);
 
 #endif

@@ -292,6 +292,19 @@ static void survey_start(struct survey *s)
     }
 }
 
+static uint64_t find_next_ms(const struct survey *s)
+{
+    uint64_t next_ms = s->period->end.time_ms;
+
+    for (size_t i = 0; i < s->catalogue->count; i++) {
+        const uint64_t time_ms = s->catalogue->entries[i].reach.time_ms;
+
+        if (has_changes(s, i) && time_ms > s->time_ms)
+            next_ms = MIN(next_ms, time_ms);
+    }
+    return next_ms;
+}
+
 static uint64_t find_ceiling(const struct periods *periods, const struct period *p)
 {
     for (const struct period *next = p + 1; next < periods->all + periods->count; next++) {
@@ -311,7 +324,7 @@ static uint64_t find_floor(const struct catalogue *c, const struct period *p)
         return base->series_ms;
     for (size_t i = p->first_base; i-- > 0;) {
         const struct catalogue_entry *e = &c->entries[i];
-        const bool is_before = e->name.cluster == p->cluster && e->reach.revision <= base->last.revision;
+        const bool is_before = e->name.cluster == p->cluster && e->reach.revision < base->first;
 
         if (is_before && precedes(base->last.time_ms, e->reach.time_ms))
             return e->reach.time_ms;
@@ -334,12 +347,22 @@ static void plan_for_time(const struct catalogue *c, const struct periods *perio
     choice->plan.revision = s.needed_revision;
     choice->window = (struct time_window){.start = s.start,
                                           .last_revision = s.last_revision,
+                                          .next_ms = find_next_ms(&s),
                                           .ceiling_ms = find_ceiling(periods, s.period),
                                           .floor_ms = find_floor(c, s.period)};
+    choice->window.needs_last_file = s.needed_revision == s.period->end.revision;
 
     const struct archive_name *base = &c->entries[choice->plan.base].name;
     if (s.start.revision <= base->last.revision)
         choice->window.start = (struct archive_point){base->first, base->last.time_ms};
+}
+
+/* A time after the last change also needs the file which shows that nothing has changed since. */
+bool moment_needs_file(const struct catalogue *c, const struct moment_choice *choice, size_t entry)
+{
+    if (entry == choice->plan.base || moment_needs_changes(c, choice->plan, entry))
+        return true;
+    return choice->window.needs_last_file && entry == choice->period->last_file;
 }
 
 struct moment_choice moment_choose(const struct catalogue *c, const struct periods *periods, struct moment wanted)

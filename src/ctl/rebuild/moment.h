@@ -25,12 +25,14 @@ struct moment {
 struct time_window {
     struct archive_point start; /* no earlier change matters */
     uint64_t last_revision;     /* no later change has been made by the time */
+    uint64_t next_ms;           /* the first time of a file after the time, or the period's end */
     /* The highest time that the cluster can really have reached by the end of the period, according
      * to its next period. It is 0 if there is none. */
     uint64_t ceiling_ms;
     /* A later time than that of the period's first base backup, which had been reached before that
      * backup was taken; or 0. */
     uint64_t floor_ms;
+    bool needs_last_file; /* the window reaches the period's end */
 };
 
 struct moment_choice {
@@ -63,5 +65,7 @@ struct moment_choice moment_choose(const struct catalogue *c, const struct perio
 struct rebuild_plan moment_plan(const struct catalogue *c, const struct period *p, struct archive_point limit);
 /* Returns whether a rebuild may have to read this entry, besides its base backup. */
 bool moment_needs_changes(const struct catalogue *c, struct rebuild_plan plan, size_t entry);
+/* Returns whether the choice, which has a period, needs this entry of any kind. */
+bool moment_needs_file(const struct catalogue *c, const struct moment_choice *choice, size_t entry);
 
 #endif

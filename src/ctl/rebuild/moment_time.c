@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/check.h"
 #include "ctl/io/spool.h"
@@ -18,6 +19,7 @@ struct timeline {
     struct spool points;
     struct bytes unwritten;
     struct archive_point last; /* it is not in the list until a different time follows */
+    uint64_t recorded_ms;      /* of the period's last checkpoint */
     bool has_passed_start;     /* the search has asked for a revision before the list */
 };
 
@@ -57,6 +59,10 @@ static bool list_points(struct timeline *t, struct catalogue *c)
 
     change_walk_init(walk, c, take_change, t);
     change_walk_run(walk, plan, t->choice->window.start.revision);
+
+    const size_t last_file = t->choice->period->last_file;
+    if (c->entries[last_file].name.kind != ARCHIVE_BASE)
+        t->recorded_ms = change_walk_read_end(walk, last_file).recorded_ms;
 
     const bool is_intact = !walk->is_corrupt;
     change_walk_clear(walk);
@@ -102,46 +108,44 @@ static struct revision_pair search(struct timeline *t)
     return pair;
 }
 
-/* Returns whether a time cannot have been reached yet. If the wanted time also lies in the future,
- * it is this machine's clock that differs. */
-static bool is_implausible(const struct timeline *t, uint64_t time_ms)
-{
-    const uint64_t present_ms = t->query.now_ms + REBUILD_CLOCK_SKEW_MS;
-
-    if (t->choice->window.ceiling_ms != 0)
-        return time_ms > t->choice->window.ceiling_ms;
-    return time_ms > present_ms && t->query.time_ms <= present_ms;
-}
-
-/* Returns the first time that the archive has after the wanted one. */
-static uint64_t next_time_of(const struct timeline *t, struct revision_pair pair)
-{
-    return pair.later.revision != 0 ? pair.later.time_ms : t->choice->period->end.time_ms;
-}
+/* ---- times that the clock has skipped ---- */
 
 /* If a period ends while the clock is ahead, it seems to cover the time that the clock has skipped.
- * But the cluster went through that time after the period's end. */
-static bool may_lie_after_period(const struct timeline *t, struct revision_pair pair)
+ * But the cluster went through that time after the period's end. The same holds for a period that
+ * begins while the clock is behind. `next_ms` is the archive's first time after the wanted one. */
+static bool is_doubtful_by_names(const struct moment_choice *choice, uint64_t time_ms, uint64_t next_ms)
 {
-    return is_implausible(t, t->choice->period->end.time_ms) && is_implausible(t, next_time_of(t, pair));
+    const struct time_window *w = &choice->window;
+
+    if (time_ms < w->floor_ms && next_ms >= w->floor_ms)
+        return true;
+    return w->ceiling_ms != 0 && MIN(next_ms, choice->period->end.time_ms) > w->ceiling_ms;
 }
 
-/* Likewise, if a period begins while the clock is behind, the cluster went through the skipped time
- * before the period's beginning. */
-static bool may_lie_before_period(const struct timeline *t, struct revision_pair pair)
+bool moment_time_may_be_doubtful(const struct moment_choice *choice, uint64_t time_ms)
 {
-    const uint64_t floor_ms = t->choice->window.floor_ms;
+    return is_doubtful_by_names(choice, time_ms, choice->window.next_ms);
+}
 
-    return t->query.time_ms < floor_ms && next_time_of(t, pair) >= floor_ms;
+/* The period ends far ahead of the archiver's clock, or of this machine's if the archiver has noted
+ * nothing, and the cluster's clock has passed that clock in one step, across the wanted time. */
+static bool is_skipped_at_end(const struct timeline *t, struct revision_pair pair, uint64_t next_ms)
+{
+    const uint64_t present_ms = (t->recorded_ms != 0 ? t->recorded_ms : t->query.now_ms) + REBUILD_CLOCK_SKEW_MS;
+
+    return pair.earlier.time_ms <= present_ms && MIN(next_ms, t->choice->period->end.time_ms) > present_ms;
 }
 
 static enum time_verdict find_in_list(struct timeline *t, uint64_t *revision)
 {
     const struct revision_pair pair = search(t);
+    const uint64_t next_ms = pair.later.revision != 0 ? pair.later.time_ms : t->choice->period->end.time_ms;
 
     if (t->has_passed_start && t->choice->window.start.time_ms > t->query.time_ms)
         return TIME_DOUBTFUL;
-    if (may_lie_before_period(t, pair) || may_lie_after_period(t, pair))
+    if (is_doubtful_by_names(t->choice, t->query.time_ms, next_ms))
+        return TIME_DOUBTFUL;
+    if (is_skipped_at_end(t, pair, next_ms))
         return TIME_DOUBTFUL;
     *revision = point_at(t, pair.earlier.revision).revision;
     return TIME_FOUND;

@@ -3,6 +3,7 @@
 #ifndef CTL_REBUILD_MOMENT_TIME_H
 #define CTL_REBUILD_MOMENT_TIME_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "ctl/archive_files/catalogue.h"
@@ -22,5 +23,8 @@ struct time_query {
 /* `choice` must be that of moment_choose for the same time, and have a period. */
 enum time_verdict moment_time_find(struct catalogue *c, const struct moment_choice *choice, struct time_query query,
                                    uint64_t *revision);
+/* Judges by the names alone, for a caller that then fetches only the plan's files, and so loses the
+ * evidence of the other names. */
+bool moment_time_may_be_doubtful(const struct moment_choice *choice, uint64_t time_ms);
 
 #endif

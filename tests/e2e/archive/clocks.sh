@@ -47,8 +47,13 @@ agrees() {
 three=$RAFTCTL_SERVERS RAFTCTL_SERVERS=$(at 4)
 set_clock 4 0
 start_with_clock 4
+eventually "a member is ready" 10 ready 4
+ctl put key idle
 start_archiver
 eventually "the archiver takes a base" 10 has_bases 1
+moments[idle]=@$((EPOCHSECONDS + 2))
+eventually "the archive goes on" 10 has_passed_time $((EPOCHSECONDS + 3))
+agrees idle
 for error in 604800 -600; do
     write "first$error"
     write "second$error"
@@ -63,11 +68,8 @@ ctl put key now
 check "a rebuild of the present waits for the archiver" ctl backup -archive "$archive" -before "@${EPOCHREALTIME/,/.}" now.dump
 equals "and has the last write" now "$(ctl get -from now.dump key)"
 
-has_skipped_a_week() {
-    [ "$(gauge newest_timestamp_seconds)" -gt $((EPOCHSECONDS + 600000)) ]
-}
 set_clock 4 604800
-eventually "the archive follows a clock that is a week ahead" 10 has_skipped_a_week
+eventually "the archive follows a clock that is a week ahead" 10 has_passed_time $((EPOCHSECONDS + 600000))
 end_archiver TERM
 set_clock 4 0
 write unarchived

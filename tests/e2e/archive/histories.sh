@@ -3,6 +3,7 @@
 # cause. tests/ctl/test_archive has the rules for the names.
 . "$(dirname "$0")/../lib.sh"
 begin 17
+need_shim tests/nemesis/clock.so
 . "$top/tests/e2e/backups/lib.sh"
 . "$top/tests/e2e/archive/lib.sh"
 RAFTCTL_SERVERS=$(at 1)
@@ -32,12 +33,33 @@ revert() {
 start 1
 eventually "a member is ready" 10 ready 1
 ctl put early 1
+seq -f '{"key":"many/%%20%.0f+","value":""}' 3000 | ctl import - >/dev/null
 restart cp -a node.1 snapshot
 start_archiver
 eventually "an idle cluster gets a base" 10 has_bases 1
 restart true
 continues_with 1 "a restart"
 end_archiver TERM
+
+# A restore makes a revision without a change, and so does a new cluster from a backup.
+ctl backup restored.dump
+restore_in_place() {
+    ctl restore restored.dump -yes >/dev/null
+}
+restore_offline() {
+    rm -r node.1 && "$raftd" restore restored.dump node.1
+}
+for restore in restore_in_place "restart restore_offline" "restart $raftd recover -force-new-cluster node.1"; do
+    archive=$(mktemp -d "$dir/restored.XXXXXX")
+    $restore
+    start_archiver
+    eventually "a restored cluster gets a base" 10 has_bases 1
+    end_archiver TERM
+    ctl put meanwhile 1
+    start_archiver
+    continues_with 1 "a restore before its base"
+    end_archiver TERM
+done
 
 # The reverted machine gives the base's revisions to other changes, or to elections.
 for between in "ctl put other 1" "restart true"; do
@@ -53,6 +75,24 @@ for between in "ctl put other 1" "restart true"; do
     continues_with 2 "a revert and $between"
     end_archiver TERM
 done
+
+# ---- the uploads of an idle cluster show that it goes on; an archiver's minutes pass quickly ----
+
+archive=$dir/idle
+echo "1 0" >clock
+with_clock start_archiver -command true
+eventually "an idle cluster gets a base" 10 has_bases 1
+has_uploaded_idle_file() {
+    echo "1000 0" >clock.new && mv clock.new clock && pause 0.3
+    echo "1 0" >clock.new && mv clock.new clock && pause 1
+    grep -qs -- '-k0[.]jsonl' "$archive/archive.uploaded"
+}
+eventually "a file without changes is uploaded" 30 has_uploaded_idle_file
+end_archiver TERM
+start_archiver
+continues_with 1 "that file"
+gives 0 'intact' backup -archive "$archive" -verify
+end_archiver TERM
 
 # ---- a drill that archives into the same place ----
 
@@ -99,9 +139,6 @@ end_archiver TERM
 
 # ---- a new series, whose base fits only without the expired files ----
 
-has_passed_time() { # SECONDS
-    [ "$(gauge newest_timestamp_seconds)" -gt "$1" ]
-}
 if may_mount; then
     archive=$dir/node.7/archive
     small_disk "$dir/node.7" 8

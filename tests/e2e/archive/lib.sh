@@ -50,6 +50,10 @@ gauge() { # NAME
     sed -n "s/^raftd_archive_$1{.*} //p" "$archive/archive.prom" 2>/dev/null
 }
 
+has_passed_time() { # SECONDS
+    [ "$(gauge newest_timestamp_seconds)" -gt "$1" ] 2>/dev/null
+}
+
 has_archived() { # REVISION
     [ "$(ctl backup -archive "$archive" -list -json 2>/dev/null | tail -n 1 | grep -oP '"last_revision":\K\d+')" -ge "$1" ] 2>/dev/null
 }

@@ -54,10 +54,7 @@ check "and its backup is that of the moment" python3 "$top/tests/nemesis/archive
 ctl user add web write:app/ >/dev/null 2>&1
 eventually "a change of users causes a base" 10 has_bases 2
 save good
-has_reached_time() {
-    [ "$(gauge newest_timestamp_seconds)" -gt "$1" ] 2>/dev/null
-}
-eventually "the archive's time goes on while the cluster is idle" 10 has_reached_time "$EPOCHSECONDS"
+eventually "the archive's time goes on while the cluster is idle" 10 has_passed_time "$EPOCHSECONDS"
 good_time=@$EPOCHREALTIME
 pause 0.01
 ctl del -prefix app/ -yes >/dev/null
@@ -180,7 +177,7 @@ eventually "it gets a base" 10 has_bases 1
 # on_day N: moves both clocks, and waits for the archiver to notice.
 on_day() {
     echo "1 $(($1 * 86410))" >clock.new && mv clock.new clock
-    eventually "the archive reaches day $1" 10 has_reached_time $((EPOCHSECONDS + $1 * 86410))
+    eventually "the archive reaches day $1" 10 has_passed_time $((EPOCHSECONDS + $1 * 86410))
 }
 on_day 1
 check "a day without changes needs no base" has_bases 1
