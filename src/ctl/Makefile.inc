@@ -210,6 +210,8 @@ raftctl_SOURCES = \
 	src/ctl/raftctl.c \
 	src/ctl/rebuild/base_file.c \
 	src/ctl/rebuild/base_file.h \
+	src/ctl/rebuild/change_check.c \
+	src/ctl/rebuild/change_check.h \
 	src/ctl/rebuild/change_index.c \
 	src/ctl/rebuild/change_index.h \
 	src/ctl/rebuild/change_walk.c \

@@ -1,27 +1,24 @@
 /* backup -archive -verify: checks every file of an archive, proves each base backup that has a
  * previous one, and prints the periods. An archiver may remove expired files meanwhile. */
+#include <dirent.h>
 #include <err.h>
-#include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <unistd.h>
 
 #include "base/check.h"
 #include "base/text.h"
 #include "base/timestamp.h"
 #include "ctl/archive_files/archive_open.h"
 #include "ctl/archive_files/catalogue.h"
-#include "ctl/archive_files/change_file.h"
-#include "ctl/archive_files/change_line.h"
 #include "ctl/backup/period_print.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
 #include "ctl/rebuild/base_file.h"
+#include "ctl/rebuild/change_check.h"
 #include "ctl/rebuild/proof.h"
 
 /* ---- files that are missing ---- */
@@ -98,71 +95,6 @@ static uint64_t count_missing(const struct catalogue *c)
 
 /* ---- files that are corrupt ---- */
 
-/* A crash can leave anything after the last checkpoint of an open file, and an archiver may be
- * writing there. */
-static bool has_read_all_flushed(const struct change_file *file, const struct catalogue_entry *e)
-{
-    if (e->name.kind != ARCHIVE_OPEN || e->hides_changes)
-        return false;
-    return file->verified.end != 0 && file->verified.point.revision >= e->reach.revision;
-}
-
-static void check_end(struct change_file *file, const struct archive_name *name)
-{
-    const struct checkpoint *last = &file->verified;
-
-    if (last->end == 0 || last->point.revision < name->last.revision || last->point.time_ms < name->last.time_ms)
-        (void)reader_fail(file->in, ERR_CORRUPT, "the file is truncated");
-    else if (last->point.revision != name->last.revision || last->changes != name->count)
-        (void)reader_fail(file->in, ERR_CORRUPT, "its changes do not match its name");
-    else if (last->end != file->in->received)
-        (void)reader_fail(file->in, ERR_CORRUPT, "it continues after its last checkpoint");
-}
-
-static void read_changes(struct change_file *file, const struct catalogue_entry *e)
-{
-    struct change_line *change = xmalloc(sizeof *change);
-    enum change_file_item item = ITEM_CHECKPOINT;
-
-    change_line_init(change);
-    while (item != ITEM_NONE && file->in->err == 0 && !has_read_all_flushed(file, e)) {
-        struct view line;
-
-        item = change_file_next(file, &line);
-        if (item == ITEM_CHANGE && !change_line_parse(change, line))
-            (void)reader_fail(file->in, ERR_CORRUPT, "it is not a valid change");
-    }
-    if (item == ITEM_NONE && file->in->err == 0)
-        check_end(file, &e->name);
-    change_line_clear(change);
-    free(change);
-}
-
-static void check_change_file(struct catalogue *c, size_t entry)
-{
-    struct catalogue_entry *e = &c->entries[entry];
-    const struct path path = archive_name_path(c->directory, &e->name);
-    const int fd = e->fd >= 0 ? dup(e->fd) : open(path.text, O_RDONLY | O_CLOEXEC);
-    struct change_file file;
-
-    if (fd < 0 && errno == EACCES)
-        err(EXIT_LOCAL_ERROR, "%s", path.text);
-    if (fd < 0) {
-        warn("%s", path.text);
-        e->health = FILE_UNUSABLE;
-        return;
-    }
-    change_file_init(&file, fd, &e->name);
-    read_changes(&file, e);
-    if (file.in->err != 0) {
-        warnx("%s, %s", path.text, file.in->why.text);
-        e->health = file.verified.end != 0 ? FILE_CUT : FILE_UNUSABLE;
-        e->reach = file.verified.point;
-    }
-    change_file_clear(&file);
-    close(fd);
-}
-
 static void check_files(struct catalogue *c)
 {
     for (size_t i = 0; i < c->count; i++) {
@@ -171,7 +103,7 @@ static void check_files(struct catalogue *c)
         else if (c->entries[i].name.kind == ARCHIVE_BASE)
             (void)base_file_check(c, i);
         else
-            check_change_file(c, i);
+            change_check_file(c, i);
     }
 }
 
@@ -183,6 +115,42 @@ static uint64_t count_corrupt(const struct catalogue *c)
         if (c->entries[i].health != FILE_PRESUMED_WHOLE && !proof_file_is_gone(c, i))
             count++;
     }
+    return count;
+}
+
+static bool parse_name_set_aside(const char *text, struct archive_name *out)
+{
+    const char *suffix = strrchr(text, '.');
+    struct archive_file_name former;
+
+    if (suffix == NULL || strcmp(suffix, PROOF_CORRUPT_SUFFIX) != 0)
+        return false;
+    if (text_copy(former.text, sizeof former.text, view_of(text, (size_t)(suffix - text))) != 0)
+        return false;
+    return archive_name_parse(former.text, out);
+}
+
+/* Reports the files that the archiver has renamed, and returns their number. Without them, the loss
+ * of a series' oldest base backup would look like expiry. */
+static uint64_t count_set_aside(const struct arguments *args)
+{
+    DIR *directory = opendir(args->archive);
+    uint64_t count = 0;
+
+    if (directory == NULL)
+        err(EXIT_LOCAL_ERROR, "%s", args->archive);
+    for (const struct dirent *file = readdir(directory); file != NULL; file = readdir(directory)) {
+        struct archive_name name;
+
+        if (!parse_name_set_aside(file->d_name, &name))
+            continue;
+        if (args->cluster != 0 && name.cluster != args->cluster)
+            continue;
+        warnx("the archiver has set %s/%s aside: restore the file from a copy if you can, and delete this one",
+              args->archive, file->d_name);
+        count++;
+    }
+    closedir(directory);
     return count;
 }
 
@@ -306,7 +274,7 @@ int run_backup_verify(struct ctl *ctl)
     check_files(&c);
 
     const struct findings f = prove_all(&c);
-    const uint64_t corrupt = count_corrupt(&c);
+    const uint64_t corrupt = count_corrupt(&c) + count_set_aside(args);
     if (args->json)
         print_as_json(&f);
     else

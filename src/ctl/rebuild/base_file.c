@@ -1,6 +1,7 @@
 #include "ctl/rebuild/base_file.h"
 
 #include <err.h>
+#include <string.h>
 
 #include "base/check.h"
 #include "ctl/io/exit_status.h"
@@ -51,13 +52,22 @@ bool base_file_finish(struct base_file *b)
     return true;
 }
 
+/* The reader's advice is meant for a download, which a file of an archive need not be. */
+static int length_without_advice(const char *cause)
+{
+    const char *advice = strstr(cause, ", so fetch it again");
+
+    return (int)(advice != NULL ? (size_t)(advice - cause) : strlen(cause));
+}
+
 void base_file_close(struct base_file *b)
 {
     const struct reader *in = b->in;
 
     if (in->err != 0) {
-        warnx("%s, %s", archive_name_path(b->directory, &b->entry->name).text,
-              in->why.text[0] != '\0' ? in->why.text : err_text(in->err));
+        const char *cause = in->why.text[0] != '\0' ? in->why.text : err_text(in->err);
+
+        warnx("%s, %.*s", archive_name_path(b->directory, &b->entry->name).text, length_without_advice(cause), cause);
         b->entry->health = FILE_UNUSABLE;
     }
     reader_free(b->in);

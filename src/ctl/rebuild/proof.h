@@ -13,6 +13,9 @@
 #include "base/err.h"
 #include "ctl/archive_files/catalogue.h"
 
+/* The archiver adds this to the name of a corrupt file. */
+#define PROOF_CORRUPT_SUFFIX ".corrupt"
+
 enum proof_outcome {
     PROOF_EQUAL,
     PROOF_DIFFERENT,

@@ -161,8 +161,10 @@ finds() { # EXTENDED-REGEX COMMAND...
 finds "${first#copy/}" truncate -s 0 "$first"
 finds "${second#copy/}" truncate -s 0 "$second"
 finds "${second#copy/}" truncate -s -1 "$second"
+greps_nothing "a local base need not be fetched again" 'fetch it' <<<"$said"
 finds 'checksum|hash' flip_bit "$first" $(($(stat -c %s "$first") - 3))
 finds 'number of keys does not match' mv "$first" "${first%-k*}-k99.dump"
+finds "set $first.corrupt aside" mv "$first" "$first.corrupt"
 finds 'header does not match' cp "$first" "$second"
 finds 'is truncated' truncate -s 0 "$middle"
 finds 'is truncated' truncate -s -1 "$last"
