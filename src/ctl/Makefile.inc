@@ -228,6 +228,8 @@ raftctl_SOURCES = \
 	src/ctl/rebuild/moment_time.h \
 	src/ctl/rebuild/proof.c \
 	src/ctl/rebuild/proof.h \
+	src/ctl/rebuild/proof_results.c \
+	src/ctl/rebuild/proof_results.h \
 	src/ctl/rebuild/rebuild.c \
 	src/ctl/rebuild/rebuild.h \
 	src/ctl/top/top.c \

@@ -312,8 +312,14 @@ _Static_assert(API_WATCH_DETAILS_MS < ARCHIVE_SILENCE_MAX_MS, "an idle watch is 
 /* Time by which files outlast -keep while a proof is due. A later proof may find no previous base
  * backup. */
 #define PROOF_GRACE_MS (ARCHIVE_DAY_MS / 4)
-/* Maximum delay after a proof that had no result, or found a corrupt base backup. */
+/* Maximum delay after a proof that had no result, or found a corrupt file. */
 #define PROOF_RETRY_MAX_MS (60 * 60 * 1000)
+/* Minimum time for which a disproof is reported, so that a scrape and an alert catch it. */
+#define PROOF_HOLD_MS (15 * 60 * 1000)
+/* The pause after a check of the files is this multiple of its duration, within these bounds. */
+#define PROOF_CHECK_PAUSE_FACTOR 200
+#define PROOF_CHECK_PAUSE_MIN_MS 10000
+#define PROOF_CHECK_PAUSE_MAX_MS (60 * 60 * 1000)
 /* The archiver's proofs have the lowest priority. */
 #define PROOF_NICENESS 19
 /* Bytes of lease ids that a proof sorts in memory at a time, besides the memory of a rebuild. */

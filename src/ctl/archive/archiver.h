@@ -154,7 +154,7 @@ struct archive_metrics {
      * archiver's wall clock. All zeros: there is none. */
     struct archive_point proven;
     uint64_t proof_ms;
-    /* The revision of a base backup whose proof has found a difference or a corrupt file, or 0. */
+    /* The revision at which a proof has found a difference or a corrupt file, or 0. */
     uint64_t disproved_revision;
 };
 int archive_metrics_write(const char *directory, const struct archive_metrics *m, struct why *why);

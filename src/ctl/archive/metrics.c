@@ -40,9 +40,9 @@ static void append_gauges(struct bytes *out, const char *directory, const struct
         {"raftd_archive_uploads_waiting", m->uploads_waiting, "Closed files that -command has yet to upload."},
         {"raftd_archive_uploads_oldest_timestamp_seconds", m->oldest_waiting_ms / 1000,
          "The time of the oldest of those files, or 0."},
-        {"raftd_archive_proof_timestamp_seconds", m->proof_ms / 1000, "The end of the last successful proof, or 0."},
-        {"raftd_archive_proven_revision", m->proven.revision, "The revision of the base that it has confirmed."},
-        {"raftd_archive_disproved_revision", m->disproved_revision, "The revision of a disproved base, or 0."},
+        {"raftd_archive_proof_timestamp_seconds", m->proof_ms / 1000, "When the proven base was last confirmed, or 0."},
+        {"raftd_archive_proven_revision", m->proven.revision, "The revision of the newest proven base, or 0."},
+        {"raftd_archive_disproved_revision", m->disproved_revision, "The revision at which a proof has failed, or 0."},
     };
     struct bytes label = {.limit = BYTES_NO_LIMIT};
 

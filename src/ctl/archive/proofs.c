@@ -1,5 +1,4 @@
-/* The file archive.proven has one line: the name of the last checked base backup, and the numbers
- * of struct proof_results. If it is lost or invalid, the proofs resume at the newest one. */
+/* Without earlier results, the proofs begin at the newest base backup. */
 #include "ctl/archive/proofs.h"
 
 #include <err.h>
@@ -15,29 +14,35 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "base/text.h"
 #include "ctl/archive_files/archive_open.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/limits.h"
 #include "ctl/process/job.h"
 #include "ctl/rebuild/base_file.h"
+#include "ctl/rebuild/change_check.h"
+#include "ctl/rebuild/moment.h"
 #include "ctl/rebuild/proof.h"
 #include "store/disk/file.h"
 
 enum proof_end {
-    END_FAILED,    /* there is no result, as after an error of a temporary file */
-    END_COMPARED,  /* the rebuild equals the base backup */
-    END_INTACT,    /* the base backup is intact, and there is nothing to compare it with */
-    END_DISPROVED, /* the rebuild differs, or a file is corrupt or missing */
-    END_UNDECIDED  /* the changes up to `awaited_revision` will decide */
+    END_FAILED,     /* there is no result, as after an error of a temporary file */
+    END_COMPARED,   /* the rebuild equals the base backup */
+    END_INTACT,     /* the files are intact, and there is nothing to compare them with */
+    END_DIFFERENT,  /* the rebuild differs from the base backup */
+    END_UNREADABLE, /* a file is corrupt or missing */
+    END_UNDECIDED   /* the changes up to `awaited_revision` will decide */
 };
 
 /* It lies in memory that the child shares with its parent. */
 struct proof_report {
     enum proof_end end;
     bool has_lost_file; /* the directory lacks a file of the parent's catalogue */
+    bool has_set_aside; /* the child has renamed a corrupt file */
     uint64_t awaited_revision;
-    struct why cause; /* of a disproof */
+    /* For a disproof: the file at which it was found, and its cause. */
+    struct archive_name file;
+    struct why cause;
+    uint64_t previous_revision; /* for END_DIFFERENT, that of the previous base backup */
 };
 
 static bool has_series_ended(const struct catalogue *c, const struct archive_name *base)
@@ -45,101 +50,54 @@ static bool has_series_ended(const struct catalogue *c, const struct archive_nam
     return !archive_name_shares_series(&c->entries[c->count - 1].name, base);
 }
 
-/* ---- the results ---- */
-
-enum { RESULT_NUMBERS = 6 };
-
-struct result_numbers {
-    uint64_t *all[RESULT_NUMBERS];
-};
-
-static struct result_numbers numbers_of(struct proof_results *r)
-{
-    return (struct result_numbers){{&r->checked_ms, &r->modified_ns, &r->proven.revision, &r->proven.time_ms,
-                                    &r->proof_ms, &r->disproved_revision}};
-}
-
-static struct path path_of_results(const struct proofs *p)
-{
-    return path_add(p->catalogue->directory, "/archive.proven");
-}
-
-static void load_results(struct proofs *p)
-{
-    char text[sizeof(struct archive_file_name) + RESULT_NUMBERS * sizeof " 18446744073709551615"];
-    const int size = file_load(path_of_results(p).text, text, sizeof text);
-    struct view rest = text_trim(view_of(text, size > 0 ? (size_t)size : 0), "\r\n");
-    struct proof_results loaded = {.checked_ms = 0};
-    const struct result_numbers numbers = numbers_of(&loaded);
-    struct archive_file_name word;
-
-    if (text_copy(word.text, sizeof word.text, text_cut(&rest, ' ')) != 0)
-        return;
-    if (!archive_name_parse(word.text, &loaded.checked))
-        return;
-    for (unsigned i = 0; i < RESULT_NUMBERS; i++) {
-        if (text_copy(word.text, sizeof word.text, text_cut(&rest, ' ')) != 0)
-            return;
-        if (text_u64(word.text, UINT64_MAX, numbers.all[i]) != 0)
-            return;
-    }
-    p->results = loaded;
-}
-
-/* After a failure, the next archiver repeats the proof. */
-static void save_results(struct proofs *p)
-{
-    const struct result_numbers numbers = numbers_of(&p->results);
-    struct bytes text = {.limit = BYTES_NO_LIMIT};
-
-    bytes_append_text(&text, archive_name_format(&p->results.checked).text);
-    for (unsigned i = 0; i < RESULT_NUMBERS; i++)
-        bytes_printf(&text, " %" PRIu64, *numbers.all[i]);
-    bytes_append_char(&text, '\n');
-    (void)file_replace(path_of_results(p).text, text.data, text.size);
-    bytes_clear(&text);
-}
-
 /* ---- the child ---- */
 
-static enum proof_end disprove(const struct proofs *p, const char *cause)
+static void describe_disproof(const struct proofs *p, const struct archive_name *file, const char *cause)
 {
+    p->report->file = *file;
     why_set(&p->report->cause, 0, "%s", cause);
-    return END_DISPROVED;
 }
 
-/* Under another name, a corrupt base backup is neither uploaded nor taken for a reason to remove
- * older ones, and the archiver replaces it as it would a missing one. */
-static void set_aside(const struct proofs *p, const struct archive_name *base)
+/* Under another name, a corrupt file is neither uploaded nor counted for a period. The archiver
+ * takes a new base backup if the newest moments depend on it, as it would for a missing file. */
+static void set_aside(const struct proofs *p, const struct archive_name *file)
 {
-    const struct path path = archive_name_path(p->catalogue->directory, base);
-    const struct path aside = path_add(path.text, ".corrupt");
+    const struct path path = archive_name_path(p->catalogue->directory, file);
+    const struct path aside = path_add(path.text, PROOF_CORRUPT_SUFFIX);
 
     if (rename(path.text, aside.text) != 0) {
         warn("cannot rename %s", path.text);
         return;
     }
-    warnx("the corrupt base is now %s", aside.text);
-    p->report->has_lost_file = true;
+    warnx("the corrupt file is now %s", aside.text);
+    p->report->has_set_aside = true;
 }
 
-/* A file that has expired meanwhile disproves nothing. The next attempt does without it. */
-static enum proof_end judge_unreadable(const struct proofs *p, const struct catalogue *c)
+/* Returns whether it has found a corrupt file. One that has expired meanwhile disproves nothing. */
+static bool handle_unreadable(const struct proofs *p, const struct catalogue *c)
 {
-    enum proof_end end = END_FAILED;
+    bool has_found = false;
 
     for (size_t i = 0; i < c->count; i++) {
+        const struct archive_name *name = &c->entries[i].name;
+
         if (c->entries[i].health == FILE_PRESUMED_WHOLE)
             continue;
         if (proof_file_is_gone(c, i)) {
             p->report->has_lost_file = true;
             continue;
         }
-        if (c->entries[i].name.kind == ARCHIVE_BASE)
-            set_aside(p, &c->entries[i].name);
-        end = disprove(p, "a file is corrupt");
+        if (name->kind != ARCHIVE_OPEN)
+            set_aside(p, name);
+        describe_disproof(p, name, name->kind == ARCHIVE_BASE ? "its base is corrupt" : "a file of changes is corrupt");
+        has_found = true;
     }
-    return end;
+    return has_found;
+}
+
+static enum proof_end judge_unreadable(const struct proofs *p, const struct catalogue *c)
+{
+    return handle_unreadable(p, c) ? END_UNREADABLE : END_FAILED;
 }
 
 /* A lease that the watch could not describe had ended before the cluster's present revision. */
@@ -157,6 +115,7 @@ static enum proof_end ask_for_revision(const struct proofs *p)
 static enum proof_end compare(const struct proofs *p, struct catalogue *c, const struct period *period, size_t base)
 {
     const struct proof proof = proof_compare(c, period, base);
+    size_t previous = 0;
 
     switch (proof.outcome) {
     case PROOF_EQUAL:
@@ -170,7 +129,10 @@ static enum proof_end compare(const struct proofs *p, struct catalogue *c, const
     case PROOF_DIFFERENT:
         break;
     }
-    return disprove(p, proof.difference.text);
+    CHECK(proof_find_previous(c, base, &previous));
+    p->report->previous_revision = c->entries[previous].name.last.revision;
+    describe_disproof(p, &p->base, proof.difference.text);
+    return END_DIFFERENT;
 }
 
 static enum proof_end check_first_of_period(const struct proofs *p, struct catalogue *c, size_t base)
@@ -179,9 +141,10 @@ static enum proof_end check_first_of_period(const struct proofs *p, struct catal
 
     if (!base_file_check(c, base))
         return judge_unreadable(p, c);
-    if (proof_find_previous(c, base, &previous) && proof_changes_reach(p->catalogue, &p->base, p->base.first))
-        return disprove(p, "a file of changes since the previous base is missing or corrupt");
-    return END_INTACT;
+    if (!proof_find_previous(c, base, &previous) || !proof_changes_reach(p->catalogue, &p->base, p->base.first))
+        return END_INTACT;
+    describe_disproof(p, &p->base, "a file of changes since the previous base is missing or corrupt");
+    return END_UNREADABLE;
 }
 
 static enum proof_end prove(const struct proofs *p, struct catalogue *c)
@@ -205,15 +168,63 @@ static enum proof_end prove(const struct proofs *p, struct catalogue *c)
     return end;
 }
 
-/* The kernel derives the priority of disk access from that for the CPU. */
-static _Noreturn void run_child(const struct proofs *p)
+static enum proof_end run_proof(const struct proofs *p)
 {
     struct catalogue c;
 
+    archive_open(&c, p->catalogue->directory, 0);
+    return prove(p, &c);
+}
+
+static void check_size(struct catalogue *c, size_t entry)
+{
+    struct catalogue_entry *e = &c->entries[entry];
+    const struct path path = archive_name_path(c->directory, &e->name);
+    struct stat status;
+
+    if (stat(path.text, &status) != 0) {
+        if (proof_file_is_gone(c, entry))
+            e->health = FILE_UNUSABLE;
+    } else if (status.st_size == 0) {
+        warnx("%s is empty", path.text);
+        e->health = FILE_UNUSABLE;
+    }
+}
+
+static void check_newest_changes(struct catalogue *c)
+{
+    const struct periods periods = catalogue_periods(c);
+
+    if (periods.count == 0)
+        return;
+
+    const struct rebuild_plan newest = {.base = periods.all[periods.count - 1].last_base, .revision = UINT64_MAX};
+    for (size_t i = 0; i < c->count; i++) {
+        if (c->entries[i].name.kind == ARCHIVE_CLOSED && moment_needs_changes(c, newest, i))
+            change_check_file(c, i);
+    }
+    free(periods.all);
+}
+
+/* It works on the child's copy of the parent's catalogue, from which the reports are made. */
+static enum proof_end run_check(const struct proofs *p)
+{
+    struct catalogue c = *p->catalogue;
+
+    for (size_t i = 0; i < c.count; i++) {
+        if (c.entries[i].name.kind != ARCHIVE_OPEN)
+            check_size(&c, i);
+    }
+    check_newest_changes(&c);
+    return handle_unreadable(p, &c) ? END_UNREADABLE : END_INTACT;
+}
+
+/* The kernel derives the priority of disk access from that for the CPU. */
+static _Noreturn void run_child(const struct proofs *p)
+{
     if (setpriority(PRIO_PROCESS, 0, PROOF_NICENESS) != 0)
         warn("cannot lower the priority of the proof");
-    archive_open(&c, p->catalogue->directory, 0);
-    p->report->end = prove(p, &c);
+    p->report->end = p->task == TASK_PROOF ? run_proof(p) : run_check(p);
     _exit(EXIT_DONE);
 }
 
@@ -278,7 +289,26 @@ void proofs_init(struct proofs *p, struct client *client, const struct catalogue
 
     CHECK_ALLOC(shared != MAP_FAILED);
     *p = (struct proofs){.client = client, .catalogue = catalogue, .report = shared};
-    load_results(p);
+    proof_results_load(&p->results, catalogue->directory);
+    p->hold_ms = clock_now_ms() + PROOF_HOLD_MS;
+}
+
+/* After a failure, the next archiver repeats the proof. */
+static void save_results(const struct proofs *p)
+{
+    (void)proof_results_save(&p->results, p->catalogue);
+}
+
+static bool is_of_present_cluster(const struct proofs *p, const struct archive_name *file)
+{
+    const struct catalogue *c = p->catalogue;
+
+    return c->count > 0 && c->entries[c->count - 1].name.cluster == file->cluster;
+}
+
+static uint64_t revision_of_disproof(const struct archive_name *file)
+{
+    return MAX(file->kind == ARCHIVE_BASE ? file->first : file->last.revision, 1);
 }
 
 static void note_failure(struct proofs *p, const char *cause)
@@ -290,34 +320,101 @@ static void note_failure(struct proofs *p, const char *cause)
     backoff_extend(&p->retry, PROOF_RETRY_MAX_MS);
 }
 
-static void note_result(struct proofs *p)
+static void note_checked(struct proofs *p)
 {
     p->results.checked = p->base;
     p->results.checked_ms = clock_wall_ms();
     p->results.modified_ns = p->modified_ns;
     p->awaited_revision = 0;
+    p->retry = (struct backoff){.due_ms = 0};
     p->problem.text[0] = '\0';
+}
+
+static void note_compared(struct proofs *p)
+{
+    note_checked(p);
+    p->results.proven = p->base;
+    p->results.proof_ms = clock_wall_ms();
+    p->results.is_disproof_superseded = true;
+    proof_results_remove_range(&p->results, &p->base);
+    p->pause = (struct backoff){.due_ms = 0};
+    warnx("proved the base of revision %" PRIu64 ": the previous base and the changes lead to it", p->base.first);
+}
+
+/* The previous base backup of a proven one may have expired since. */
+static void note_intact(struct proofs *p)
+{
+    note_checked(p);
+    if (archive_name_compare(&p->base, &p->results.proven) == 0)
+        p->results.proof_ms = clock_wall_ms();
+    warnx("the base of revision %" PRIu64 " is intact, and has no previous base to be compared with", p->base.first);
+}
+
+static void note_disproof(struct proofs *p)
+{
+    const struct archive_name *file = &p->report->file;
+
+    warnx("error: the archive of cluster %" PRIu64 " is disproved at revision %" PRIu64
+          ", so some moments may not be recoverable: %s",
+          file->cluster, revision_of_disproof(file), p->report->cause.text);
+    warnx("raftctl backup -archive %s -verify shows what is affected", p->catalogue->directory);
+    if (!is_of_present_cluster(p, file))
+        return;
+    p->results.disproved = *file;
+    p->results.is_disproof_superseded = false;
+    p->hold_ms = clock_now_ms() + PROOF_HOLD_MS;
+}
+
+/* The pause keeps a disk that corrupts every file from being filled with base backups. */
+static void note_corruption(struct proofs *p)
+{
+    note_disproof(p);
+    backoff_extend(&p->pause, PROOF_RETRY_MAX_MS);
+}
+
+static void collect_proof(struct proofs *p)
+{
+    switch (p->report->end) {
+    case END_FAILED:
+        note_failure(p, p->report->has_lost_file ? "a file was removed" : "the proof has ended early");
+        return;
+    case END_UNDECIDED:
+        p->awaited_revision = p->report->awaited_revision;
+        return;
+    case END_COMPARED:
+        note_compared(p);
+        break;
+    case END_INTACT:
+        note_intact(p);
+        break;
+    case END_DIFFERENT:
+        note_checked(p);
+        note_disproof(p);
+        proof_results_add_range(&p->results, (struct disproved_range){p->base, p->report->previous_revision});
+        break;
+    case END_UNREADABLE:
+        if (p->report->has_set_aside) { /* the next attempt does without that file */
+            note_corruption(p);
+            break;
+        }
+        note_checked(p);
+        note_disproof(p);
+        break;
+    }
     save_results(p);
 }
 
-static void note_success(struct proofs *p)
+static void collect_check(struct proofs *p)
 {
-    p->results.proven = proof_point_of(&p->base);
-    p->results.proof_ms = clock_wall_ms();
-    p->retry = (struct backoff){.due_ms = 0};
-    note_result(p);
-}
+    const uint64_t pause_ms = (clock_now_ms() - p->start_ms) * PROOF_CHECK_PAUSE_FACTOR;
 
-/* The delay keeps a disk that corrupts every base backup from being filled with them. */
-static void note_disproof(struct proofs *p)
-{
-    p->results.disproved_revision = MAX(p->base.first, 1);
-    if (p->report->has_lost_file)
-        backoff_extend(&p->retry, PROOF_RETRY_MAX_MS);
-    note_result(p);
-    warnx("error: the base of revision %" PRIu64 " is disproved, so some moments may not be recoverable: %s",
-          p->base.first, p->report->cause.text);
-    warnx("raftctl backup -archive %s -verify shows the periods that are affected", p->catalogue->directory);
+    p->check_ms = clock_now_ms() + MIN(MAX(pause_ms, PROOF_CHECK_PAUSE_MIN_MS), PROOF_CHECK_PAUSE_MAX_MS);
+    if (p->report->end == END_FAILED)
+        archiver_report(&p->problem, "cannot check the files, and will try again");
+    if (p->report->end == END_UNREADABLE) {
+        note_corruption(p);
+        save_results(p);
+    }
 }
 
 bool proofs_collect(struct proofs *p)
@@ -325,28 +422,11 @@ bool proofs_collect(struct proofs *p)
     if (p->child == 0 || waitpid(p->child, NULL, WNOHANG) == 0)
         return false;
     p->child = 0;
-    switch (p->report->end) {
-    case END_FAILED:
-        note_failure(p, p->report->has_lost_file ? "a file was removed" : "the proof has ended early");
-        break;
-    case END_COMPARED:
-        p->results.disproved_revision = 0;
-        note_success(p);
-        warnx("proved the base of revision %" PRIu64 ": the previous base and the changes lead to it", p->base.first);
-        break;
-    case END_INTACT:
-        note_success(p);
-        warnx("the base of revision %" PRIu64 " is intact, and has no previous base to be compared with",
-              p->base.first);
-        break;
-    case END_DISPROVED:
-        note_disproof(p);
-        break;
-    case END_UNDECIDED:
-        p->awaited_revision = p->report->awaited_revision;
-        break;
-    }
-    return p->report->has_lost_file;
+    if (p->task == TASK_PROOF)
+        collect_proof(p);
+    else
+        collect_check(p);
+    return p->report->has_lost_file || p->report->has_set_aside;
 }
 
 /* The temporary files may be on the archive's disk, so they leave the same reserve as a base
@@ -365,26 +445,25 @@ static bool yield_if_space_is_low(struct proofs *p)
     return true;
 }
 
-static void start_child(struct proofs *p)
+static void start_child(struct proofs *p, enum proof_task task)
 {
     *p->report = (struct proof_report){.end = END_FAILED};
-    p->modified_ns = read_modified_ns(p, &p->base);
+    p->task = task;
+    p->start_ms = clock_now_ms();
 
     const pid_t child = job_fork();
     if (child == 0)
         run_child(p);
     if (child > 0)
         p->child = child;
-    else
+    else if (task == TASK_PROOF)
         note_failure(p, "no process can be started");
+    else
+        collect_check(p);
 }
 
-void proofs_tend(struct proofs *p)
+static void start_proof_if_due(struct proofs *p)
 {
-    if (p->child != 0) {
-        (void)yield_if_space_is_low(p);
-        return;
-    }
     if (clock_now_ms() < p->retry.due_ms)
         return;
 
@@ -396,8 +475,34 @@ void proofs_tend(struct proofs *p)
     p->base = due->name;
     if (must_wait_for_changes(p, due))
         return;
+    p->modified_ns = read_modified_ns(p, &p->base);
     if (!yield_if_space_is_low(p))
-        start_child(p);
+        start_child(p, TASK_PROOF);
+}
+
+static void end_disproof_if_due(struct proofs *p)
+{
+    struct proof_results *r = &p->results;
+
+    if (r->disproved.series_ms == 0 || !r->is_disproof_superseded || clock_now_ms() < p->hold_ms)
+        return;
+    r->disproved = (struct archive_name){.series_ms = 0};
+    save_results(p);
+}
+
+void proofs_tend(struct proofs *p)
+{
+    end_disproof_if_due(p);
+    if (p->child != 0) {
+        if (p->task == TASK_PROOF)
+            (void)yield_if_space_is_low(p);
+        return;
+    }
+    if (clock_now_ms() < p->pause.due_ms)
+        return;
+    start_proof_if_due(p);
+    if (p->child == 0 && clock_now_ms() >= p->check_ms)
+        start_child(p, TASK_CHECK);
 }
 
 uint64_t proofs_grace_ms(const struct proofs *p)
@@ -407,14 +512,20 @@ uint64_t proofs_grace_ms(const struct proofs *p)
 
 void proofs_describe(const struct proofs *p, struct archive_metrics *m)
 {
-    m->proven = p->results.proven;
-    m->proof_ms = p->results.proof_ms;
-    m->disproved_revision = p->results.disproved_revision;
+    const struct proof_results *r = &p->results;
+
+    if (is_of_present_cluster(p, &r->proven)) {
+        m->proven = proof_point_of(&r->proven);
+        m->proof_ms = r->proof_ms;
+    }
+    if (is_of_present_cluster(p, &r->disproved))
+        m->disproved_revision = revision_of_disproof(&r->disproved);
 }
 
 void proofs_stop(struct proofs *p)
 {
     job_stop_child(p->child);
     p->child = 0;
+    proof_results_clear(&p->results);
     munmap(p->report, sizeof *p->report);
 }

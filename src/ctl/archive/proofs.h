@@ -1,9 +1,13 @@
 /* proofs.h -- proves each new base backup in a child process (rebuild/proof.h), and remembers the
- * results in the file archive.proven.
+ * results (rebuild/proof_results.h).
  *
  * The newest base backup is proven again when its file changes, and daily, so the time of the last
  * proof also advances for an idle cluster. A base backup without a previous one in its period is
- * confirmed by its checksums. A disproof lasts until a comparison succeeds. */
+ * only checked, which is no proof. A disproof lasts until a comparison succeeds, and for at least
+ * PROOF_HOLD_MS.
+ *
+ * Between the proofs, the child process checks the files: that none is empty or gone, and that the
+ * changes since the newest base backup are intact. */
 #ifndef CTL_ARCHIVE_PROOFS_H
 #define CTL_ARCHIVE_PROOFS_H
 
@@ -14,42 +18,40 @@
 #include "ctl/archive/archiver.h"
 #include "ctl/archive_files/catalogue.h"
 #include "ctl/client/client.h"
+#include "ctl/rebuild/proof_results.h"
 
 struct proof_report;
 
-struct proof_results {
-    /* The base backup of the last proof that came to a result, the wall-clock time of that result,
-     * and the modification time of the file. All zeros: there is none. */
-    struct archive_name checked;
-    uint64_t checked_ms, modified_ns;
-    /* These are described in struct archive_metrics. */
-    struct archive_point proven;
-    uint64_t proof_ms, disproved_revision;
-};
+enum proof_task { TASK_PROOF, TASK_CHECK };
 
 struct proofs {
     struct client *client;
     const struct catalogue *catalogue;
     struct proof_results results;
+    uint64_t hold_ms;  /* until when the disproof is reported in any case, by clock_now_ms */
+    uint64_t check_ms; /* when the next check of the files is due, by clock_now_ms */
 
     pid_t child; /* 0: none */
+    enum proof_task task;
+    uint64_t start_ms; /* of the child, by clock_now_ms */
     struct proof_report *report;
-    struct archive_name base; /* of the running or the last attempt */
+    struct archive_name base; /* of the running or the last proof */
     uint64_t modified_ns;     /* of its file */
-    /* If that attempt has missed leases, a revision that the cluster had afterwards; or 0. */
+    /* If that proof has missed leases, a revision that the cluster had afterwards; or 0. */
     uint64_t awaited_revision;
-    struct backoff retry;
+    struct backoff retry; /* delays proofs after one without a result */
+    struct backoff pause; /* delays proofs and checks after a corrupt file */
     struct why problem;
 };
 
 void proofs_init(struct proofs *p, struct client *client, const struct catalogue *catalogue);
-/* Returns whether a proof has just found that a file is gone, or has set a corrupt base backup
- * aside. The catalogue must then be read again. */
+/* Returns whether a proof has just found that a file is gone, or has set a corrupt file aside.
+ * The catalogue must then be read again. */
 bool proofs_collect(struct proofs *p);
 void proofs_tend(struct proofs *p);
 /* Returns the time by which -keep is extended, so that a proof that is due finds its files. */
 uint64_t proofs_grace_ms(const struct proofs *p);
-/* Sets the metrics about proofs. */
+/* Sets the metrics about proofs, for the cluster of the newest series. */
 void proofs_describe(const struct proofs *p, struct archive_metrics *m);
 void proofs_stop(struct proofs *p);
 

@@ -44,6 +44,10 @@ has_proven_base() { # N: it must be the newest one
     has_bases "$1" && [ "$(gauge proven_revision)" = "$(revision_of "$(nth_base "$archive" "$1")")" ]
 }
 
+has_checked_base() { # N: it must be the newest one, and the first of its period
+    has_bases "$1" && archiver_said "base of revision $(revision_of "$(nth_base "$archive" "$1")") is intact"
+}
+
 gauge_is() { # NAME VALUE
     [ "$(gauge "$1")" = "$2" ]
 }
@@ -85,7 +89,11 @@ mask=$(umask)
 umask 077
 start_archiver
 umask "$mask"
-eventually "the first base is confirmed by its checksums" 10 has_proven_base 1
+eventually "the first base is checked" 10 has_checked_base 1
+ctl put checked 1
+eventually "the metrics are written again" 10 gauge_is newest_revision "$(applied_of 1)"
+equals "a check is no proof" "0 0" "$(gauge proven_revision) $(gauge proof_timestamp_seconds)"
+eventually "status agrees" 10 says 'archive: reaches .*; no proof yet' status
 equals "other users can reach archive.prom" "755 755 644" "$(stat -c %a new "$archive" "$archive/archive.prom" | xargs)"
 prints_nothing "and no other file" while_paused find "$archive" -type f ! -name 'archive.prom*' -perm /077
 equals "one base is only intact" intact "$(results)"
@@ -238,25 +246,29 @@ check "the message names the lease" archiver_said 'error: .* is disproved.*the l
 proof_time=$(gauge proof_timestamp_seconds)
 end_archiver KILL
 rm "$archive/archive.prom"
-start_archiver
+with_clock start_archiver
 eventually "a restart keeps the disproof" 10 gauge_is disproved_revision "$disproved"
 equals "and the last proof" "$proven $proof_time" "$(gauge proven_revision) $(gauge proof_timestamp_seconds)"
 ctl put later 1
 ctl user add later read:app/ >/dev/null 2>&1
 eventually "a later base is proven" 10 has_proven_base 6
-equals "which ends the disproof" 0 "$(gauge disproved_revision)"
+equals "the disproof stays for an alert" "$disproved" "$(gauge disproved_revision)"
+echo '500 0' >clock.new && mv clock.new clock
+eventually "and ends after a while" 10 gauge_is disproved_revision 0
+end_archiver TERM
+rm clock
 matches "-verify still shows its period" '^proven disproved proven' "$(results 2>/dev/null)"
 
 # ---- a corrupt newest base ----
 
+: >node.archiver.log
+start_archiver
 emptied=$(nth_base "$archive" 6)
 : >"$emptied"
-eventually "an emptied base is reported" 10 archiver_said 'is disproved.*a file is corrupt'
+eventually "an emptied base is reported" 10 archiver_said "is disproved at revision $(revision_of "$emptied"),.*its base is corrupt"
 check "and set aside" [ -e "$emptied.corrupt" ]
-has_replacement() {
-    has_proven_base 6 && gauge_is disproved_revision 0 && [ "$(grep -c 'proved the' node.archiver.log)" = 3 ]
-}
-eventually "a new base replaces it, and is proven" 20 has_replacement
+eventually "a new base is proven" 20 archiver_said 'proved the base'
+eventually "which replaces it" 10 has_proven_base 6
 
 # ---- a missing file ----
 
@@ -267,11 +279,48 @@ start_archiver
 eventually "a missing file disproves the next base" 10 archiver_said 'is disproved.*a file of changes .* is missing'
 end_archiver TERM
 
+# ---- files that become corrupt between the proofs ----
+
+archive=$dir/rotting
+: >node.archiver.log
+start_archiver
+eventually "an archive has a base" 10 has_checked_base 1
+ctl put rotten 1
+ctl user add second read:app/ >/dev/null 2>&1
+eventually "and a second one" 10 has_proven_base 2
+set_key tail 2
+find_tail_file() {
+    tail_file=$(grep -l '"key":"tail"' "$archive"/*-k*.jsonl 2>/dev/null)
+}
+eventually "a later file is closed" 10 find_tail_file
+printf T | dd of="$tail_file" bs=1 seek="$(grep -bo -m 1 tail "$tail_file" | cut -d : -f 1)" conv=notrunc status=none
+emptied=$(nth_base "$archive" 1)
+: >"$emptied"
+ctl put behind 1
+eventually "a corrupt file after the newest base is a disproof" 20 gauge_exceeds disproved_revision 0
+check "it is set aside" [ -e "$tail_file.corrupt" ]
+check "and so is an emptied older base" [ -e "$emptied.corrupt" ]
+eventually "a new base is taken" 10 gauge_is gaps 1
+save newest
+eventually "so the newest moment is recoverable again" 10 rebuilds newest
+eventually "its proof notes the gap" 20 archiver_said 'since the previous base is missing'
+end_archiver TERM
+gives 1 '2 corrupt files, [1-9] missing' backup -archive "$archive" -verify
+
+previous=$(nth_base "$archive" 2)
+flip_bit "$previous" $(($(stat -c %s "$previous") - 3))
+: >node.archiver.log
+start_for_base
+eventually "a corrupt previous base is found" 20 archiver_said 'its base is corrupt'
+check "and the log blames it, not the new one" archiver_said "disproved at revision $(revision_of "$previous"),"
+end_archiver TERM
+
 # ---- a proof that hangs, and one that lacks space ----
 
 archive=$dir/short
+: >node.archiver.log
 start_archiver -keep 1s
-eventually "a new archive is confirmed" 10 has_proven_base 1
+eventually "a new archive is checked" 10 has_checked_base 1
 end_archiver TERM
 mkdir temporary
 pipe=$archive/20200101T000000Z-c1-r0000000000000001-open.jsonl
@@ -330,10 +379,12 @@ cluster=$(cluster_id 1)
 : >node.archiver.log
 start_archiver
 ctl restore all.dump -yes >/dev/null
-eventually "the base after a restore is confirmed" 20 has_proven_base 2
+eventually "the base after a restore is checked" 20 has_checked_base 2
+check "the cluster's last proof remains" gauge_exceeds proven_revision 0
 lose_disk 1
 start 1
-eventually "so is that of a new cluster" 20 has_proven_base 3
+eventually "the base of a new cluster is checked" 20 has_checked_base 3
+eventually "which has no proof yet" 10 gauge_is proven_revision 0
 greps_nothing "neither raises an alarm" disproved node.archiver.log
 gives 0 'gap: the watch could not resume.*gap: the cluster was replaced' backup -archive "$archive" -verify
 equals "-cluster selects the periods" "intact intact" "$(results -cluster "$cluster")"
