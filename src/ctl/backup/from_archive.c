@@ -22,6 +22,7 @@
 #include "ctl/rebuild/draft.h"
 #include "ctl/rebuild/moment.h"
 #include "ctl/rebuild/moment_time.h"
+#include "ctl/rebuild/proof_results.h"
 #include "ctl/rebuild/rebuild.h"
 
 static struct moment moment_of(const struct arguments *args)
@@ -141,7 +142,10 @@ static enum attempt rebuild_moment(struct catalogue *c, const struct moment_choi
         }
         plan = moment_plan(c, choice->period, limit);
     }
-    return rebuild_backup(c, plan, target, out) ? ATTEMPT_SAVED : ATTEMPT_FOUND_CORRUPTION;
+    if (!rebuild_backup(c, plan, target, out))
+        return ATTEMPT_FOUND_CORRUPTION;
+    proof_results_warn(c, plan);
+    return ATTEMPT_SAVED;
 }
 
 static enum attempt try_to_save(const struct arguments *args, struct catalogue *c, const struct periods *periods,
