@@ -182,6 +182,8 @@ for file in archive archive.env; do check "gamma gets $file" give gamma $file; d
 check "the archiver starts" on gamma systemctl enable --now raftd-archive
 require "and takes a base backup" 20 on gamma 'sleep 1; ls /var/lib/raftd-archive | grep -q dump$'
 check "in its sandbox" is_in_sandbox gamma raftd-archive
+eventually "it checks that base backup" 20 on gamma 'sleep 1; journalctl -u raftd-archive | grep -q "is intact"'
+lacks "at a low priority" 'cannot lower' on gamma journalctl -u raftd-archive
 check "another user can read its metrics" ssh operator@gamma grep -q ^raftd_archive_ /var/lib/raftd-archive/archive.prom
 if [ -d objects ]; then
     eventually "the member uploads a backup" 20 bucket_has 'raftd-*-gamma.dump.zst.age'
