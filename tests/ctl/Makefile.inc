@@ -6,13 +6,14 @@ tests_ctl_test_advice_LDADD = $(base_test_libs)
 check_PROGRAMS += tests/ctl/test_archive
 tests_ctl_test_archive_SOURCES = tests/ctl/test_archive.c src/ctl/archive/change_writer.c src/ctl/archive/retention.c \
 	src/ctl/archive_files/archive_name.c src/ctl/archive_files/catalogue.c src/ctl/archive_files/change_file.c \
-	src/ctl/rebuild/moment.c
+	src/ctl/rebuild/moment.c src/ctl/rebuild/moment_window.c
 tests_ctl_test_archive_LDADD = libstore.a $(wire_test_libs)
 check_PROGRAMS += tests/ctl/test_archive_times
 tests_ctl_test_archive_times_SOURCES = tests/ctl/test_archive_times.c src/ctl/archive/change_writer.c \
 	src/ctl/archive_files/archive_name.c src/ctl/archive_files/catalogue.c src/ctl/archive_files/change_file.c \
 	src/ctl/archive_files/change_line.c src/ctl/io/output.c src/ctl/io/progress.c src/ctl/io/spool.c \
-	src/ctl/io/visible.c src/ctl/rebuild/change_walk.c src/ctl/rebuild/moment.c src/ctl/rebuild/moment_time.c
+	src/ctl/io/visible.c src/ctl/rebuild/change_walk.c src/ctl/rebuild/moment.c src/ctl/rebuild/moment_time.c \
+	src/ctl/rebuild/moment_window.c
 tests_ctl_test_archive_times_LDADD = libstore.a $(wire_test_libs)
 check_PROGRAMS += tests/ctl/test_diff
 tests_ctl_test_diff_SOURCES = tests/ctl/test_diff.c src/ctl/io/diff.c src/ctl/io/visible.c

@@ -63,6 +63,9 @@ struct moment_choice moment_choose(const struct catalogue *c, const struct perio
 /* Returns the plan for a revision in `p`. Its base backup, which provides the users, is the last
  * one that was taken by limit.time_ms. */
 struct rebuild_plan moment_plan(const struct catalogue *c, const struct period *p, struct archive_point limit);
+/* Sets the plan and the window of a choice whose period has the time (moment_window.c). */
+void moment_plan_time(const struct catalogue *c, const struct periods *periods, uint64_t time_ms,
+                      struct moment_choice *choice);
 /* Returns whether a rebuild may have to read this entry, besides its base backup. */
 bool moment_needs_changes(const struct catalogue *c, struct rebuild_plan plan, size_t entry);
 /* Returns whether the choice, which has a period, needs this entry of any kind. */
