@@ -284,35 +284,37 @@ static int open_signals(void)
 int run_archive(struct ctl *ctl)
 {
     const struct arguments *args = &ctl->args;
-    struct archiver a = {.catalogue.directory = args->operands[0],
-                         .keep_ms = args->keep_ms != 0 ? args->keep_ms : ARCHIVE_DEFAULT_KEEP_MS};
+    struct archiver *a = xcalloc(1, sizeof *a);
 
+    a->catalogue.directory = args->operands[0];
+    a->keep_ms = args->keep_ms != 0 ? args->keep_ms : ARCHIVE_DEFAULT_KEEP_MS;
     if (args->every_ms != 0 && args->every_ms < ARCHIVE_EVERY_MIN_MS)
         errx(EXIT_USAGE, "-every takes a time of at least 1s");
-    if (strcmp(a.catalogue.directory, "list") == 0 && access("list", F_OK) != 0)
+    if (strcmp(a->catalogue.directory, "list") == 0 && access("list", F_OK) != 0)
         errx(EXIT_USAGE,
              "raftctl backup -archive DIR -list lists an archive; for a directory of this name, use ./list");
-    if (a.keep_ms < ARCHIVE_DAY_MS / 24)
+    if (a->keep_ms < ARCHIVE_DAY_MS / 24)
         warnx("warning: only the moments of the last %" PRIu64 " seconds are kept; a month is -keep 30d",
-              a.keep_ms / 1000);
+              a->keep_ms / 1000);
     setlinebuf(stderr); /* the messages of several processes must not interleave */
-    make_directory(a.catalogue.directory);
-    a.lock = lock_directory(a.catalogue.directory);
-    a.signals = open_signals();
-    change_stream_init(&a.stream, &ctl->client, &a.catalogue,
+    make_directory(a->catalogue.directory);
+    a->lock = lock_directory(a->catalogue.directory);
+    a->signals = open_signals();
+    change_stream_init(&a->stream, &ctl->client, &a->catalogue,
                        args->every_ms != 0 ? args->every_ms : ARCHIVE_DEFAULT_EVERY_MS);
-    a.stream.closes_idle_files = args->upload_command != NULL;
-    bases_init(&a.bases, &ctl->client, &a.catalogue);
-    uploads_init(&a.uploads, &a.catalogue, args->upload_command);
-    proofs_init(&a.proofs, &ctl->client, &a.catalogue);
-    reports_init(&a.reports, &a.stream, &a.uploads);
+    a->stream.closes_idle_files = args->upload_command != NULL;
+    bases_init(&a->bases, &ctl->client, &a->catalogue);
+    uploads_init(&a->uploads, &a->catalogue, args->upload_command);
+    proofs_init(&a->proofs, &ctl->client, &a->catalogue);
+    reports_init(&a->reports, &a->stream, &a->uploads);
 
-    const int ending = run_until_signal(&a);
-    reports_stop(&a.reports);
-    change_stream_stop(&a.stream);
-    bases_stop(&a.bases);
-    uploads_stop(&a.uploads);
-    proofs_stop(&a.proofs);
-    catalogue_clear(&a.catalogue);
+    const int ending = run_until_signal(a);
+    reports_stop(&a->reports);
+    change_stream_stop(&a->stream);
+    bases_stop(&a->bases);
+    uploads_stop(&a->uploads);
+    proofs_stop(&a->proofs);
+    catalogue_clear(&a->catalogue);
+    free(a);
     job_exit_by_signal(ending);
 }
