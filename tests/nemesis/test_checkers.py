@@ -398,9 +398,9 @@ class Moments(unittest.TestCase):
         return Result("rebuilds", time, reached, revision, revision)
 
     def test_a_rebuild_has_exactly_the_changes_up_to_its_time(self):
-        for time, revision, rules in ((self.at(4), 4, []), (self.at(4) - 1, 3, []), (self.at(4) - 1, 4, ["exact"]),
+        for at_ms, revision, rules in ((self.at(4), 4, []), (self.at(4) - 1, 3, []), (self.at(4) - 1, 4, ["exact"]),
                                       (self.at(4), 3, ["exact"]), (self.at(5) - 1, 3, ["acknowledged", "exact"])):
-            self.assertEqual(self.rules(self.rebuilt(time, 9, revision)), rules)
+            self.assertEqual(self.rules(self.rebuilt(at_ms, 9, revision)), rules)
 
     def test_a_rebuild_has_the_keys_of_its_revision(self):
         self.assertEqual(self.rules(Result("rebuilds", self.at(4), 9, 4, 5)), ["keys"])
@@ -431,8 +431,8 @@ class Moments(unittest.TestCase):
         self.assertEqual(self.rules(self.rebuilt(self.at(2), 9, 6), errors=behind), ["exact"])
 
     def test_the_end_time_has_all_acknowledged_writes(self):
-        for revision, time, rules in (4, self.at(5), []), (3, self.at(5), ["claim"]), (9, self.at(20), ["future"]):
-            self.assertEqual(self.rules(Claim("archive.prom", revision, time, self.at(10))), rules)
+        for revision, at_ms, rules in (4, self.at(5), []), (3, self.at(5), ["claim"]), (9, self.at(20), ["future"]):
+            self.assertEqual(self.rules(Claim("archive.prom", revision, at_ms, self.at(10))), rules)
 
     def test_only_a_gap_or_a_wrong_time_excuses_a_refusal(self):
         self.assertEqual(self.rules(Refused(self.at(4), False, False, "")), [])
