@@ -399,7 +399,7 @@ class Moments(unittest.TestCase):
 
     def test_a_rebuild_has_exactly_the_changes_up_to_its_time(self):
         for at_ms, revision, rules in ((self.at(4), 4, []), (self.at(4) - 1, 3, []), (self.at(4) - 1, 4, ["exact"]),
-                                      (self.at(4), 3, ["exact"]), (self.at(5) - 1, 3, ["acknowledged", "exact"])):
+                                       (self.at(4), 3, ["exact"]), (self.at(5) - 1, 3, ["acknowledged", "exact"])):
             self.assertEqual(self.rules(self.rebuilt(at_ms, 9, revision)), rules)
 
     def test_a_rebuild_has_the_keys_of_its_revision(self):
