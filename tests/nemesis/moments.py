@@ -169,7 +169,10 @@ class Check(Findings):
         found = span.index(result.revision)
         if result.digest not in (None, span.at(found).digest):
             self.fail("keys", f"{result.source} has other keys at revision {result.revision} than the replay")
-        if not any(index_at(span.times, end, result.time) == found for end in self.possible_ends(span, result)):
+        # The cluster's history may have been compacted beyond a step of the clock.
+        begins = [0, *(i for i in span.jumps if i <= found and result.source == "reads")]
+        if not any(begin + index_at(span.times[begin:], end - begin, result.time) == found
+                   for begin in begins for end in self.possible_ends(span, result)):
             expected = span.at(index_at(span.times, len(span.steps) - 1, result.time))
             self.fail("exact", f"{result.source} has revision {result.revision} for the time {result.time}, "
                                f"instead of {expected.revision}")
