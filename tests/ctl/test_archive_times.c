@@ -195,6 +195,28 @@ START_TEST(a_time_selects_the_same_revision_as_in_the_history)
     }
 }
 
+/* The clock is wrong in a different way each time, and may still be wrong at the end. Most of
+ * these seeds hide the wanted time in a file whose name is far ahead. */
+static const unsigned restless_seeds[] = {0,    1,    2,    3,    83,   245,  257,  305,  426,  467, 571,
+                                          1328, 1436, 1526, 2025, 2157, 2469, 2486, 2505, 2526, 3115};
+
+START_TEST(a_restless_clock_causes_at_most_a_refusal)
+{
+    seed = restless_seeds[_i];
+    run_for(10, &errors_ms[0]);
+    for (unsigned i = 0; i < 10; i++)
+        run_for(1 + random_below(8), &errors_ms[random_below(COUNT(errors_ms))]);
+    change_writer_end_series(&writer);
+
+    for (uint64_t i = 2; i < 2 * revision; i++) {
+        const uint64_t time_ms = times[i / 2] - i % 2 * random_below(1000);
+        const uint64_t found = revision_in_archive(&catalogue, time_ms, NULL);
+
+        if (found != 0)
+            expect_revision(&catalogue, time_ms, NULL);
+    }
+}
+
 /* The archive lacks what the cluster did after its clock was put right. The evidence is the present
  * time; or, weeks later, the next period or the archiver's clock. */
 enum evidence { OF_PRESENT, OF_NEXT_PERIOD, OF_ARCHIVER, EVIDENCES };
@@ -287,5 +309,6 @@ int main(void)
     tcase_add_test(all, a_clock_that_was_behind_does_not_extend_the_archive_into_the_past);
     tcase_add_loop_test(all, a_period_that_begins_in_the_past_does_not_cover_the_skipped_time, 0, 2);
     tcase_add_test(all, a_cluster_that_has_been_idle_since_its_base_has_each_time);
+    tcase_add_loop_test(all, a_restless_clock_causes_at_most_a_refusal, 0, COUNT(restless_seeds));
     return run_cases("archive times", all);
 }

@@ -214,6 +214,8 @@ bool moment_needs_file(const struct catalogue *c, const struct moment_choice *ch
 {
     if (entry == choice->plan.base || moment_needs_changes(c, choice->plan, entry))
         return true;
+    if (choice->window.last_revision != 0 && entry == choice->window.likely_base)
+        return true;
     return choice->window.needs_last_file && entry == choice->period->last_file;
 }
 

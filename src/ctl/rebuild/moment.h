@@ -32,6 +32,9 @@ struct time_window {
     /* A later time than that of the period's first base backup, which had been reached before that
      * backup was taken; or 0. */
     uint64_t floor_ms;
+    /* The base backup that the result is expected to have. After a wrong clock, the window begins
+     * at an earlier one. */
+    size_t likely_base;
     bool needs_last_file; /* the window reaches the period's end */
 };
 

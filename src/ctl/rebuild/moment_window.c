@@ -63,8 +63,8 @@ static void survey_end(struct survey *s)
     s->needed_revision = MAX(s->needed_revision, s->next.revision);
 }
 
-/* A time above that of s->next comes from a clock that was far ahead, and does not affect the
- * result. */
+/* Even a file from a clock that was far ahead counts, because its earlier changes can have any
+ * time. */
 static void survey_start(struct survey *s)
 {
     struct archive_point previous = {.revision = 0};
@@ -73,7 +73,7 @@ static void survey_start(struct survey *s)
     for (size_t i = 0; i < s->catalogue->count; i++) {
         const struct archive_point reach = s->catalogue->entries[i].reach;
 
-        if (!has_changes(s, i) || precedes(s->next.time_ms, reach.time_ms))
+        if (!has_changes(s, i))
             continue;
         if (reach.time_ms > s->time_ms) {
             s->passed_revision = reach.revision;
@@ -142,6 +142,7 @@ void moment_plan_time(const struct catalogue *c, const struct periods *periods, 
                                           .next_ms = find_next_ms(&s),
                                           .ceiling_ms = find_ceiling(periods, s.period),
                                           .floor_ms = find_floor(c, s.period)};
+    choice->window.likely_base = moment_plan(c, s.period, (struct archive_point){s.last_revision, time_ms}).base;
     choice->window.needs_last_file = s.needed_revision == s.period->end.revision;
 
     const struct archive_name *base = &c->entries[choice->plan.base].name;
