@@ -2,6 +2,7 @@
 # Unpacks Debian's packages for tests, with the dependencies that this machine lacks. They are not
 # installed, since that would start etcd, PostgreSQL and Prometheus as services. A package that
 # Debian lacks is listed in conda_versions, and comes from conda-forge if micromamba is on PATH.
+# debian/NAME is Debian's version of such a package.
 #
 #   tests/unpack.sh DIRECTORY [PACKAGE...]     without names: all that the run "plain" uses
 #   tests/unpack.sh DIRECTORY ci               all that "scripts/test ci" and the sanitizers use
@@ -18,9 +19,10 @@ cd "$1/unpacked"
 shift
 declare -A conda_versions=([coredns]=1 [docker-compose]=5 [kubernetes-client]=1.34 [kubernetes-node]=1.34
     [kubernetes-server]=1.34 [minio-server]=2025 [opentofu]=1 [rclone]=1 [vault]=1.21)
-for_ci=(etcd-client etcd-server jq python3-grpcio python3-etcd3 python3-etcd3gw prometheus promtool)
+for_ci=(etcd-client etcd-server jq python3-grpcio python3-etcd3 python3-etcd3gw prometheus promtool age zstd
+    debian/rclone)
 [ $# -gt 0 ] || set -- "${for_ci[@]}" python3-etcd patroni postgresql kubernetes-server kubernetes-client \
-    minio-server opentofu rclone age zstd
+    minio-server opentofu rclone
 [ "$*" != ci ] || set -- "${for_ci[@]}"
 [ "$*" != machine ] || set -- coredns docker-compose kubernetes-{client,node,server} minio-server
 [ "$*" != soak ] || set -- etcd-client etcd-server jq python3-grpcio golang-go golang-etcd-server-dev vault
@@ -57,6 +59,7 @@ fetch() {
 
 for missing; do
     [ -z "${conda_versions[$missing]:-}" ] || missing+="=${conda_versions[$missing]}"
+    missing=${missing#debian/}
     # Debian 12 has promtool in the package prometheus.
     [ "$missing" != promtool ] || apt-cache show promtool >/dev/null 2>&1 || missing=prometheus
     if [ -e "$missing" ] || package_is_installed "$missing"; then

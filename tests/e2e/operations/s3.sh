@@ -9,14 +9,9 @@ need_programs ip minio rclone age zstd
 begin 6
 . "$top/tests/e2e/backups/lib.sh"
 . "$top/tests/e2e/archive/lib.sh"
+. "$top/tests/e2e/offsite/lib.sh"
 ip link set lo up || skip "no network of its own"
-unset "${!AWS_@}" "${!RCLONE_@}" "${!MINIO_@}" "${!OFFSITE_@}"
-export HOME=$dir AWS_EC2_METADATA_DISABLED=true
-export MINIO_ROOT_USER=test-key MINIO_ROOT_PASSWORD=test-secret MINIO_UPDATE=off MINIO_BROWSER=off
-export RCLONE_CONFIG=$dir/rclone.conf OFFSITE_RECIPIENTS=$dir/recipients
 RAFTCTL_SERVERS=$(at 1)
-endpoint=127.0.0.1:$(port 10)
-program=$top/scripts/offsite/raftd-offsite
 here="s|/usr/bin/raftd-offsite|$program|"
 
 configure() { # SECRET
@@ -32,16 +27,7 @@ bucket_has_all() {
     [ "$(objects | grep ^raftd-)" = "$(files '-k[1-9]-*' | sort | sed 's/$/.zst.age/')" ]
 }
 
-# offsite STATUS EXTENDED-REGEX ARGUMENT...
-offsite() {
-    said=$(timeout $((60 * slow)) "$program" "${@:3}" 2>&1)
-    equals "raftd-offsite ${*:3} ends with $1" "$1" $?
-    matches "and says what it should" "$2" "$said"
-}
-
-minio server --quiet --address "$endpoint" objects >node.minio.log 2>&1 </dev/null &
-helpers+=($!)
-eventually "MinIO is ready" 20 curl -sf -o /dev/null "http://$endpoint/minio/health/cluster"
+start_minio
 configure "$MINIO_ROOT_PASSWORD"
 RCLONE_CONFIG_S3_NO_CHECK_BUCKET=false rclone mkdir s3:backups
 check "there is a bucket" [ -d objects/backups ]
