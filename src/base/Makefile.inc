@@ -66,7 +66,9 @@ libbase_a_SOURCES = \
 	src/base/thread.c \
 	src/base/thread.h \
 	src/base/timestamp.c \
-	src/base/timestamp.h
+	src/base/timestamp.h \
+	src/base/upload_destination.c \
+	src/base/upload_destination.h
 if YIELDS
 libbase_a_SOURCES += tests/yield.c tests/yield.h
 endif

@@ -157,5 +157,18 @@ _Static_assert(SD_NOTIFY_SEND_MS < 1000, "it is given as tv_usec");
 #define BACKUP_COMMAND_PIECES_MAX 16u
 /* Maximum number of bytes of the command's last output line that are kept for an error message. */
 #define BACKUP_COMMAND_LINE_SIZE 200u
+/* Age, in milliseconds, at which the newest uploaded backup of an unchanged store is replaced by
+ * one with a new name. A bucket's lifecycle rule would otherwise delete the only copy. */
+#define UPLOAD_REFRESH_MS (7ull * 24 * 60 * 60 * 1000)
+
+/* ---- the destination of uploads (upload_destination.h) ---- */
+
+/* Number of bytes that are read from the recipients file and from rclone's configuration. A change
+ * beyond them is not noticed. */
+#define UPLOAD_SETTINGS_BYTES_MAX (256u << 10)
+/* Maximum number of rclone remotes that are followed when each wraps the next. It ends a cycle. */
+#define UPLOAD_REMOTE_DEPTH_MAX 4u
+/* Maximum size of a remote's name, in bytes, with the NUL. A longer one's variables are ignored. */
+#define UPLOAD_REMOTE_NAME_SIZE 128u
 
 #endif

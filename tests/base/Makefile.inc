@@ -28,3 +28,5 @@ check_PROGRAMS += tests/base/test_thread
 tests_base_test_thread_LDADD = $(base_test_libs)
 check_PROGRAMS += tests/base/test_timestamp
 tests_base_test_timestamp_LDADD = $(base_test_libs)
+check_PROGRAMS += tests/base/test_upload_destination
+tests_base_test_upload_destination_LDADD = $(base_test_libs)
