@@ -6,8 +6,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/upload_destination.h"
 #include "../suite.h"
+#include "base/upload_destination.h"
 
 #define KEYS  "age1one\nssh-ed25519 AAAA ann@laptop\n"
 #define ALIAS "[far]\ntype = alias\nremote = s3:backups\n"
