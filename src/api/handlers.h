@@ -19,6 +19,7 @@ exchange_callback api_history_get_key, api_history_get_prefix;
 exchange_callback api_undo_post;
 exchange_callback api_archive_report;
 exchange_callback api_backup_get, api_backup_put, api_backup_list, api_backup_get_scheduled;
+exchange_callback api_backup_request, api_backup_get_request;
 exchange_callback api_cluster_get, api_cluster_get_members, api_cluster_transfer;
 exchange_callback api_members_add, api_members_update, api_members_remove, api_members_join, api_members_get_identity,
     api_members_invite;

@@ -47,8 +47,12 @@ static const struct route admin_list[] = {
     {"/backup", PATH_EXACTLY, "GET, HEAD, PUT, OPTIONS", .actions = {
         {ON_READ, api_backup_get, FOR_USER, .thread = IN_WORKER, .type = FAMILY_BACKUP},
         {ON_PUT, api_backup_put, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_RESTORE, .parameters = NONE}}},
-    {"/backups", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {
-        {ON_READ, api_backup_list, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_BACKUP, .parameters = "before"}}},
+    {"/backups", PATH_EXACTLY, "GET, HEAD, POST, OPTIONS", .page = PAGE_READS, .actions = {
+        {ON_READ, api_backup_list, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_BACKUP, .parameters = "before"},
+        {ON_POST, api_backup_request, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_BACKUP, .parameters = NONE}}},
+    {"/backups/requests/", PATH_AND_REST, ALLOW_READ, .actions = {
+        {ON_READ, api_backup_get_request, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_ACTIVITY, .parameters = NONE,
+         .is_polled = true}}},
     {"/backups/", PATH_AND_REST, ALLOW_READ, .page = PAGE_READS, .actions = {
         {ON_READ, api_backup_get_scheduled, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_BACKUP, .parameters = NONE}}},
     {"/status", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {

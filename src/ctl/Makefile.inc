@@ -51,6 +51,7 @@ raftctl_SOURCES = \
 	src/ctl/args/zone.c \
 	src/ctl/args/zone.h \
 	src/ctl/backup/backup.c \
+	src/ctl/backup/backup_now.c \
 	src/ctl/backup/from_archive.c \
 	src/ctl/backup/from_archive.h \
 	src/ctl/backup/member_progress.c \

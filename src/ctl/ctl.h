@@ -50,6 +50,7 @@ int run_auth_status(struct ctl *ctl);   /* user.c */
 int run_user_checks(struct ctl *ctl);   /* user.c */
 int run_backup(struct ctl *ctl);        /* backup.c */
 int run_backup_list(struct ctl *ctl);   /* scheduled.c */
+int run_backup_now(struct ctl *ctl);    /* backup_now.c */
 int run_backup_verify(struct ctl *ctl); /* verify.c */
 int run_archive(struct ctl *ctl);       /* archive.c */
 int run_restore(struct ctl *ctl);       /* restore.c */

@@ -191,6 +191,8 @@ _Static_assert(UNDO_PRINTED_KEYS_MAX <= UNDO_NAMED_MAX, "the response names the 
 #define PROGRESS_REFRESH_MS 100
 /* Interval at which raftctl asks a member for its progress, if standard error is a terminal. */
 #define PROGRESS_POLL_MS 500
+/* Pause of backup -now between two polls of the members, in microseconds. */
+#define BACKUP_NOW_POLL_US 200000
 /* Maximum width of a line of progress. A line that wraps could not be rewritten. */
 #define PROGRESS_COLUMNS_MAX 79
 /* Interval at which raftctl top refreshes its screen. */

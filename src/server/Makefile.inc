@@ -143,6 +143,8 @@ libserver_a_SOURCES = \
 	src/server/tasks/backup_queue.c \
 	src/server/tasks/backup_queue.h \
 	src/server/tasks/backup_task.c \
+	src/server/tasks/backup_uploader.c \
+	src/server/tasks/backup_uploader.h \
 	src/server/tasks/checkpointer.c \
 	src/server/tasks/commit_policy.c \
 	src/server/tasks/commit_policy.h \

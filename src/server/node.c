@@ -273,7 +273,7 @@ int node_open(const struct options *o, struct datadir *d, const struct node_setu
     s->format_upgrade.hash_key = (struct hash_key){clock_random(), clock_random()};
     s->lifecycle.wall_ns = clock_wall_ns() - clock_now_ms() * 1000000;
     if (has_backup_dir(o))
-        backup_schedule_init(&s->backups, clock_now_ms(), o->backup_every_ms);
+        backup_schedule_init(&s->backups, clock_now_ms(), o->backup_every_ms, clock_random());
     if (err == 0)
         incoming_recover(s, datadir_path(d, DATADIR_INCOMING));
     if (err == 0 && o->record != NULL)

@@ -21,7 +21,8 @@
 #include "wire/content.h"
 #include "wire/reader.h"
 
-#define SERIAL_TEXT_SIZE sizeof "18446744073709551615\n"
+#define NUMBER_TEXT_SIZE sizeof "18446744073709551615"
+#define SENT_TEXT_SIZE   (4 * NUMBER_TEXT_SIZE + sizeof "destination=elsewhere=written_ms=")
 
 /* ---- names and lists ---- */
 
@@ -315,6 +316,29 @@ int backup_directory_prune(const struct backup_directory *f, const struct backup
     return err;
 }
 
+void backup_directory_drop_repeat(const struct backup_directory *f, const struct backup_retention *rules,
+                                  struct kv_store *kv, enum auth_mode auth, struct backup_files *own)
+{
+    const size_t end = backup_retention_end(own, rules->revision);
+
+    if (end < 3)
+        return;
+
+    const struct backup_name *original = &own->all[end - 3].name, *repeat = &own->all[end - 2].name;
+    if (backup_retention_pins(rules, repeat))
+        return;
+    if (!backup_directory_is_current(f, original, kv, auth))
+        return;
+    if (!backup_directory_is_current(f, repeat, kv, auth))
+        return;
+
+    enum backup_rank *ranks = xcalloc(own->count, sizeof *ranks);
+    for (size_t i = 0; i < own->count; i++)
+        ranks[i] = i == end - 2 ? BACKUP_EXPIRED : BACKUP_PINNED;
+    (void)remove_expired(f, ranks, own, NULL); /* else it expires as any other */
+    free(ranks);
+}
+
 /* Reads the files before `end`, the newest first, and pins the valid ones up to the first that has
  * keys. False: there is no such file. */
 static bool pin_newest_valid(const struct backup_directory *f, const struct backup_files *own, size_t end,
@@ -381,27 +405,44 @@ size_t backup_directory_free_space(const struct backup_directory *f, const struc
     return count - own->count;
 }
 
-/* ---- the serial number up to which -backup-command has uploaded the files ---- */
+/* ---- the progress of -backup-command ---- */
 
-uint64_t backup_directory_sent(const struct backup_directory *f)
+/* Takes the next word of *rest, which should be `label` and a number. 0: it is anything else. */
+static uint64_t take_number(struct view *rest, const char *label, uint64_t max)
 {
-    char text[SERIAL_TEXT_SIZE] = "";
-    uint64_t serial = 0;
+    struct view word = text_word(rest, " \n");
+    char digits[NUMBER_TEXT_SIZE];
+    uint64_t number = 0;
+
+    if (!text_skip(&word, label) || text_copy(digits, sizeof digits, word) != 0)
+        return 0;
+    return text_u64(digits, max, &number) == 0 ? number : 0;
+}
+
+struct backup_sent backup_directory_sent(const struct backup_directory *f)
+{
+    char text[SENT_TEXT_SIZE] = "";
+    struct backup_sent sent;
 
     (void)file_load(hidden_path(f, "sent").text, text, sizeof text - 1);
-    text[strcspn(text, "\n")] = '\0';
-    return text_u64(text, INT64_MAX - 1, &serial) == 0 ? serial : 0;
+    struct view rest = view_of_text(text);
+    sent.serial = take_number(&rest, "", INT64_MAX - 1);
+    sent.destination = take_number(&rest, "destination=", UINT64_MAX);
+    sent.elsewhere = take_number(&rest, "elsewhere=", INT64_MAX - 1);
+    sent.written_ms = take_number(&rest, "written_ms=", INT64_MAX);
+    return sent;
 }
 
 /* By way of the draft, since a file that is overwritten may be a link that leads elsewhere. */
-int backup_directory_record_sent(const struct backup_directory *f, uint64_t serial, struct why *why)
+int backup_directory_record_sent(const struct backup_directory *f, const struct backup_sent *sent, struct why *why)
 {
     const struct path path = hidden_path(f, "sent"), fresh = hidden_path(f, "draft");
     struct dump_file *draft = dump_file_new(fresh.text);
-    char text[SERIAL_TEXT_SIZE];
+    char text[SENT_TEXT_SIZE];
     int err = dump_file_create_new(draft);
 
-    snprintf(text, sizeof text, "%" PRIu64 "\n", serial);
+    snprintf(text, sizeof text, "%" PRIu64 "\ndestination=%" PRIu64 " elsewhere=%" PRIu64 " written_ms=%" PRIu64 "\n",
+             sent->serial, sent->destination, sent->elsewhere, sent->written_ms);
     dump_file_set_reserve(draft, 0);
     if (err == 0)
         err = dump_file_write(draft, 0, view_of_text(text));

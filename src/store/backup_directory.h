@@ -3,7 +3,7 @@
  *     DIR/                           mode 0700, created with its parents; files have mode 0600
  *       raftd-TIME-...dump           a verified backup (wire/backup_name.h)
  *       .raftd-CLUSTER-NAME.draft    a backup that is being written or verified
- *       .raftd-CLUSTER-NAME.sent     the serial number up to which -backup-command has completed
+ *       .raftd-CLUSTER-NAME.sent     the progress of -backup-command (struct backup_sent)
  *
  * Other members, clusters and programs may share the directory. A member changes only the files
  * whose names contain both the cluster's id and the member's name. A cluster that was restored,
@@ -76,6 +76,11 @@ int backup_directory_add(const struct backup_directory *f, struct backup_order *
 /* Removes the expired backups from the directory and from *own. */
 int backup_directory_prune(const struct backup_directory *f, const struct backup_retention *rules,
                            struct backup_files *own, struct why *why);
+/* To be called after a backup was added although the store may be unchanged. If the two backups
+ * before it have the same content, removes the later of them from the directory and from *own. So
+ * any number of such backups takes only one place in the retention. */
+void backup_directory_drop_repeat(const struct backup_directory *f, const struct backup_retention *rules,
+                                  struct kv_store *kv, enum auth_mode auth, struct backup_files *own);
 /* Frees space for the backup `order`, after backup_directory_add has returned ERR_NO_SPACE. Removes
  * backups from the directory and from *own: the least important first (enum backup_rank), and among
  * equally important ones the oldest first. It removes as many as needed, or none if it cannot free
@@ -84,10 +89,16 @@ int backup_directory_prune(const struct backup_directory *f, const struct backup
 size_t backup_directory_free_space(const struct backup_directory *f, const struct backup_order *order,
                                    const struct backup_retention *rules, struct backup_files *own);
 
-/* Returns the serial number of the last backup for which -backup-command, which uploads backups,
- * has completed. Returns 0 if there is none. If the .sent file is lost, the result is also 0, which
- * causes the backups to be uploaded again. */
-uint64_t backup_directory_sent(const struct backup_directory *f);
-int backup_directory_record_sent(const struct backup_directory *f, uint64_t serial, struct why *why);
+/* The content of the .sent file. Its first line is `serial`, which is all that releases up to 0.8.0
+ * read and write. The other fields are on the second line, and are 0 if it is missing. */
+struct backup_sent {
+    uint64_t serial;      /* -backup-command has completed for the backups up to this one */
+    uint64_t destination; /* base/upload_destination.h */
+    uint64_t elsewhere;   /* the backups up to this serial number went to an earlier destination */
+    uint64_t written_ms;  /* this member's wall clock when it wrote its last backup */
+};
+/* If the file is lost, all fields are 0, which causes the backups to be uploaded again. */
+struct backup_sent backup_directory_sent(const struct backup_directory *f);
+int backup_directory_record_sent(const struct backup_directory *f, const struct backup_sent *sent, struct why *why);
 
 #endif

@@ -103,6 +103,11 @@ static void keep_first_of_periods(const struct backup_files *files, uint64_t (*p
     free(firsts);
 }
 
+bool backup_retention_pins(const struct backup_retention *rules, const struct backup_name *name)
+{
+    return name->serial == rules->in_use || name->serial == rules->requested;
+}
+
 enum backup_rank *backup_retention_rank(const struct backup_files *files, const struct backup_retention *rules)
 {
     const struct backup_files counted = {.all = files->all, .count = backup_retention_end(files, rules->revision)};
@@ -115,7 +120,7 @@ enum backup_rank *backup_retention_rank(const struct backup_files *files, const 
     for (size_t i = counted.count; i < files->count; i++)
         ranks[i] = BACKUP_RECENT;
     for (size_t i = 0; i < files->count; i++)
-        if (files->all[i].name.serial == rules->in_use)
+        if (backup_retention_pins(rules, &files->all[i].name))
             ranks[i] = BACKUP_PINNED;
     return ranks;
 }

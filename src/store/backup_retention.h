@@ -18,7 +18,8 @@ struct backup_retention {
      * older copies of their disks. Such backups contain changes that the cluster has lost, so they
      * are kept, and do not count towards the limits. */
     uint64_t revision;
-    uint64_t in_use; /* the serial number of the file that is being uploaded; 0: none */
+    uint64_t in_use;    /* the serial number of the file that is being uploaded; 0: none */
+    uint64_t requested; /* that of the file whose upload a client awaits; 0: none */
 };
 
 /* How important a backup is. On a full disk, backups are removed in this order. */
@@ -37,6 +38,8 @@ void backup_retention_sort(struct backup_files *files);
 /* Returns the number of backups whose revision is at most `revision`, the store's revision. The
  * retention rules treat the last of these backups as the newest one. */
 size_t backup_retention_end(const struct backup_files *files, uint64_t revision);
+/* Returns whether an upload needs the file, which must then not be removed. */
+bool backup_retention_pins(const struct backup_retention *rules, const struct backup_name *name);
 /* Returns an array with the rank of each file, which the caller frees. If the newest backup has no
  * keys, all backups that have keys are kept. */
 enum backup_rank *backup_retention_rank(const struct backup_files *files, const struct backup_retention *rules);

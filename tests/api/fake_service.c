@@ -736,6 +736,21 @@ void service_scheduled_open(struct node *n, const struct backup_name *name, stru
     pthread_mutex_unlock(&n->lock);
 }
 
+void service_scheduled_request(struct node *n, struct backup_request *out, struct service_result *r)
+{
+    (void)out;
+    if (begin(n, r))
+        r->code = SERVICE_CONFLICT;
+    pthread_mutex_unlock(&n->lock);
+}
+
+void service_scheduled_progress(struct node *n, uint64_t id, struct backup_request *out, struct service_result *r)
+{
+    *out = (struct backup_request){.id = id, .state = BACKUP_REQUEST_UNKNOWN};
+    (void)begin(n, r);
+    pthread_mutex_unlock(&n->lock);
+}
+
 const struct service_backup_info *service_backup_info(const struct service_backup *b)
 {
     return &b->info;

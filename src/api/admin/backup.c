@@ -16,7 +16,8 @@
  *   The whole body is checked before anything is changed; 400 names the position of an error. 200
  *   with {"keys":N,"index":N} when it is done.
  *
- * /backups lists those that were made by schedule, and /backups/NAME sends one in the same way. */
+ * /backups lists those that were made by schedule, and /backups/NAME sends one in the same way.
+ * POST /backups requests one, and /backups/requests/ID reports its progress. */
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -175,13 +176,20 @@ static bool is_before(const struct backup_name *name, struct service_as_of momen
     return true;
 }
 
+static json_t *description_of(const struct backup_name *name)
+{
+    json_t *item = json_pack("{s:s, s:s, s:s}", "name", backup_name_format(name).text, "member", name->member, "time",
+                             timestamp_of(name->time_ms).text);
+
+    json_add_number(item, "revision", name->revision);
+    json_add_number(item, "keys", name->keys);
+    return item;
+}
+
 static json_t *item_of(const struct backup_file *file, const char *self, const struct service_uploads *uploads)
 {
-    json_t *item = json_pack("{s:s, s:s, s:s}", "name", backup_name_format(&file->name).text, "member",
-                             file->name.member, "time", timestamp_of(file->name.time_ms).text);
+    json_t *item = description_of(&file->name);
 
-    json_add_number(item, "revision", file->name.revision);
-    json_add_number(item, "keys", file->name.keys);
     json_add_number(item, "size", file->size);
     if (uploads->has_command && strcmp(file->name.member, self) == 0)
         json_add_flag(item, "uploaded", service_uploads_include(uploads, &file->name));
@@ -264,6 +272,58 @@ void api_backup_get_scheduled(struct exchange *x)
     else if (result_is_ok(x, OPERATION_READ))
         send_scheduled(x, &name, b);
     service_backup_close(b);
+}
+
+/* ---- requests for a scheduled backup ---- */
+
+static void send_request(struct exchange *x, int status, const struct backup_request *request)
+{
+    static const char *const states[] = {
+        [BACKUP_REQUEST_UNKNOWN] = "unknown",     [BACKUP_REQUEST_WRITING] = "writing",
+        [BACKUP_REQUEST_UPLOADING] = "uploading", [BACKUP_REQUEST_DONE] = "done",
+        [BACKUP_REQUEST_FAILED] = "failed",
+    };
+    const struct service_stamp *stamp = &x->scratch->result.stamp;
+    json_t *report = json_pack("{s:I, s:s, s:I, s:s}", "cluster", (json_int_t)stamp->cluster, "member", stamp->node,
+                               "id", (json_int_t)request->id, "state", states[request->state]);
+
+    if (request->name.serial != 0) {
+        json_t *backup = description_of(&request->name);
+
+        if (request->has_command)
+            json_add_flag(backup, "uploaded", request->state == BACKUP_REQUEST_DONE);
+        json_object_set_new(report, "backup", backup);
+    }
+    if (request->state == BACKUP_REQUEST_FAILED)
+        json_add_text(report, "error", request->why.text);
+    response_send_json(x->request, status, report, stamp);
+}
+
+void api_backup_request(struct exchange *x)
+{
+    struct backup_request request;
+
+    access_catch_up(x); /* which could bring a revocation */
+    if (!access_still_holds(x))
+        return;
+    service_scheduled_request(x->api->node, &request, &x->scratch->result);
+    if (result_is_ok(x, OPERATION_WRITE))
+        send_request(x, 202, &request);
+}
+
+void api_backup_get_request(struct exchange *x)
+{
+    char digits[sizeof "9223372036854775807"];
+    struct backup_request request;
+    uint64_t id = 0;
+
+    if (text_copy(digits, sizeof digits, x->rest) != 0 || text_u64(digits, INT64_MAX, &id) != 0) {
+        response_send_invalid(x->request, "the path must end with the id that POST /backups has returned");
+        return;
+    }
+    service_scheduled_progress(x->api->node, id, &request, &x->scratch->result);
+    if (result_is_ok(x, OPERATION_READ))
+        send_request(x, 200, &request);
 }
 
 /* ---- PUT ---- */

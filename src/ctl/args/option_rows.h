@@ -92,6 +92,7 @@ OPTION(OPTION_ROUND_TRIPS, KIND_FLAG, round_trips, "round-trips",
 OPTION(OPTION_OUT, KIND_TEXT, out, "out", "FILE", .text = "write the token to this new file")
 OPTION(OPTION_LINES, KIND_FLAG, lines, "lines", .text = "write JSON Lines, which other tools can read")
 OPTION(OPTION_LIST, KIND_FLAG, list, "list", .text = "list the scheduled backups, or an archive's periods")
+OPTION(OPTION_NOW, KIND_FLAG, now, "now", .text = "write a scheduled backup now, and wait for its upload")
 OPTION(OPTION_ARCHIVE, KIND_WORD, archive, "archive", "DIR", .text = "use this archive instead of the cluster")
 OPTION(OPTION_CLUSTER, KIND_NUMBER, cluster, "cluster", "ID", .text = "use only this cluster's files of the archive")
 OPTION(OPTION_VERIFY, KIND_FLAG, verify, "verify", .text = "check every file, and prove every base")

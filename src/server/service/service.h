@@ -312,6 +312,12 @@ bool service_scheduled_is_ahead(struct node *n, const struct backup_name *name);
  * there is no backup of that name. */
 void service_scheduled_open(struct node *n, const struct backup_name *name, struct service_backup **out,
                             struct service_result *r);
+/* Requests a scheduled backup with all writes that were acknowledged before the call. It waits for
+ * the leader, but not for the backup. The code is CONFLICT if the member has no -backup-dir. */
+void service_scheduled_request(struct node *n, struct backup_request *out, struct service_result *r);
+/* Returns the progress of a request, without waiting. The code is NOT_READY as long as the member
+ * cannot write the backup, for example because it has lost its leader. */
+void service_scheduled_progress(struct node *n, uint64_t id, struct backup_request *out, struct service_result *r);
 
 /* ---- restoring the whole store ---- */
 

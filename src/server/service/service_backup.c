@@ -204,6 +204,48 @@ void service_scheduled_open(struct node *n, const struct backup_name *name, stru
     hand_out(b, out, r);
 }
 
+static void check_availability(const struct shared *s, struct service_result *r)
+{
+    struct why obstacle;
+
+    r->code = availability_explain(s, USE_BACKUP, clock_now_ms(), &obstacle);
+    if (r->code != SERVICE_OK)
+        snprintf(r->text, sizeof r->text, "no backup can be written now: %.200s", obstacle.text);
+}
+
+void service_scheduled_request(struct node *n, struct backup_request *out, struct service_result *r)
+{
+    if (n->options.backup_dir == NULL) {
+        *r = (struct service_result){.code = SERVICE_CONFLICT, .text = "this member has no -backup-dir"};
+        service_stamp(n, &r->stamp);
+        return;
+    }
+    service_scan_barrier(n, SERVICE_LINEARIZABLE, SERVICE_DEADLINE_MS, r);
+    if (r->code != SERVICE_OK)
+        return;
+    service_stamp(n, &r->stamp);
+
+    struct shared *s = node_lock(n);
+    check_availability(s, r);
+    if (r->code == SERVICE_OK)
+        *out = backup_schedule_find_request(&s->backups, backup_schedule_request(&s->backups, clock_now_ms()));
+    node_unlock(n, &s);
+}
+
+void service_scheduled_progress(struct node *n, uint64_t id, struct backup_request *out, struct service_result *r)
+{
+    *r = (struct service_result){.code = SERVICE_OK};
+    service_stamp(n, &r->stamp);
+
+    struct shared *s = node_lock(n);
+    const struct backup_request found = backup_schedule_find_request(&s->backups, id);
+    if (found.state == BACKUP_REQUEST_WRITING && s->backups.active.id == 0)
+        check_availability(s, r);
+    node_unlock_unchanged(n, &s);
+    if (r->code == SERVICE_OK)
+        *out = found;
+}
+
 void service_backup_use_etcd_format(struct service_backup *b, struct view file_users, struct service_result *r)
 {
     const struct export_options options = {.backup = b->reader,

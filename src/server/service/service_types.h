@@ -234,6 +234,7 @@ struct peer_counters {
 /* The results of -backup-command. */
 struct service_uploads {
     bool has_command;
+    uint64_t elsewhere;        /* backups up to this serial number went to an earlier destination */
     uint64_t sent;             /* no backup up to this serial number awaits its upload */
     struct backup_name newest; /* the newest uploaded backup; its serial is 0 if there is none */
 };
@@ -242,6 +243,8 @@ struct service_uploads {
  * only the newest of the later uploads is known. */
 static inline bool service_uploads_include(const struct service_uploads *u, const struct backup_name *name)
 {
+    if (name->serial <= u->elsewhere)
+        return false;
     if (name->serial == u->newest.serial)
         return name->time_ms == u->newest.time_ms;
     if (name->serial > u->sent)
@@ -252,6 +255,23 @@ static inline bool service_uploads_include(const struct service_uploads *u, cons
      * last upload before a restart, which is known by `sent` alone. */
     return name->serial == u->sent && name->serial > u->newest.serial;
 }
+
+enum backup_request_state {
+    BACKUP_REQUEST_UNKNOWN, /* the member has not had this request since it started */
+    BACKUP_REQUEST_WRITING,
+    BACKUP_REQUEST_UPLOADING,
+    BACKUP_REQUEST_DONE,
+    BACKUP_REQUEST_FAILED
+};
+
+/* The progress of a scheduled backup that a client has requested. */
+struct backup_request {
+    uint64_t id;
+    enum backup_request_state state;
+    bool has_command;
+    struct backup_name name; /* its serial is 0 until the backup is written */
+    struct why why;          /* the cause of BACKUP_REQUEST_FAILED */
+};
 
 /* The status of this member's scheduled backups. */
 struct service_backups {

@@ -2,18 +2,25 @@
 
 #include <sys/param.h>
 
+#include "base/check.h"
 #include "server/state/limits.h"
 #include "server/state/shared.h"
 
-void backup_schedule_init(struct backup_schedule *b, raft_time now, raft_time every_ms)
+void backup_schedule_init(struct backup_schedule *b, raft_time now, raft_time every_ms, uint64_t random)
 {
+    const uint64_t base_id = random % BACKUP_REQUEST_BASE_LIMIT;
+
     *b = (struct backup_schedule){
         .every_ms = every_ms,
         .owed_from = now,
         .writing.next_at = now,
         .sending.next_at = RAFT_NEVER,
+        .review_at = RAFT_NEVER,
         .made.as_of = now,
         .checked.as_of = now,
+        .base_id = base_id,
+        .last_id = base_id,
+        .ended.id = base_id,
     };
 }
 
@@ -37,6 +44,50 @@ void backup_schedule_failed(const struct backup_schedule *b, raft_time now, stru
     attempts->failures++;
     attempts->pause_ms = MIN(MAX(2 * attempts->pause_ms, BACKUP_RETRY_MIN_MS), b->every_ms);
     attempts->next_at = now + attempts->pause_ms;
+}
+
+uint64_t backup_schedule_request(struct backup_schedule *b, raft_time now)
+{
+    b->last_id++;
+    if (backup_schedule_has_request(b))
+        b->writing.next_at = MIN(b->writing.next_at, now);
+    return b->last_id;
+}
+
+bool backup_schedule_has_request(const struct backup_schedule *b)
+{
+    return b->active.id == 0 && b->last_id > b->ended.id;
+}
+
+void backup_schedule_begin_request(struct backup_schedule *b)
+{
+    CHECK(backup_schedule_has_request(b));
+    b->active = (struct backup_request){.id = b->last_id, .state = BACKUP_REQUEST_WRITING};
+}
+
+void backup_schedule_end_request(struct backup_schedule *b, const struct why *failure)
+{
+    CHECK(b->active.id != 0);
+    b->ended = b->active;
+    b->ended.state = failure == NULL ? BACKUP_REQUEST_DONE : BACKUP_REQUEST_FAILED;
+    if (failure != NULL)
+        b->ended.why = *failure;
+    b->active = (struct backup_request){.id = 0};
+}
+
+struct backup_request backup_schedule_find_request(const struct backup_schedule *b, uint64_t id)
+{
+    struct backup_request found = {.state = BACKUP_REQUEST_WRITING};
+
+    if (id <= b->base_id || id > b->last_id)
+        found.state = BACKUP_REQUEST_UNKNOWN;
+    else if (id <= b->ended.id)
+        found = b->ended;
+    else if (id <= b->active.id)
+        found = b->active;
+    found.id = id;
+    found.has_command = b->uploads.has_command;
+    return found;
 }
 
 static uint64_t age_ms(struct backup_age age, raft_time now)

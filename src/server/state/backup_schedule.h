@@ -36,6 +36,7 @@ struct backup_schedule {
     /* When the next backup is or was due. Failed attempts do not move this time. */
     raft_time owed_from;
     struct backup_attempts writing, sending;
+    raft_time review_at; /* when the task next checks whether the uploads need a new backup */
 
     uint64_t count; /* the number of this member's backup files */
     uint64_t newest_time_ms, newest_revision;
@@ -45,15 +46,32 @@ struct backup_schedule {
     /* The time since the newest file was written, or since a check last found that it still has the
      * same data as the store. If there is no file, this is the time since the member started. */
     struct backup_age checked;
+
+    /* Clients' requests have the ids after `base_id`, up to `last_id`. The base is random, so that
+     * an id from before a restart is not mistaken for a new one. The task serves one request at a
+     * time, always the last. Its backup is recent enough for all earlier requests too. */
+    uint64_t base_id, last_id;
+    struct backup_request active; /* its id is 0 if there is none */
+    struct backup_request ended;  /* the last that has ended */
 };
 
-void backup_schedule_init(struct backup_schedule *b, raft_time now, raft_time every_ms);
+void backup_schedule_init(struct backup_schedule *b, raft_time now, raft_time every_ms, uint64_t random);
 /* Resumes the schedule after startup. `age_ms` is the age of the newest file. */
 void backup_schedule_resume(struct backup_schedule *b, raft_time now, uint64_t age_ms);
 /* Records that the scheduled backup is no longer due, because the newest file is up to date.
  * `began` is the time at which the store had the same content as that file. */
 void backup_schedule_met(struct backup_schedule *b, raft_time began);
 void backup_schedule_failed(const struct backup_schedule *b, raft_time now, struct backup_attempts *attempts);
+
+/* Makes a backup due at once, even during the pause after a failure. Returns the request's id. */
+uint64_t backup_schedule_request(struct backup_schedule *b, raft_time now);
+/* Returns whether there is a request that the task can take up. */
+bool backup_schedule_has_request(const struct backup_schedule *b);
+/* Makes that request the active one. */
+void backup_schedule_begin_request(struct backup_schedule *b);
+/* Ends the active request. `failure` is NULL if it has succeeded. */
+void backup_schedule_end_request(struct backup_schedule *b, const struct why *failure);
+struct backup_request backup_schedule_find_request(const struct backup_schedule *b, uint64_t id);
 
 struct service_backups backup_schedule_status(const struct backup_schedule *b, raft_time now);
 void backup_schedule_add_condition(const struct shared *s, raft_time now, struct conditions *out);

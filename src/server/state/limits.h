@@ -248,6 +248,8 @@ _Static_assert(SNAPSHOT_WINDOW_MIN <= SNAPSHOT_WINDOW_FIRST && SNAPSHOT_WINDOW_F
 /* A backup counts as overdue when it is late by more than -backup-every, and also by more than this
  * time, which allows for startup. */
 #define BACKUP_OVERDUE_MIN_MS 10000u
+/* The ids of requested backups start below this number, so that JavaScript reads them exactly. */
+#define BACKUP_REQUEST_BASE_LIMIT (UINT64_C(1) << 48)
 
 /* ---- archives ---- */
 

@@ -27,33 +27,64 @@ void backup_queue_update(struct backup_queue *q, const struct backup_directory *
 
         if (!has_had_data)
             has_had_data = backup_directory_has_data(f, name);
-        if (has_had_data && name->serial > q->sent)
-            all[count++] = upload_of(q, name);
+        if (name->serial <= q->sent)
+            continue;
+        if (has_had_data || name->serial == q->requested) {
+            all[count] = upload_of(q, name);
+            all[count++].precedes_data = !has_had_data;
+        }
     }
     free(q->all);
     q->all = all;
     q->count = count;
+    q->has_had_data = has_had_data;
 }
 
-struct backup_upload *backup_queue_next(struct backup_queue *q)
+static struct backup_upload *find(const struct backup_queue *q, uint64_t serial)
 {
-    struct backup_upload *next = NULL;
+    for (size_t i = 0; i < q->count; i++)
+        if (q->all[i].name.serial == serial)
+            return &q->all[i];
+    return NULL;
+}
 
+static bool is_untried(const struct backup_upload *upload)
+{
+    return upload != NULL && !upload->is_done && upload->failure == 0;
+}
+
+struct backup_upload *backup_queue_next(const struct backup_queue *q)
+{
+    struct backup_upload *requested = find(q, q->requested), *urgent = find(q, q->urgent), *next = NULL;
+
+    if (is_untried(requested))
+        return requested;
+    if (is_untried(urgent))
+        return urgent;
     for (size_t i = 0; i < q->count; i++)
         if (!q->all[i].is_done && (next == NULL || q->all[i].failure < next->failure))
             next = &q->all[i];
     return next;
 }
 
+bool backup_queue_contains(const struct backup_queue *q, uint64_t serial)
+{
+    return find(q, serial) != NULL;
+}
+
 void backup_queue_succeeded(struct backup_queue *q, struct backup_upload *upload)
 {
+    uint64_t first_waiting = UINT64_MAX;
+
     upload->is_done = true;
     upload->failure = 0;
     q->highest_done = MAX(q->highest_done, upload->name.serial);
-    q->sent = q->highest_done;
     for (size_t i = 0; i < q->count; i++)
         if (!q->all[i].is_done)
-            q->sent = MIN(q->sent, q->all[i].name.serial - 1);
+            first_waiting = MIN(first_waiting, q->all[i].name.serial);
+    for (size_t i = 0; i < q->count; i++)
+        if (q->all[i].name.serial < first_waiting && !q->all[i].precedes_data)
+            q->sent = MAX(q->sent, q->all[i].name.serial);
 }
 
 void backup_queue_failed(struct backup_queue *q, struct backup_upload *upload)

@@ -2,20 +2,18 @@
  * expired, and hands each to -backup-command.
  *
  * The directory is its only memory across a start, and is reread for each step: an operator or
- * the command may remove files. The command runs beside the steps, for one file after the other
- * (backup_queue.h). */
+ * the command may remove files. The command runs beside the steps (backup_uploader.h). */
 #include <inttypes.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "base/advice.h"
-#include "base/backup_command.h"
 #include "base/clock.h"
 #include "base/logger.h"
 #include "base/options.h"
 #include "server/state/shared.h"
 #include "server/task.h"
-#include "server/tasks/backup_queue.h"
+#include "server/tasks/backup_uploader.h"
 #include "server/tasks/limits.h"
 #include "store/backup_directory.h"
 #include "store/kv/kv_store.h"
@@ -23,6 +21,7 @@
 enum backup_task_step {
     BACKUP_TASK_WAIT,   /* for a cluster, or for the end of an obstacle */
     BACKUP_TASK_RESUME, /* finds the backups from before the start */
+    BACKUP_TASK_REVIEW, /* checks whether the uploads need a backup ahead of the schedule */
     BACKUP_TASK_WRITE,
     BACKUP_TASK_SEND /* starts the command, or looks at it */
 };
@@ -34,18 +33,18 @@ struct backup_task_job {
     uint64_t last_serial; /* the highest that was seen */
     struct backup_retention retention;
     raft_time may_make_room_at;
-    struct backup_queue queue;
-    bool has_new_file; /* which the queue does not know yet */
-    struct backup_command command;
-    struct backup_upload *sending; /* in the queue; NULL: the last step found none */
-    struct backup_name uploaded;   /* the newest; its serial is 0 if there is none */
+    struct backup_uploader uploader;
+    raft_index empty_at; /* the last index at which a review has found the store empty */
 
     enum backup_task_step step;
-    raft_time began;
-    uint64_t wall_ms;        /* at that moment */
-    struct backup_files own; /* as of the last step that could list them */
-    bool has_written;
-    bool is_current; /* the newest has what the store had at `began` */
+    struct backup_clocks began;
+    bool is_requested; /* the step serves the active request of the schedule */
+    raft_index applied;
+    bool has_users;             /* as of `applied` */
+    bool has_first_data;        /* the review has found data, and all backups are empty */
+    struct backup_files own;    /* as of the last step that could list them */
+    struct backup_name written; /* its serial is 0 if the step has written none */
+    bool is_current;            /* the newest has what the store had at `began` */
     int err;
     struct why why;
 };
@@ -61,16 +60,14 @@ static void backup_task_init(void *job)
                                              .weeks = o->backup_keep_weekly,
                                              .every_ms = o->backup_every_ms,
                                              .revision = UINT64_MAX};
-    j->command.program = o->backup_command;
-    j->command.limit_ms = MAX(o->backup_every_ms, BACKUP_COMMAND_LIMIT_MIN_MS);
+    backup_uploader_init(&j->uploader, &j->directory, o);
 }
 
 static void backup_task_clear(void *job)
 {
     struct backup_task_job *j = job;
 
-    backup_command_stop(&j->command);
-    free(j->queue.all);
+    backup_uploader_clear(&j->uploader);
     free(j->own.all);
 }
 
@@ -85,7 +82,7 @@ static raft_time backup_task_due(const struct shared *s, unsigned which)
     (void)which;
     if (shared_is_ending(s))
         return RAFT_NEVER;
-    return MIN(writing_due(s), s->backups.sending.next_at);
+    return MIN(writing_due(s), MIN(s->backups.sending.next_at, s->backups.review_at));
 }
 
 static enum backup_task_step choose_step(const struct shared *s, raft_time now, const struct backup_task_job *j)
@@ -94,6 +91,8 @@ static enum backup_task_step choose_step(const struct shared *s, raft_time now, 
         return BACKUP_TASK_WAIT;
     if (!j->has_resumed)
         return BACKUP_TASK_RESUME;
+    if (s->backups.review_at <= now)
+        return BACKUP_TASK_REVIEW;
     /* The one that has waited longer, so that neither keeps the other from its turn. */
     if (s->backups.sending.next_at <= MIN(now, writing_due(s)))
         return BACKUP_TASK_SEND;
@@ -105,7 +104,13 @@ static void backup_task_take(struct shared *s, raft_time now, void *job)
     struct backup_task_job *j = job;
 
     j->step = choose_step(s, now, j);
-    j->began = now;
+    j->began.now = now;
+    j->is_requested = j->step == BACKUP_TASK_WRITE && backup_schedule_has_request(&s->backups);
+    if (j->is_requested)
+        backup_schedule_begin_request(&s->backups);
+    j->applied = s->store.applied;
+    j->has_users = auth_metadata_is_used(&s->store.metadata.auth);
+    j->retention.requested = s->backups.active.name.serial;
     j->directory.cluster = s->self.cluster;
     memcpy(j->directory.member, s->self.name, sizeof j->directory.member);
 }
@@ -145,35 +150,31 @@ static int list(struct backup_task_job *j)
     return 0;
 }
 
-static struct service_uploads uploads_of(const struct backup_task_job *j)
-{
-    return (struct service_uploads){
-        .has_command = j->command.program != NULL, .sent = j->queue.sent, .newest = j->uploaded};
-}
-
-static void find_newest_upload(struct backup_task_job *j)
-{
-    const struct service_uploads uploads = uploads_of(j);
-
-    for (size_t i = 0; i < j->own.count; i++) {
-        const struct backup_name *name = &j->own.all[i].name;
-
-        if (service_uploads_include(&uploads, name) && name->serial > j->uploaded.serial)
-            j->uploaded = *name;
-    }
-}
-
 static int resume(struct backup_task_job *j)
 {
     int err = backup_directory_prepare(&j->directory, &j->why);
 
+    if (err == 0)
+        err = list(j);
     if (err != 0)
         return err;
-    j->queue.sent = backup_directory_sent(&j->directory);
-    j->last_serial = j->queue.sent;
-    err = list(j);
-    find_newest_upload(j);
-    return err;
+    backup_uploader_resume(&j->uploader, &j->own, j->began);
+    j->last_serial = MAX(j->last_serial, MAX(j->uploader.queue.sent, j->uploader.elsewhere));
+    return 0;
+}
+
+static void review(struct backup_task_job *j)
+{
+    struct kv_stats stats;
+
+    backup_uploader_review(&j->uploader, j->began);
+    if (!backup_uploader_awaits_data(&j->uploader) || j->applied == j->empty_at)
+        return;
+    if (kv_store_stats(j->c.kv, &stats) != 0)
+        return;
+    j->has_first_data = stats.applied_keys > 0 || j->has_users;
+    if (!j->has_first_data)
+        j->empty_at = j->applied;
 }
 
 /* Once in an interval: if snapshots of the file system keep the space, or another program takes it,
@@ -182,12 +183,12 @@ static bool make_room(struct backup_task_job *j, const struct backup_order *orde
 {
     size_t removed = 0;
 
-    if (j->began < j->may_make_room_at)
+    if (j->began.now < j->may_make_room_at)
         return false;
     removed = backup_directory_free_space(&j->directory, order, &j->retention, &j->own);
     if (removed == 0)
         return false;
-    j->may_make_room_at = j->began + j->c.options->backup_every_ms;
+    j->may_make_room_at = j->began.now + j->c.options->backup_every_ms;
     log_warn("backups removed early, since the disk of -backup-dir is full: removed=%zu left=%zu", removed,
              j->own.count);
     return true;
@@ -202,7 +203,7 @@ static int add_backup(struct backup_task_job *j)
         .auth = auth_mode_of_options(o),
         .to_grow = o->log_max_size + o->history_size,
         .serial = j->last_serial + 1,
-        .wall_ms = j->wall_ms,
+        .wall_ms = j->began.wall_ms,
     };
     struct backup_name name;
     int err = backup_directory_add(&j->directory, &order, &name, &j->why);
@@ -213,8 +214,10 @@ static int add_backup(struct backup_task_job *j)
         return err;
     j->last_serial = name.serial;
     j->retention.revision = name.revision;
-    j->has_written = true;
-    j->has_new_file = true;
+    j->written = name;
+    if (j->is_requested)
+        j->uploader.queue.requested = name.serial;
+    backup_uploader_add(&j->uploader, &name, j->began);
     log_info("backup written: revision=%" PRIu64 " keys=%" PRIu64 " file=%s", name.revision, name.keys,
              backup_name_format(&name).text);
     return list(j);
@@ -227,12 +230,12 @@ static bool needs_backup(const struct backup_task_job *j)
     if (newest == NULL)
         return true;
     /* An old directory was copied back, and its saved number would mark this backup as uploaded. */
-    if (j->command.program != NULL && newest->serial < j->queue.sent)
+    if (backup_uploader_has_command(&j->uploader) && newest->serial < j->uploader.queue.sent)
         return true;
     return !backup_directory_is_current(&j->directory, newest, j->c.kv, auth_mode_of_options(j->c.options));
 }
 
-static int write_if_changed(struct backup_task_job *j)
+static int write_if_needed(struct backup_task_job *j)
 {
     struct kv_position store;
     int err = backup_directory_prepare(&j->directory, &j->why);
@@ -243,66 +246,52 @@ static int write_if_changed(struct backup_task_job *j)
         return err;
     if (kv_store_position(j->c.kv, &store) == 0) /* else add_backup reports the error */
         j->retention.revision = store.metadata.store_revision;
-    j->retention.in_use = j->command.pid != 0 ? j->sending->name.serial : 0;
-    if (needs_backup(j))
+    j->retention.in_use = backup_uploader_running(&j->uploader);
+    backup_uploader_review(&j->uploader, j->began); /* so that one file serves all purposes */
+
+    const bool is_forced = j->is_requested || j->uploader.needs_new_file;
+    if (is_forced || needs_backup(j))
         err = add_backup(j);
     if (err != 0)
         return err;
     j->is_current = true;
+    if (is_forced)
+        backup_directory_drop_repeat(&j->directory, &j->retention, j->c.kv, auth_mode_of_options(j->c.options),
+                                     &j->own);
     return backup_directory_prune(&j->directory, &j->retention, &j->own, &j->why);
 }
 
-/* 0: all are sent. ERR_AGAIN: the command runs. */
-static int start_command(struct backup_task_job *j)
-{
-    int err = list(j);
-
-    j->sending = NULL;
-    if (err != 0)
-        return err;
-    backup_queue_update(&j->queue, &j->directory, &j->own);
-    j->has_new_file = false;
-    j->sending = backup_queue_next(&j->queue);
-    if (j->sending == NULL)
-        return 0;
-    err = backup_command_start(&j->command, backup_directory_path(j->directory.path, &j->sending->name).text, &j->why);
-    return err == 0 ? ERR_AGAIN : err;
-}
-
+/* 0: the command has succeeded, or all are sent. ERR_AGAIN: the command runs. */
 static int run_command(struct backup_task_job *j)
 {
-    const int err = j->command.pid != 0 ? backup_command_poll(&j->command, &j->why) : start_command(j);
+    int err = 0;
 
-    if (err == ERR_AGAIN || j->sending == NULL)
-        return err;
-    if (err != 0) {
-        backup_queue_failed(&j->queue, j->sending);
-        return err;
-    }
-    backup_queue_succeeded(&j->queue, j->sending);
-    if (j->sending->name.serial > j->uploaded.serial)
-        j->uploaded = j->sending->name;
-    log_info("-backup-command has taken a backup: file=%s", backup_name_format(&j->sending->name).text);
-    if (backup_directory_record_sent(&j->directory, j->queue.sent, &j->why) != 0)
-        log_warn("-backup-command will get that backup again after a restart: error=\"%s\"", j->why.text);
-    return 0;
+    if (backup_uploader_running(&j->uploader) != 0)
+        return backup_uploader_poll(&j->uploader, &j->why);
+    j->uploader.sending = NULL;
+    err = list(j);
+    return err == 0 ? backup_uploader_start(&j->uploader, &j->own, &j->why) : err;
 }
 
 static void backup_task_work(void *job)
 {
     struct backup_task_job *j = job;
 
-    j->wall_ms = clock_wall_ms();
-    j->has_written = false;
+    j->began.wall_ms = clock_wall_ms();
+    j->written.serial = 0;
     j->is_current = false;
+    j->has_first_data = false;
     switch (j->step) {
     case BACKUP_TASK_WAIT:
         break;
     case BACKUP_TASK_RESUME:
         j->err = resume(j);
         break;
+    case BACKUP_TASK_REVIEW:
+        review(j);
+        break;
     case BACKUP_TASK_WRITE:
-        j->err = write_if_changed(j);
+        j->err = write_if_needed(j);
         break;
     case BACKUP_TASK_SEND:
         j->err = run_command(j);
@@ -321,12 +310,12 @@ static void note_files(struct backup_schedule *b, const struct backup_task_job *
     b->newest_revision = newest != NULL ? newest->revision : 0;
     b->oldest_time_ms = oldest != NULL ? oldest->time_ms : 0;
     b->oldest_revision = oldest != NULL ? oldest->revision : 0;
-    b->uploads = uploads_of(j);
+    b->uploads = backup_uploader_status(&j->uploader);
 }
 
 static void wake_command(struct backup_schedule *b, raft_time now, const struct backup_task_job *j)
 {
-    if (j->command.program != NULL)
+    if (backup_uploader_has_command(&j->uploader))
         b->sending.next_at = MIN(b->sending.next_at, now);
 }
 
@@ -355,13 +344,15 @@ static void note_success(struct shared *s)
 static void backup_task_resumed(struct shared *s, raft_time now, struct backup_task_job *j)
 {
     const struct backup_name *newest = newest_of(j);
-    const uint64_t wall_ms = roundup(j->wall_ms, 1000); /* as in names */
+    const uint64_t wall_ms = roundup(j->began.wall_ms, 1000); /* as in names */
 
     if (j->err != 0) {
         note_failure(s, now, j);
         return;
     }
     j->has_resumed = true;
+    if (backup_uploader_has_command(&j->uploader))
+        s->backups.review_at = now + BACKUP_REVIEW_MS;
     note_success(s);
     wake_command(&s->backups, now, j);
     /* A file from the future tells nothing: one of the two clocks was wrong. */
@@ -373,12 +364,12 @@ static void backup_task_wrote(struct shared *s, raft_time now, const struct back
 {
     char reason[KV_REASON_MAX];
 
-    if (j->has_written) {
-        s->backups.made = (struct backup_age){.as_of = j->began};
+    if (j->written.serial != 0) {
+        s->backups.made = (struct backup_age){.as_of = j->began.now};
         wake_command(&s->backups, now, j);
     }
     if (j->is_current)
-        backup_schedule_met(&s->backups, j->began);
+        backup_schedule_met(&s->backups, j->began.now);
     if (j->err == ERR_CORRUPT)
         integrity_found_corruption(s, view_of(NULL, 0), reason, sizeof reason);
     if (j->err == 0)
@@ -387,33 +378,86 @@ static void backup_task_wrote(struct shared *s, raft_time now, const struct back
         note_failure(s, now, j);
 }
 
-static bool has_untried_file(struct backup_task_job *j)
+static void backup_task_sent(struct shared *s, raft_time now, const struct backup_task_job *j)
 {
-    const struct backup_upload *next = backup_queue_next(&j->queue);
-
-    return j->has_new_file || (next != NULL && next->failure == 0);
-}
-
-static void backup_task_sent(struct shared *s, raft_time now, struct backup_task_job *j)
-{
+    const struct backup_upload *upload = j->uploader.sending;
     struct backup_attempts *sending = &s->backups.sending;
 
     if (j->err == ERR_AGAIN) {
         sending->next_at = now + BACKUP_COMMAND_POLL_MS;
     } else if (j->err != 0) {
         backup_schedule_failed(&s->backups, now, sending);
-        if (j->sending != NULL && has_untried_file(j))
+        if (upload != NULL && backup_uploader_has_untried_file(&j->uploader))
             sending->next_at = now;
         conditions_raise(&s->conditions, CONDITION_BACKUP_COMMAND_FAILS,
                          "-backup-command %.320s; fix it, and it will be run for the missed backups", j->why.text);
         log_warn("-backup-command has failed: error=\"%s\" file=%s", j->why.text,
-                 j->sending != NULL ? backup_name_format(&j->sending->name).text : "-");
+                 upload != NULL ? backup_name_format(&upload->name).text : "-");
     } else {
-        sending->next_at = j->sending != NULL ? now : RAFT_NEVER;
+        sending->next_at = upload != NULL ? now : RAFT_NEVER;
         sending->pause_ms = 0;
-        if (!backup_queue_has_failure(&j->queue))
+        if (!backup_queue_has_failure(&j->uploader.queue))
             conditions_clear(&s->conditions, CONDITION_BACKUP_COMMAND_FAILS);
     }
+}
+
+/* ---- the results for a client's request ---- */
+
+static void request_note_resume(struct shared *s, const struct backup_task_job *j)
+{
+    if (j->err == 0 || !backup_schedule_has_request(&s->backups))
+        return;
+    backup_schedule_begin_request(&s->backups);
+    backup_schedule_end_request(&s->backups, &s->conditions.messages[CONDITION_BACKUP_FAILS]);
+}
+
+static void request_note_write(struct shared *s, const struct backup_task_job *j)
+{
+    struct backup_schedule *b = &s->backups;
+
+    if (!j->is_requested)
+        return;
+    b->active.name = j->written;
+    if (j->written.serial == 0 && j->err == ERR_STOPPED)
+        backup_schedule_end_request(b, &(struct why){"the member is stopping"});
+    else if (j->written.serial == 0)
+        backup_schedule_end_request(b, &s->conditions.messages[CONDITION_BACKUP_FAILS]);
+    else if (backup_uploader_has_command(&j->uploader))
+        b->active.state = BACKUP_REQUEST_UPLOADING;
+    else
+        backup_schedule_end_request(b, NULL);
+}
+
+static void request_note_upload(struct shared *s, const struct backup_task_job *j)
+{
+    const struct backup_uploader *u = &j->uploader;
+    struct backup_schedule *b = &s->backups;
+
+    if (b->active.state != BACKUP_REQUEST_UPLOADING)
+        return;
+
+    const bool is_its_file = u->sending != NULL && u->sending->name.serial == b->active.name.serial;
+    const bool is_listing_failed = u->sending == NULL && j->err != 0;
+    if (is_its_file && j->err == ERR_AGAIN)
+        return;
+    if (is_its_file && j->err == 0)
+        backup_schedule_end_request(b, NULL);
+    else if (is_its_file || is_listing_failed)
+        backup_schedule_end_request(b, &s->conditions.messages[CONDITION_BACKUP_COMMAND_FAILS]);
+    else if (!u->is_queue_stale && !backup_queue_contains(&u->queue, b->active.name.serial))
+        backup_schedule_end_request(b, &(struct why){"the file was removed before its upload"});
+}
+
+/* ---- after each step ---- */
+
+/* Only a request ends the pause after a failure. */
+static bool is_backup_wanted_early(const struct backup_schedule *b, const struct backup_task_job *j)
+{
+    if (backup_schedule_has_request(b))
+        return true;
+    if (b->writing.pause_ms != 0)
+        return false;
+    return j->uploader.needs_new_file || j->has_first_data;
 }
 
 static void backup_task_done(struct shared *s, raft_time now, void *job)
@@ -424,17 +468,25 @@ static void backup_task_done(struct shared *s, raft_time now, void *job)
     switch (j->step) {
     case BACKUP_TASK_WAIT:
         s->backups.writing.next_at = now + BACKUP_TASK_WAIT_MS;
-        break;
+        return;
     case BACKUP_TASK_RESUME:
         backup_task_resumed(s, now, j);
+        request_note_resume(s, j);
+        break;
+    case BACKUP_TASK_REVIEW:
+        s->backups.review_at = now + BACKUP_REVIEW_MS;
         break;
     case BACKUP_TASK_WRITE:
         backup_task_wrote(s, now, j);
+        request_note_write(s, j);
         break;
     case BACKUP_TASK_SEND:
         backup_task_sent(s, now, j);
+        request_note_upload(s, j);
         break;
     }
+    if (is_backup_wanted_early(&s->backups, j))
+        s->backups.writing.next_at = MIN(s->backups.writing.next_at, now);
 }
 
 const struct task_ops backup_task_ops = {

@@ -223,6 +223,12 @@ _Static_assert(RECORD_KEY_MAX < COMMAND_PART_MAX / EXPIRER_KEYS_MAX, "an entry h
 /* Minimum timeout of -backup-command. The program is killed after this time or after -backup-every,
  * whichever is longer. */
 #define BACKUP_COMMAND_LIMIT_MIN_MS 60000u
+/* Interval at which a member with -backup-command checks for its first data, for a new destination,
+ * and for the weekly refresh. The check does not access -backup-dir. */
+#define BACKUP_REVIEW_MS 2000u
+/* If the wall clock is this far behind its reading at the last backup, that backup's age is
+ * unknown, and it is refreshed. A smaller step back delays the weekly refresh by as much. */
+#define BACKUP_CLOCK_SLACK_MS (UINT64_C(24) * 60 * 60 * 1000)
 
 /* ---- recorder, which writes the Raft core's inputs to a file (-record) ---- */
 

@@ -75,6 +75,8 @@ HTTP_REQUESTS = reads_of_store("stale") + reads_of_store("stale=0") + list(map(g
     get("/ui/", refused=307),
     get("/ui/missing", refused=404),
     get("/backups/missing", refused=404),
+    get("/backups/requests/1"),
+    Http("POST", "/backups", refused=409),
     get("/ttl/kept/a", b"left_ms"),
     get("/db/kept/a?wait=1s", VALUE, {"If-None-Match": '"0"'}),
     Http("HEAD", "/db/kept/a"),
