@@ -268,6 +268,8 @@ static int check_form(const struct subcommand *s, const struct user_input *typed
         return why_set(why, ERR_INVALID, "missing -prefix or -all");
     if (subcommand_takes(s, OPTION_LIST) && !option_is_given(typed, OPTION_LIST))
         return why_set(why, ERR_INVALID, "missing -list");
+    if (subcommand_takes(s, OPTION_NOW) && !option_is_given(typed, OPTION_NOW))
+        return why_set(why, ERR_INVALID, "missing -now");
     if (subcommand_takes(s, OPTION_VERIFY) && !option_is_given(typed, OPTION_VERIFY))
         return why_set(why, ERR_INVALID, "missing -verify");
     if (option_is_given(typed, OPTION_IF_ETAG) && option_is_given(typed, OPTION_IF_ABSENT))

@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/text.h"
 #include "ctl/backup/scheduled.h"
 #include "ctl/client/fields.h"
 #include "ctl/io/exit_status.h"
@@ -22,7 +23,7 @@ enum result {
     RESULT_DONE,
     RESULT_FAILED,
     RESULT_DOWN,
-    RESULT_TOO_OLD,
+    RESULT_UNSUPPORTED,
     RESULTS /* their number */
 };
 
@@ -132,9 +133,14 @@ static void take_failure(const struct round *r, struct member_request *m, uint64
 {
     const struct http_response *response = &r->client->response;
 
-    if (response->status == HTTP_METHOD_NOT_ALLOWED || response->status == HTTP_NOT_FOUND) {
-        m->result = RESULT_TOO_OLD;
+    if (response->status == HTTP_METHOD_NOT_ALLOWED) {
+        m->result = RESULT_UNSUPPORTED;
         why_set(&m->why, 0, "it runs raftd 0.8.0 or earlier, which cannot write a backup on request: upgrade it");
+        return;
+    }
+    if (response->status == HTTP_NOT_FOUND) {
+        m->result = RESULT_UNSUPPORTED;
+        why_set(&m->why, 0, "the server at its address has no route for scheduled backups");
         return;
     }
     if (m->silent_since_ms == 0)
@@ -246,7 +252,7 @@ static void print_line(const struct member_request *m)
 
     if (backup != NULL) {
         visible_print_text(m->name);
-        printf(": revision %ld, %ld key%s, %s\n", field_number(backup, "revision"), keys, keys == 1 ? "" : "s",
+        printf(": revision %ld, %ld key%s, %s\n", field_number(backup, "revision"), keys, text_plural((uint64_t)keys),
                upload_in_words(backup));
     }
 }
@@ -289,7 +295,7 @@ static int conclude(const struct round *r)
         return EXIT_DONE;
     if (having[RESULT_DOWN] > 0)
         return EXIT_NOT_APPLIED;
-    if (having[RESULT_TOO_OLD] == 0)
+    if (having[RESULT_UNSUPPORTED] == 0)
         warnx("no member has scheduled backups enabled: restart the members with -backup-dir DIR, or download a "
               "backup with raftctl backup FILE");
     return EXIT_REFUSED;
