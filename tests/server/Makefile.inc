@@ -10,6 +10,9 @@ server_test_libs = tests/server/libsupport.a tests/store/libsupport.a \
 
 check_PROGRAMS += tests/server/test_archives
 tests_server_test_archives_LDADD = $(server_test_libs)
+
+check_PROGRAMS += tests/server/test_backup_uploader
+tests_server_test_backup_uploader_LDADD = $(server_test_libs)
 check_PROGRAMS += tests/server/test_audit_changes
 tests_server_test_audit_changes_LDADD = $(server_test_libs)
 check_PROGRAMS += tests/server/test_availability

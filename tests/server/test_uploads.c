@@ -62,5 +62,15 @@ START_TEST(another_backup_with_the_newest_number_is_not_uploaded)
 }
 END_TEST
 
+START_TEST(backups_at_an_earlier_destination_are_not_uploaded)
+{
+    const struct service_uploads uploads = {.elsewhere = 2, .sent = 3};
+
+    ck_assert(!is_uploaded(uploads, with_keys(2)));
+    ck_assert(is_uploaded(uploads, with_keys(3)));
+}
+END_TEST
+
 TEST_MAIN("uploads", only_the_newest_upload_after_a_failure_is_known, an_empty_backup_counts_only_as_the_newest_upload,
-          after_a_restart_the_saved_number_names_the_last_upload, another_backup_with_the_newest_number_is_not_uploaded)
+          after_a_restart_the_saved_number_names_the_last_upload, another_backup_with_the_newest_number_is_not_uploaded,
+          backups_at_an_earlier_destination_are_not_uploaded)

@@ -7,6 +7,7 @@
 #include <sys/param.h>
 #include <sys/stat.h>
 
+#include "base/advice.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/err.h"
@@ -216,7 +217,8 @@ static void check_availability(const struct shared *s, struct service_result *r)
 void service_scheduled_request(struct node *n, struct backup_request *out, struct service_result *r)
 {
     if (n->options.backup_dir == NULL) {
-        *r = (struct service_result){.code = SERVICE_CONFLICT, .text = "this member has no -backup-dir"};
+        *r = (struct service_result){.code = SERVICE_CONFLICT};
+        snprintf(r->text, sizeof r->text, "%s", advice("this member has no -backup-dir"));
         service_stamp(n, &r->stamp);
         return;
     }

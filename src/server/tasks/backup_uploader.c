@@ -100,7 +100,7 @@ static void review_destination(struct backup_uploader *u)
     if (destination == u->destination)
         return;
     if (uploaded > 0)
-        log_info("the destination or the key of -backup-command has changed, so a new backup is due");
+        log_info("the destination or the key of the uploads has changed, so a new backup is due");
     u->destination = destination;
     u->elsewhere = MAX(uploaded, backup_uploader_running(u));
     u->newest = (struct backup_name){.serial = 0};

@@ -205,7 +205,7 @@ def backups():
     name = call("listScheduledBackups").body["backups"][0]["name"]
     call("downloadScheduledBackup", 404, name="none")
     request = call("requestScheduledBackup", 202).body["id"]
-    wait_until(lambda: call("getBackupRequest", id=request).body["state"] == "done")
+    wait_until(lambda: call("getBackupRequest", id=str(request)).body["state"] == "done")
     call("downloadBackup", accept=LINES)
     call("putKey", 201, key="k" * 481)  # selects format 2, which has lines for leases
     watch = call("listKeys", watch=True).body

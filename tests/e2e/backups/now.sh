@@ -32,7 +32,7 @@ start 1 -name kv1 "${options[@]}"
 start_uploading
 start 3 -name kv3 "${options[@]}" -backup-dir backups/3
 eventually "three members form a cluster" 20 is_whole
-eventually "with an empty backup" 10 has 1:0 -kv2
+eventually "two of which have an empty backup" 10 has "1:0 1:0"
 RAFTCTL_SERVERS=$(at 1) # which makes none
 
 # ---- success ----

@@ -92,6 +92,10 @@ prepare() {
     case $1 in
     *' del -prefix '*) ctl put cache/a 1 ;;
     *' undo 4711') ctl put app/colour red ;;
+    *' backup -now')
+        stop 3 && start 3 -name kv3 -backup-dir "$dir/backups"
+        eventually "a member has scheduled backups" 20 is_whole
+        ;;
     *' -verify')
         in_background copied archive archive-copy
         eventually "an archive has a base" 10 grep -q 'saved a base' copied.log
