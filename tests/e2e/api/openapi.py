@@ -285,8 +285,9 @@ def redirects(follower):
     call("setRateLimits", 404, body={"name": "old", "requests": 1}, port=follower)
     call("setAuthentication", body={"on": True}, dry_run=True, port=follower)
     call("addUser", body={"name": "old"})
+    for_any_member = ("invite", "reportArchive", "requestScheduledBackup")
     for o in call.operations:
-        if o.name == "getTtl" or (o.method != "GET" and o.name not in ("invite", "reportArchive")):
+        if o.name == "getTtl" or (o.method != "GET" and o.name not in for_any_member):
             location = call(o.name, 307, port=follower, **o.example).headers["Location"]
             target, _ = encode_parameters(o, {name: value for name, value in o.example.items() if name != "body"})
             expect(location == f"http://localhost:{call.port}{target}", f"{o.name} redirects to {location}")
