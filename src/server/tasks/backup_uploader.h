@@ -9,7 +9,7 @@
 
 #include "base/backup_command.h"
 #include "raft/raft.h"
-#include "server/service/service_types.h"
+#include "server/state/backup_schedule.h"
 #include "server/tasks/backup_queue.h"
 #include "store/backup_directory.h"
 
