@@ -15,6 +15,11 @@ raftctl_SOURCES = \
 	src/ctl/archive/retention.c \
 	src/ctl/archive/retention.h \
 	src/ctl/archive/retry.c \
+	src/ctl/archive/retry.h \
+	src/ctl/archive/upload_queue.c \
+	src/ctl/archive/upload_queue.h \
+	src/ctl/archive/upload_record.c \
+	src/ctl/archive/upload_record.h \
 	src/ctl/archive/uploads.c \
 	src/ctl/archive_files/archive_name.c \
 	src/ctl/archive_files/archive_name.h \

@@ -259,8 +259,8 @@ _Static_assert(RECORD_TTL_MIN_MS <= LOCK_DEFAULT_TTL_MS, "a member takes the def
 /* ---- raftctl archive ---- */
 
 #define ARCHIVE_DAY_MS (UINT64_C(24) * 60 * 60 * 1000)
-/* Defaults of -every and -keep. The archiver needs about 100 bytes of memory for each file, and the
- * defaults keep at most 43200 files. */
+/* Defaults of -every and -keep. The archiver needs about 100 bytes of memory for each file, and
+ * twice that with -command. The defaults keep at most 43200 files. */
 #define ARCHIVE_DEFAULT_EVERY_MS 60000
 #define ARCHIVE_DEFAULT_KEEP_MS  (30 * ARCHIVE_DAY_MS)
 /* With -command, the time after which a change file is closed although it has no changes. */
@@ -293,6 +293,17 @@ _Static_assert(RECORD_TTL_MIN_MS <= LOCK_DEFAULT_TTL_MS, "a member takes the def
 #define ARCHIVE_BASE_PAUSE_MAX_MS    (60 * 60 * 1000)
 /* Time after which -command is killed. It equals the default for -backup-command. */
 #define ARCHIVE_COMMAND_MS (60 * 60 * 1000)
+/* Time for which -command runs alone, before a file of the other kind may be uploaded beside it. */
+#define ARCHIVE_OVERLAP_MS 5000
+/* Time for which the destination may refuse a file, while it accepts others, before a new base
+ * backup makes that file unnecessary for the newest moments. */
+#define ARCHIVE_HOLE_MS 60000
+/* Time for which the destination's settings must differ before they count as new. The uploads wait
+ * meanwhile. */
+#define ARCHIVE_REDIRECT_MS 2000
+/* Bytes of archive.uploaded that are read: enough for 5000 refused files. The files that the rest
+ * names are uploaded again. */
+#define ARCHIVE_UPLOADED_BYTES_MAX (1u << 20)
 /* Maximum bytes of the watch that are read at a time. */
 #define ARCHIVE_PIECE_BYTES 16384
 /* Maximum size of a watch's line that is not a change. A longer one ends the watch. */

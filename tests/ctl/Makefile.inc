@@ -5,6 +5,7 @@ tests_ctl_test_advice_SOURCES = tests/ctl/test_advice.c src/ctl/client/advice.c 
 tests_ctl_test_advice_LDADD = $(base_test_libs)
 check_PROGRAMS += tests/ctl/test_archive
 tests_ctl_test_archive_SOURCES = tests/ctl/test_archive.c src/ctl/archive/change_writer.c src/ctl/archive/retention.c \
+	src/ctl/archive/retry.c src/ctl/archive/upload_queue.c src/ctl/archive/upload_record.c \
 	src/ctl/archive_files/archive_name.c src/ctl/archive_files/catalogue.c src/ctl/archive_files/change_file.c \
 	src/ctl/rebuild/moment.c src/ctl/rebuild/moment_window.c
 tests_ctl_test_archive_LDADD = libstore.a $(wire_test_libs)

@@ -1,5 +1,5 @@
-/* The rules of an archive: names, periods, the choice of a moment, retention, and the change file
- * after a crash. tests/e2e/archive/moments.sh runs the commands. */
+/* The rules of an archive: names, periods, the choice of a moment, retention, uploads, and the
+ * change file after a crash. tests/e2e/archive/moments.sh runs the commands. */
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -9,9 +9,12 @@
 #include <unistd.h>
 
 #include "../suite.h"
+#include "base/clock.h"
 #include "base/text.h"
 #include "ctl/archive/change_writer.h"
 #include "ctl/archive/retention.h"
+#include "ctl/archive/upload_queue.h"
+#include "ctl/archive/upload_record.h"
 #include "ctl/archive_files/catalogue.h"
 #include "ctl/limits.h"
 #include "ctl/rebuild/moment.h"
@@ -215,6 +218,9 @@ static const char *const retention_cases[][2] = {
     {"b10-10@1 c10-20@2 / b5-5@3 b40-40@4", "b5-5@3"},       /* the disks were rolled back */
     {"b10-10@1 c10-20@60 b20-20@60 c20-30@70 b30-30@2", ""}, /* a clock was behind */
     {"b10-10@1 b20-20@900 b30-30@3", "b10-10@1 b20-20@900"}, /* a clock was ahead */
+    /* An unchanged store has several base backups of one revision. */
+    {"b10-10@1 i10-10@2 b10-10@40 i10-10@45 b10-10@60 i10-10@70", "b10-10@1 c10-10@2"},
+    {"b10-10@1 b10-10@60", ""},
     {"b10-10@1 i10-10@2 i10-12@3 i12-12@4 i12-12@60 i12-12@70", "c10-10@2 c12-12@4"},
     {"b10-10@1 i10-10@2 i10-10@3 / b30-30@99", "c10-10@2"},
 };
@@ -234,6 +240,161 @@ START_TEST(only_files_that_no_kept_moment_needs_expire)
     }
     expect_text(&text, retention_cases[_i][1]);
     catalogue_clear(&c);
+}
+
+/* ---- uploads ---- */
+
+static void add_uploads(struct upload_queue *q, const char *words)
+{
+    struct catalogue c = catalogue_of(words);
+
+    (void)upload_queue_update(q, &c);
+    catalogue_clear(&c);
+}
+
+/* `states` has a letter for each file: w is waiting, d done, f former, and r refused. */
+static struct upload_queue queue_of(const char *words, const char *states)
+{
+    struct upload_queue q = {.all = NULL};
+
+    add_uploads(&q, words);
+    ck_assert_uint_eq(q.count, strlen(states));
+    for (size_t i = 0; i < q.count; i++) {
+        if (states[i] == 'd')
+            q.all[i].state = UPLOAD_DONE;
+        if (states[i] == 'f')
+            q.all[i].state = UPLOAD_FORMER;
+        if (states[i] == 'r')
+            q.all[i].refused_ms = 1;
+    }
+    return q;
+}
+
+static void expect_states(const struct upload_queue *q, const char *expected)
+{
+    struct bytes text = {.limit = BYTES_NO_LIMIT};
+
+    for (size_t i = 0; i < q->count; i++)
+        bytes_append_char(&text, "wdf"[q->all[i].state]);
+    expect_text(&text, expected);
+}
+
+/* Five files wait. In the first string, "+" is a success, "-" a failure, and "." the end of all
+ * pauses. The second has the file that is tried at each step, or "_" if none is due. */
+static const char *const order_cases[][2] = {
+    {"++++++", "12345_"},
+    /* An outage: one probe per pause, and then the oldest first. */
+    {"--.--.--.++++++", "1_.5_.4_.31245_"},
+    {"-.-.-.-.-.-.-.+++++", "1.5.4.3.2.1.5.41235"},
+    /* A second outage does not run through the files that have failed before. */
+    {"-.-.-.+--.--", "1.5.4.31_.2_"},
+    /* One refused file, which is retried after the others, with pauses. */
+    {"-.+-.+++--.--.++", "1.51.4231_.1_.1_"},
+    /* Two refused files take turns. */
+    {"-.+-.+-.+-.--.-.-.+++", "1.51.42.32.1_.2.1.21_"},
+};
+
+START_TEST(a_failed_upload_holds_up_no_other)
+{
+    struct upload_queue q = queue_of("c1-2@1 c2-3@2 c3-4@3 c4-5@4 c5-6@5", "wwwww");
+    struct bytes tried = {.limit = BYTES_NO_LIMIT};
+
+    for (const char *step = order_cases[_i][0]; *step != '\0'; step++) {
+        struct upload *file = upload_queue_next(&q, ARCHIVE_CLOSED, clock_now_ms());
+
+        if (*step == '.') {
+            q.pause[ARCHIVE_CLOSED].due_ms = q.rotation[ARCHIVE_CLOSED].due_ms = 0;
+            bytes_append_char(&tried, '.');
+            continue;
+        }
+        bytes_append_char(&tried, "_12345"[file != NULL ? file->name.first : 0]);
+        if (file != NULL && *step == '+')
+            upload_queue_succeeded(&q, file);
+        if (file != NULL && *step == '-')
+            upload_queue_failed(&q, file);
+    }
+    expect_text(&tried, order_cases[_i][1]);
+    upload_queue_clear(&q);
+}
+
+static const struct {
+    const char *files, *states;
+    uint64_t reach;
+    bool needs_base;
+} reach_cases[] = {
+    {"b1-1@1 c1-2@2 c2-3@3 c3-4@4", "dddd", 4, false},
+    {"b1-1@1 c1-2@2 c2-3@3 c3-4@4", "ddwd", 2, false},
+    {"b1-1@1 c1-2@2 c2-3@3 c3-4@4", "ddrd", 2, true},
+    {"b1-1@1 c1-2@2 c2-3@3 b3-3@4 c3-4@5", "ddrwd", 2, false},
+    {"b1-1@1 c1-2@2 c2-3@3 b3-3@4 c3-4@5", "ddrdd", 4, false},
+    {"b1-1@1 c1-2@2 i2-2@3 c2-4@4", "ddrd", 4, false},
+    {"b1-1@1 c1-2@2", "rd", 0, true},
+    {"b1-1@1 c1-2@2 b2-2@3", "rdr", 0, false},
+    {"b1-1@1 c1-2@2 c2-3@3", "ffd", 0, true},
+    {"b1-1@1 c1-2@2 b2-2@3", "wff", 0, true},
+    {"b1-1@1 c1-2@2 b2-2@3 c2-3@4", "ffdd", 3, false},
+    {"b1-1@1 b1-1@900", "df", 1, false}, /* the clock was set back */
+};
+
+START_TEST(only_files_at_the_destination_count)
+{
+    struct upload_queue q = queue_of(reach_cases[_i].files, reach_cases[_i].states);
+
+    ck_assert_uint_eq(upload_queue_reach(&q, 1).revision, reach_cases[_i].reach);
+    ck_assert_int_eq(upload_queue_needs_base(&q, 1 + ARCHIVE_HOLE_MS), reach_cases[_i].needs_base);
+    upload_queue_clear(&q);
+}
+
+START_TEST(a_new_destination_gets_what_follows_its_base)
+{
+    struct upload_queue q = queue_of("b1-1@1 c1-2@2 c2-3@3 b3-3@3 c3-4@4 c4-5@5", "dddwdw");
+
+    upload_queue_redirect(&q, 7);
+    expect_states(&q, "fffwww");
+    upload_queue_clear(&q);
+
+    q = queue_of("b1-1@1 c1-2@2 c2-4@4", "ddd");
+    upload_queue_redirect(&q, 7);
+    expect_states(&q, "fff");
+    add_uploads(&q, "b1-1@1 c1-2@2 c2-4@4 b3-3@3");
+    expect_states(&q, "ffww");
+    upload_queue_clear(&q);
+}
+
+/* The states that are saved, and those that release 0.8.0 reads. */
+static const char *const record_cases[][2] = {
+    {"wwwwww", "wwwwww"}, {"dddddd", "dddddd"}, {"ddwddd", "ddwdww"},
+    {"wwdddw", "wwwwww"}, {"ffwdfd", "ddwdww"}, {"fffddd", "dddddd"},
+};
+
+START_TEST(a_restart_forgets_no_waiting_file)
+{
+    const char *const files = "b1-1@1 c1-2@2 c2-3@3 b3-3@3 c3-4@4 c4-5@5";
+    const char *const saved = record_cases[_i][0];
+    struct upload_queue q = queue_of(files, saved);
+    struct bytes text = {.limit = BYTES_NO_LIMIT};
+
+    q.destination = UINT64_MAX;
+    upload_record_format(&q, &text);
+    for (size_t size = 0; size <= text.size; size++) {
+        upload_queue_clear(&q);
+        add_uploads(&q, files);
+        upload_record_apply(&q, view_of(text.data, size));
+        for (size_t i = 0; i < q.count; i++)
+            ck_assert(saved[i] != 'w' || q.all[i].state == UPLOAD_WAITING);
+    }
+    expect_states(&q, saved);
+    ck_assert_uint_eq(q.destination, UINT64_MAX);
+
+    const uint8_t *end = memmem(text.data, text.size, "destination", strlen("destination"));
+    ck_assert_uint_le((size_t)(end - text.data), UPLOAD_KINDS * sizeof(struct archive_file_name));
+    upload_queue_clear(&q);
+    add_uploads(&q, files);
+    upload_record_apply(&q, view_of(text.data, (size_t)(end - text.data)));
+    expect_states(&q, record_cases[_i][1]);
+    ck_assert_uint_eq(q.destination, 0);
+    upload_queue_clear(&q);
+    bytes_clear(&text);
 }
 
 /* ---- the change file ---- */
@@ -375,6 +536,10 @@ int main(void)
     tcase_add_loop_test(all, periods_follow_from_names, 0, COUNT(period_cases));
     tcase_add_loop_test(all, a_moment_has_a_base_or_neighbours, 0, COUNT(moment_cases));
     tcase_add_loop_test(all, only_files_that_no_kept_moment_needs_expire, 0, COUNT(retention_cases));
+    tcase_add_loop_test(all, a_failed_upload_holds_up_no_other, 0, COUNT(order_cases));
+    tcase_add_loop_test(all, only_files_at_the_destination_count, 0, COUNT(reach_cases));
+    tcase_add_test(all, a_new_destination_gets_what_follows_its_base);
+    tcase_add_loop_test(all, a_restart_forgets_no_waiting_file, 0, COUNT(record_cases));
     tcase_add_test(all, the_format_is_frozen);
     tcase_add_test(all, a_file_counts_as_far_as_its_last_intact_checkpoint);
     tcase_add_test(all, an_idle_file_does_not_grow);

@@ -38,7 +38,7 @@ tests/e2e/etcd/start/log-outputs.log tests/e2e/server/audit-file.log: tests/e2e/
 tests/e2e/store/hung-renewal.log: tests/e2e/tools/iofault.so$(EXEEXT)
 tests/e2e/api/txn.log tests/e2e/backups/command.log tests/e2e/backups/schedule.log: tests/nemesis/clock.so$(EXEEXT)
 tests/e2e/backups/faults.log tests/e2e/backups/long-weekend.log: tests/nemesis/clock.so$(EXEEXT)
-tests/e2e/archive/histories.log: tests/nemesis/clock.so$(EXEEXT)
+tests/e2e/archive/histories.log tests/e2e/archive/uploads.log: tests/nemesis/clock.so$(EXEEXT)
 tests/e2e/archive/clocks.log tests/e2e/archive/proofs.log tests/e2e/archive/status.log: tests/nemesis/clock.so$(EXEEXT)
 tests/e2e/archive/moments.log tests/e2e/archive/search.log tests/e2e/store/history-clock.log: tests/nemesis/clock.so$(EXEEXT)
 tests/e2e/backups/schedule.log: tests/e2e/tools/corrupt_store$(EXEEXT)

@@ -28,6 +28,7 @@
 
 struct archiver {
     struct catalogue catalogue;
+    bool has_catalogue; /* the directory has been read */
     int lock;
     int signals;
     uint64_t keep_ms;
@@ -106,7 +107,9 @@ static void rescan(struct archiver *a)
     if (catalogue_read(&a->catalogue, &why) != 0) {
         archiver_report(&a->problem, why.text);
         a->rescan_ms = clock_now_ms() + ARCHIVE_RETRY_MS;
+        return;
     }
+    a->has_catalogue = true;
 }
 
 static struct archive_metrics measure(const struct archiver *a, const struct periods *periods)
@@ -216,6 +219,8 @@ static void do_chores(struct archiver *a)
     if (bases_collect(&a->bases) || a->uploads.has_missed_file || clock_now_ms() >= a->rescan_ms)
         rescan(a);
     change_writer_update_catalogue(&a->stream.writer);
+    if (a->has_catalogue)
+        uploads_update(&a->uploads);
 
     const struct periods periods = catalogue_periods(&a->catalogue);
     const struct period *newest = periods.count > 0 ? &periods.all[periods.count - 1] : NULL;
@@ -303,7 +308,7 @@ int run_archive(struct ctl *ctl)
     change_stream_init(&a->stream, &ctl->client, &a->catalogue,
                        args->every_ms != 0 ? args->every_ms : ARCHIVE_DEFAULT_EVERY_MS);
     a->stream.closes_idle_files = args->upload_command != NULL;
-    bases_init(&a->bases, &ctl->client, &a->catalogue);
+    bases_init(&a->bases, &ctl->client, &a->catalogue, &a->uploads);
     uploads_init(&a->uploads, &a->catalogue, args->upload_command);
     proofs_init(&a->proofs, &ctl->client, &a->catalogue);
     reports_init(&a->reports, &a->stream, &a->uploads);

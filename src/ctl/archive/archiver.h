@@ -14,18 +14,10 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "ctl/archive/change_writer.h"
+#include "ctl/archive/retry.h"
+#include "ctl/archive/upload_queue.h"
 #include "ctl/archive_files/catalogue.h"
 #include "ctl/client/client.h"
-
-/* Prints a message unless it repeats *last, which then holds it. */
-void archiver_report(struct why *last, const char *message);
-
-/* The delay before something is tried again, which doubles each time. */
-struct backoff {
-    uint64_t due_ms;   /* by clock_now_ms; 0: at once */
-    uint64_t delay_ms; /* the last delay; 0: none yet */
-};
-void backoff_extend(struct backoff *b, uint64_t max_ms);
 
 /* ---- continuity.c: whether the cluster still has the history that the archive has ---- */
 
@@ -89,21 +81,25 @@ void change_stream_stop(struct change_stream *s);
 
 /* ---- bases.c: takes a base backup when one is due ---- */
 
+struct uploads;
+
 struct bases {
     struct client *client;
     struct catalogue *catalogue;
+    const struct uploads *uploads;
     pid_t child;       /* downloads a base backup; 0: none */
     unsigned failures; /* since the last success */
     struct backoff retry;
     bool lacks_space;     /* the last download did not fit */
     bool is_further_base; /* the running download's period already has a base backup */
     struct backoff pause; /* limits the rate of such downloads */
+    uint64_t refresh_ms;  /* the earliest refresh of an unchanged store, by clock_now_ms */
     /* Lower bounds of archiver_users_state in the newest base backup and the running download. */
     uint64_t saved_users_state, pending_users_state;
 };
 
 /* Removes what an interrupted download has left. */
-void bases_init(struct bases *b, struct client *client, struct catalogue *catalogue);
+void bases_init(struct bases *b, struct client *client, struct catalogue *catalogue, const struct uploads *uploads);
 /* Returns whether a download has just succeeded, so that the catalogue must be read again. */
 bool bases_collect(struct bases *b);
 /* `newest` is the newest period of the archive, or NULL. */
@@ -112,23 +108,31 @@ void bases_stop(struct bases *b);
 
 /* ---- uploads.c: passes each closed file to -command ---- */
 
-enum { UPLOAD_KINDS = ARCHIVE_CLOSED + 1 };
-
-struct uploads {
-    const struct catalogue *catalogue;
-    struct backup_command command; /* without a program, nothing is uploaded */
-    /* The last uploaded file of each kind. A base backup sorts before the change files that were
-     * closed during its download, so one position would not suffice. */
-    struct archive_name done[UPLOAD_KINDS];
+/* Each kind of file has its own command, so a large base backup does not hold up the changes. */
+struct upload_lane {
+    struct backup_command command;
     struct archive_name running;
-    struct backoff retry[UPLOAD_KINDS];
-    bool has_missed_file; /* the catalogue lists a file that was removed before its upload */
     struct why problem;
 };
 
+struct uploads {
+    const struct catalogue *catalogue;
+    const char *program; /* NULL: nothing is uploaded, and the queue stays empty */
+    struct upload_queue queue;
+    struct upload_lane lanes[UPLOAD_KINDS];
+    bool has_resumed;     /* archive.uploaded has been read */
+    uint64_t saved_sum;   /* the checksum of that file; 0: unknown */
+    uint64_t redirect_ms; /* when a differing destination counts as new; 0: none differs */
+    bool has_missed_file; /* the catalogue lists a file that was removed before its upload */
+};
+
 void uploads_init(struct uploads *u, const struct catalogue *catalogue, const char *program);
+/* Notices new files and a new destination. The catalogue must have been read. */
+void uploads_update(struct uploads *u);
 void uploads_tend(struct uploads *u);
 bool uploads_is_waiting(const struct uploads *u, const struct archive_name *name);
+/* Returns whether the destination cannot provide the newest moments without a new base backup. */
+bool uploads_need_base(const struct uploads *u);
 struct archive_metrics;
 /* Sets the metrics about uploads. */
 void uploads_describe(const struct uploads *u, struct archive_metrics *m);

@@ -100,6 +100,14 @@ static void verify(const struct download *d, struct archive_name *name)
     reader_free(in);
 }
 
+/* An unchanged store's name repeats while its last change has a time in the future. Only a new
+ * name is uploaded. */
+static void make_unique(struct catalogue *c, struct archive_name *name)
+{
+    while (catalogue_find(c, name) != NULL)
+        name->last.time_ms++;
+}
+
 static _Noreturn void run_child(const struct bases *b, const struct change_stream *s)
 {
     struct download d = {.directory = b->catalogue->directory,
@@ -114,6 +122,7 @@ static _Noreturn void run_child(const struct bases *b, const struct change_strea
         client_next_server(b->client);
     download(&d, b->client);
     verify(&d, &name);
+    make_unique(b->catalogue, &name);
     fail_unless_written(&d, dump_file_publish(d.file, archive_name_path(d.directory, &name).text));
     warnx("saved a base of revision %" PRIu64 ", with %s", name.first, output_keys(name.count).text);
     if (b->client->response.leaves_out_users)
@@ -174,12 +183,32 @@ static bool is_due_by_age(const struct change_stream *s, const struct archive_na
     return distance_ms >= ARCHIVE_BASE_EVERY_MS && has_changes_after(s, base);
 }
 
+/* A lifecycle rule must not delete the only uploaded base backup of an unchanged store. Each base
+ * backup of the period counts, so a clock that jumps back and forth causes only one. */
+static bool is_due_for_refresh(const struct bases *b, const struct change_stream *s, const struct period *newest)
+{
+    if (b->uploads->program == NULL || clock_now_ms() < b->refresh_ms)
+        return false;
+    for (size_t i = newest->first_base; i <= newest->last_base; i++) {
+        const struct archive_name *name = &b->catalogue->entries[i].name;
+        const bool is_from_future = name->last.time_ms > s->time_ms + ARCHIVE_BASE_EVERY_MS;
+
+        if (name->kind != ARCHIVE_BASE || is_from_future)
+            continue;
+        if (name->last.time_ms + UPLOAD_REFRESH_MS > s->time_ms)
+            return false;
+    }
+    return true;
+}
+
 static bool is_due(struct bases *b, const struct change_stream *s, const struct period *newest)
 {
     if (!change_stream_continues(s, newest))
         return true;
     if (clock_now_ms() < b->pause.due_ms)
         return false;
+    if (uploads_need_base(b->uploads) || is_due_for_refresh(b, s, newest))
+        return true;
 
     const struct archive_name *base = &b->catalogue->entries[newest->last_base].name;
     return is_due_by_age(s, base) || is_due_for_users(b, s, base);
@@ -187,9 +216,9 @@ static bool is_due(struct bases *b, const struct change_stream *s, const struct 
 
 /* ---- the parent ---- */
 
-void bases_init(struct bases *b, struct client *client, struct catalogue *catalogue)
+void bases_init(struct bases *b, struct client *client, struct catalogue *catalogue, const struct uploads *uploads)
 {
-    *b = (struct bases){.client = client, .catalogue = catalogue};
+    *b = (struct bases){.client = client, .catalogue = catalogue, .uploads = uploads};
     (void)file_remove(path_of_draft(b).text);
 }
 
@@ -225,6 +254,7 @@ bool bases_collect(struct bases *b)
     }
     b->failures = 0;
     b->retry = (struct backoff){.due_ms = clock_now_ms() + ARCHIVE_RETRY_MS};
+    b->refresh_ms = clock_now_ms() + ARCHIVE_BASE_EVERY_MS;
     b->saved_users_state = b->pending_users_state;
     if (b->is_further_base)
         extend_pause(b);

@@ -46,7 +46,7 @@ static json_t *moment_of(struct archive_point point)
 
 static json_t *uploads_of(const struct uploads *u, const struct news *news)
 {
-    if (u->command.program == NULL)
+    if (u->program == NULL)
         return json_null();
 
     const struct upload_progress progress = uploads_progress(u, news->cluster);

@@ -1,10 +1,10 @@
-/* The handling of failures that all parts of the archiver share. */
+#include "ctl/archive/retry.h"
+
 #include <err.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "base/clock.h"
-#include "ctl/archive/archiver.h"
 #include "ctl/limits.h"
 
 void archiver_report(struct why *last, const char *message)
