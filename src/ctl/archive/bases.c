@@ -77,9 +77,9 @@ static void download(struct download *d, struct client *client)
     fail_unless_written(d, dump_file_append(d->file, &d->piece, NULL));
 }
 
-/* Completes *name, which has the series and the watch's last point. Unless a key has changed since,
- * the cluster had no later state at that point's time. */
-static void verify(const struct download *d, struct archive_name *name)
+/* Completes *name, which has the series. `watched` is the watch's last point. Unless a key has
+ * changed since, the cluster had no later state at that point's time. */
+static void verify(const struct download *d, struct archive_point watched, struct archive_name *name)
 {
     struct reader *in = dump_file_reader(d->file);
     struct record record;
@@ -92,10 +92,9 @@ static void verify(const struct download *d, struct archive_name *name)
     if (in->header.cluster != name->cluster)
         fail("the server belongs to another cluster");
     name->first = in->header.metadata.store_revision;
-    if (name->first > name->last.revision)
-        name->last.time_ms = 0;
-    name->last.revision = in->header.position.index;
-    name->last.time_ms = MAX(name->last.time_ms, in->header.metadata.latest_ms);
+    name->last = (struct archive_point){in->header.position.index, in->header.metadata.latest_ms};
+    if (name->first <= watched.revision)
+        name->last.time_ms = MAX(name->last.time_ms, watched.time_ms);
     name->count = in->keys;
     reader_free(in);
 }
@@ -113,15 +112,13 @@ static _Noreturn void run_child(const struct bases *b, const struct change_strea
     struct download d = {.directory = b->catalogue->directory,
                          .file = dump_file_new(path_of_draft(b).text),
                          .piece.limit = BYTES_NO_LIMIT};
-    struct archive_name name = {.kind = ARCHIVE_BASE,
-                                .series_ms = s->writer.name.series_ms,
-                                .cluster = s->writer.name.cluster,
-                                .last = {s->revision, s->time_ms}};
+    struct archive_name name = {
+        .kind = ARCHIVE_BASE, .series_ms = s->writer.name.series_ms, .cluster = s->writer.name.cluster};
 
     for (unsigned i = 0; i < b->failures % b->client->options.server_count; i++)
         client_next_server(b->client);
     download(&d, b->client);
-    verify(&d, &name);
+    verify(&d, (struct archive_point){s->revision, s->time_ms}, &name);
     make_unique(b->catalogue, &name);
     fail_unless_written(&d, dump_file_publish(d.file, archive_name_path(d.directory, &name).text));
     warnx("saved a base of revision %" PRIu64 ", with %s", name.first, output_keys(name.count).text);
