@@ -13,7 +13,7 @@
 
 enum row_unit { ROW_OF_CHANGE, ROW_OF_REVISION };
 
-/* Where the record is that a change has replaced. */
+/* The location of the record that a change has replaced. */
 enum previous_source {
     PREVIOUS_NONE,    /* the change has created the key */
     PREVIOUS_UNKNOWN, /* the archive lacks the record */
