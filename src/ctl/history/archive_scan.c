@@ -4,13 +4,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
 #include <unistd.h>
 
 #include "base/check.h"
 #include "ctl/archive_files/archive_open.h"
 #include "ctl/io/exit_status.h"
+#include "ctl/rebuild/change_check.h"
 #include "store/disk/file.h"
 
 void archive_scan_open(struct archive_scan *s, const char *directory, uint64_t cluster)
@@ -62,32 +62,18 @@ static int descriptor_of(struct archive_scan *s, size_t entry)
     return s->fd;
 }
 
-static void cut(struct archive_scan *s, size_t entry, struct archive_point reach, const char *fault)
+/* A file of which nothing is valid keeps its place in the timeline, and reaches its beginning. */
+static void verify_closed_file(struct archive_scan *s, size_t entry)
 {
     struct catalogue_entry *e = &s->catalogue.entries[entry];
 
-    archive_scan_report(s, entry, fault);
-    e->health = FILE_CUT;
-    e->reach = (struct archive_point){MAX(reach.revision, e->name.first), reach.time_ms};
-}
-
-static void verify_closed_file(struct archive_scan *s, size_t entry)
-{
-    const struct archive_name *name = &s->catalogue.entries[entry].name;
-    const int fd = descriptor_of(s, entry);
-    struct change_file file;
-
-    if (fd < 0) {
-        cut(s, entry, (struct archive_point){0, 0}, strerror(errno));
+    change_check_checksums(&s->catalogue, entry);
+    if (e->health == FILE_PRESUMED_WHOLE)
         return;
-    }
-    change_file_init(&file, fd, name);
-    change_file_verify(&file);
-    if (file.verified.point.revision != name->last.revision || file.verified.changes != name->count)
-        (void)reader_fail(file.in, ERR_CORRUPT, "the file is truncated");
-    if (file.in->err != 0)
-        cut(s, entry, file.verified.point, file.in->why.text);
-    change_file_clear(&file);
+    if (e->health == FILE_UNUSABLE)
+        e->reach = (struct archive_point){e->name.first, 0};
+    e->health = FILE_CUT;
+    s->has_found_corruption = true;
 }
 
 /* archive_open has verified the open files, and has reported their errors. */

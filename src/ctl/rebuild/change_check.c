@@ -51,7 +51,15 @@ static void read_changes(struct change_file *file, const struct catalogue_entry 
     free(change);
 }
 
-void change_check_file(struct catalogue *c, size_t entry)
+static void read_checksums(struct change_file *file, const struct catalogue_entry *e)
+{
+    change_file_verify(file);
+    if (file->in->err == 0)
+        check_end(file, &e->name);
+}
+
+static void check_with(struct catalogue *c, size_t entry,
+                       void (*read_file)(struct change_file *, const struct catalogue_entry *))
 {
     struct catalogue_entry *e = &c->entries[entry];
     const struct path path = archive_name_path(c->directory, &e->name);
@@ -66,7 +74,7 @@ void change_check_file(struct catalogue *c, size_t entry)
         return;
     }
     change_file_init(&file, fd, &e->name);
-    read_changes(&file, e);
+    read_file(&file, e);
     if (file.in->err != 0) {
         warnx("%s, %s", path.text, file.in->why.text);
         e->health = file.verified.end != 0 ? FILE_CUT : FILE_UNUSABLE;
@@ -74,4 +82,15 @@ void change_check_file(struct catalogue *c, size_t entry)
     }
     change_file_clear(&file);
     close(fd);
+}
+
+void change_check_file(struct catalogue *c, size_t entry)
+{
+    check_with(c, entry, read_changes);
+}
+
+void change_check_checksums(struct catalogue *c, size_t entry)
+{
+    CHECK(c->entries[entry].name.kind == ARCHIVE_CLOSED);
+    check_with(c, entry, read_checksums);
 }
