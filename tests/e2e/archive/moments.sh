@@ -144,7 +144,7 @@ in_copy() {
         ctl backup -archive copy -before "$(grep -oP 'earlier moment.*use -before \K.*' <<<"$said")" named.dump
 }
 deletion=$(cd "$archive" && grep -l '"key":"after"' ./*.jsonl)
-in_copy "a flipped bit" 'line [0-9]+: ' flip_bit "$deletion" $(($(stat -c %s "$archive/$deletion") - 30))
+in_copy "a flipped bit" 'line [0-9]+: ' flip_bit "$deletion" $(($(grep -b '"key":"after"' "$archive/$deletion" | cut -d : -f 1) + 9))
 in_copy "a truncation" 'is truncated' truncate -s 150 "$deletion"
 corrupt_open_file() {
     local open=${deletion%-r*}-open.jsonl
