@@ -131,6 +131,14 @@ for days in 0 8; do
     eventually "uploads go on with a clock that is $days days ahead" 20 provides_newest three.b
 done
 check "each jump has caused at most one base" [ "$(bases_in "$archive")" -le 7 ]
+
+# While the last change is in the future, each base of the unchanged store has that change's time.
+replace server.clock 0
+for remote in four five; do
+    OFFSITE_REMOTE=$remote restart_archiver
+    eventually "remote $remote gets a base although the clock was set back" 20 provides_newest $remote.b
+done
+check "each remote has caused one base" [ "$(bases_in "$archive")" -le 9 ]
 equals "no proof has failed" 0 "$(gauge disproved_revision)"
 end_archiver TERM
 finish
