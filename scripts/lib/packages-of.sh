@@ -44,6 +44,7 @@ unpack   conda/kubernetes-client                 kubernetes-client
 unpack   conda/kubernetes-server                 kubernetes-server
 unpack   /node[.]sh                              kubernetes-client kubernetes-server kubernetes-node coredns
 unpack   conda/minio-server                      minio-server rclone age zstd
+unpack   conda/rclone                            rclone age zstd
 unpack   conda/opentofu                          opentofu
 unpack   conda/vault                             vault
 '

@@ -149,8 +149,17 @@ raftctl_SOURCES = \
 	src/ctl/init/init_layout.h \
 	src/ctl/init/init_machines.c \
 	src/ctl/init/init_machines.h \
+	src/ctl/init/init_offsite.c \
+	src/ctl/init/init_recipients.c \
+	src/ctl/init/init_recipients.h \
+	src/ctl/init/init_remote.c \
+	src/ctl/init/init_remote.h \
+	src/ctl/init/init_setup.c \
+	src/ctl/init/init_setup.h \
 	src/ctl/init/init_steps.c \
 	src/ctl/init/init_steps.h \
+	src/ctl/init/init_uploads.c \
+	src/ctl/init/init_uploads.h \
 	src/ctl/init/init_users.c \
 	src/ctl/init/init_users.h \
 	src/ctl/init/new_token.c \

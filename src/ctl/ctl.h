@@ -62,6 +62,7 @@ int run_init(struct ctl *ctl);          /* init.c */
 int run_init_add(struct ctl *ctl);      /* init.c */
 int run_init_remove(struct ctl *ctl);   /* init.c */
 int run_init_client(struct ctl *ctl);   /* init.c */
+int run_init_offsite(struct ctl *ctl);  /* init_offsite.c */
 int run_init_renew(struct ctl *ctl);    /* init.c */
 
 #endif

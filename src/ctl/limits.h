@@ -384,6 +384,9 @@ _Static_assert(NODE_REPORT_MS + API_WATCH_DETAILS_MS + ARCHIVE_TICK_MS + ARCHIVE
 /* Maximum number of directories that nftw(3) keeps open while raftctl init removes its temporary
  * directory. */
 #define INIT_OPEN_DIRECTORIES_MAX 8
+/* Maximum size of the file for -rclone-config. A remote takes a few hundred bytes, so a larger file
+ * is a mistake, and is rejected. */
+#define INIT_RCLONE_CONFIG_MAX_BYTES ((size_t)1 << 20)
 
 _Static_assert(INIT_DEFAULT_TTL_S < (time_t)INIT_CA_DAYS * 24 * 60 * 60, "a new CA outlasts its certificates");
 

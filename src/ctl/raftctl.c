@@ -461,6 +461,15 @@ static const struct subcommand subcommands[] = {
      .usage = "NAME [PERMISSIONS] [-dir DIR] [-ttl TIME]",
      .summary = "Generates a client certificate.",
      .example = "raftctl init client web read:config/,write:session/"},
+    {.name = "init offsite",
+     .run = run_init_offsite,
+     .max_operands = INT_MAX, /* these and -alias are for a cluster whose first host is offsite */
+     .options = {OPTION_DIR, OPTION_TTL, OPTION_RCLONE_CONFIG, OPTION_ARCHIVER, OPTION_ALIAS},
+     .traits = NEEDS_NO_SERVER,
+     .usage = "REMOTE [-rclone-config FILE] [-archiver HOST]\n"
+              "                       [-dir DIR] [-ttl TIME]",
+     .summary = "Generates the keys and settings for copies off site.",
+     .example = "raftctl init offsite s3:backups/raftd -rclone-config rclone.conf"},
     {.name = "init renew",
      .run = run_init_renew,
      .max_operands = INT_MAX,

@@ -93,7 +93,8 @@ OPTION(OPTION_OUT, KIND_TEXT, out, "out", "FILE", .text = "write the token to th
 OPTION(OPTION_LINES, KIND_FLAG, lines, "lines", .text = "write JSON Lines, which other tools can read")
 OPTION(OPTION_LIST, KIND_FLAG, list, "list", .text = "list the scheduled backups, or an archive's periods")
 OPTION(OPTION_NOW, KIND_FLAG, now, "now", .text = "write a scheduled backup now, and wait for its upload")
-OPTION(OPTION_ARCHIVE, KIND_WORD, archive, "archive", "DIR", .text = "use this archive instead of the cluster")
+OPTION(OPTION_ARCHIVE, KIND_WORD, archive, "archive", "DIR", .text = "use this archive instead of the cluster",
+       .keeps_abbreviations = true)
 OPTION(OPTION_CLUSTER, KIND_NUMBER, cluster, "cluster", "ID", .text = "use only this cluster's files of the archive")
 OPTION(OPTION_VERIFY, KIND_FLAG, verify, "verify", .text = "check every file, and prove every base")
 OPTION(OPTION_EVERY, KIND_TIME, every_ms, "every", "TIME", .text = "close a file of changes after TIME; default: 1m")
@@ -103,6 +104,9 @@ OPTION(OPTION_COMMAND, KIND_WORD, upload_command, "command", "PROGRAM",
 OPTION(OPTION_DIR, KIND_TEXT, dir, "dir", "DIR", .text = "the cluster directory; default: raftd-cluster")
 OPTION(OPTION_ALIAS, KIND_TEXT, alias, "alias", "HOST,...", .text = "additional host names for the member certificates")
 OPTION(OPTION_LEARNER, KIND_FLAG, learner, "learner", .text = "the new members join as learners (non-voting members)")
+OPTION(OPTION_RCLONE_CONFIG, KIND_WORD, rclone_config, "rclone-config", "FILE",
+       .text = "rclone's configuration for the uploads")
+OPTION(OPTION_ARCHIVER, KIND_WORD, archive_host, "archiver", "HOST", .text = "run raftctl archive on this machine")
 OPTION(OPTION_FINISH, KIND_FLAG, finish, "finish", .text = "revoke the old token")
 OPTION(OPTION_CANCEL, KIND_FLAG, cancel, "cancel", .text = "revoke the new token instead")
 OPTION(OPTION_REQUESTS, KIND_COUNT, requests, "requests", "N", .text = "requests per second; 0 means unlimited")

@@ -2,13 +2,9 @@
  *
  * Each checks all that it is given, fills a draft, commits it, and prints the steps that remain.
  * None asks a server or looks up a name. */
-#include <dirent.h>
 #include <err.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
-#include <unistd.h>
 
 #include "base/check.h"
 #include "base/text.h"
@@ -18,12 +14,12 @@
 #include "ctl/init/init_draft.h"
 #include "ctl/init/init_layout.h"
 #include "ctl/init/init_machines.h"
+#include "ctl/init/init_setup.h"
 #include "ctl/init/init_steps.h"
+#include "ctl/init/init_uploads.h"
 #include "ctl/init/init_users.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/limits.h"
-
-#define SEPARATORS ", \t\r\n" /* in a list of hosts */
 
 /* Probes and health checks ask a member on its own machine. */
 static const char *const loopback_hosts[] = {"localhost", "127.0.0.1", "::1"};
@@ -31,63 +27,16 @@ static const char *const loopback_hosts[] = {"localhost", "127.0.0.1", "::1"};
 _Static_assert(1 + LOOPBACK_HOSTS + INIT_ALIASES_MAX <= INIT_SERVER_HOSTS_MAX,
                "a certificate has room for all its hosts");
 
-/* One run. */
-struct setup {
-    char *dir;
-    struct draft *draft;
-    struct ca ca;
-    time_t end; /* of new certificates; 0: this run makes none */
-    struct machines machines;
-    struct machines gone; /* listed in LAYOUT_SERVERS, but without a directory */
-    bool adds_learners;
-    struct server_hosts aliases;
-    struct bytes clients; /* the names of their directories, each with a NUL */
-    struct steps steps;
-};
-
 /* The files that all machines have in common. */
 enum { COMMON_CA, COMMON_SECRET, COMMON_USERS, COMMON_FILES };
 static const char *const common_names[COMMON_FILES] = {LAYOUT_CA, LAYOUT_SECRET, LAYOUT_USERS};
 struct common {
     struct bytes files[COMMON_FILES];
     struct bytes added_options; /* by the operator, to LAYOUT_OPTIONS */
+    struct uploads uploads;
 };
 
-/* ---- what the user has typed or saved ---- */
-
-/* A word that is right is ASCII, so other bytes are shown as numbers: they may be the mistake. */
-static _Noreturn void refuse_word(const char *source, struct view word, const struct why *why)
-{
-    fprintf(stderr, "raftctl: %s \"", source);
-    for (size_t i = 0; i < word.size && i < ADDRESS_MAX; i++) {
-        if (word.data[i] >= ' ' && word.data[i] <= '~')
-            fputc(word.data[i], stderr);
-        else
-            fprintf(stderr, "\\x%02x", word.data[i]);
-    }
-    fprintf(stderr, "\": %s\n", why->text);
-    exit(EXIT_USAGE);
-}
-
-static struct machine parse_machine(const char *source, struct view word)
-{
-    struct machine m;
-    struct why why;
-
-    if (machine_parse(word, &m, &why) != 0)
-        refuse_word(source, word, &why);
-    if (layout_reserves(m.directory))
-        errx(EXIT_USAGE, "raftctl init reserves the name %s: give the machine's full name or its address", m.directory);
-    return m;
-}
-
-static void add_machine(struct setup *s, const char *source, struct view word, const struct machine *m)
-{
-    struct why why;
-
-    if (machines_add(&s->machines, m, &why) != 0)
-        refuse_word(source, word, &why);
-}
+/* ---- what the user has typed ---- */
 
 /* Returns the new ones. */
 static struct machines take_machines(struct setup *s, const struct arguments *args)
@@ -97,10 +46,11 @@ static struct machines take_machines(struct setup *s, const struct arguments *ar
     for (int i = 0; i < args->operand_count; i++) {
         struct view list = view_of_text(args->operands[i]);
 
-        for (struct view word = text_word(&list, SEPARATORS); word.size > 0; word = text_word(&list, SEPARATORS)) {
-            const struct machine m = parse_machine("the host", word);
+        for (struct view word = text_word(&list, SETUP_SEPARATORS); word.size > 0;
+             word = text_word(&list, SETUP_SEPARATORS)) {
+            const struct machine m = setup_parse_machine("the host", word);
 
-            add_machine(s, "the host", word, &m);
+            setup_add_machine(s, "the host", word, &m);
             added.all[added.count++] = m;
         }
     }
@@ -109,190 +59,17 @@ static struct machines take_machines(struct setup *s, const struct arguments *ar
     return added;
 }
 
-static void add_host(struct server_hosts *hosts, const char *host)
-{
-    for (unsigned i = 0; i < hosts->count; i++)
-        if (strcmp(hosts->all[i].host, host) == 0)
-            return;
-    CHECK(hosts->count < INIT_SERVER_HOSTS_MAX);
-    snprintf(hosts->all[hosts->count++].host, sizeof hosts->all[0].host, "%s", host);
-}
-
-static void take_aliases(struct setup *s, const char *source, struct view list)
-{
-    for (struct view word = text_word(&list, SEPARATORS); word.size > 0; word = text_word(&list, SEPARATORS)) {
-        struct address alias;
-        struct why why;
-
-        if (machine_parse_alias(word, &alias, &why) != 0)
-            refuse_word(source, word, &why);
-        add_host(&s->aliases, alias.host);
-        if (s->aliases.count > INIT_ALIASES_MAX)
-            errx(EXIT_USAGE, "%s has more than %d names", source, INIT_ALIASES_MAX);
-    }
-}
-
-/* The name is printed in commands. There tar would take a backslash for an escape. */
-static char *take_dir(const char *typed)
-{
-    char *dir = xstrdup(typed != NULL ? typed : LAYOUT_DEFAULT_DIR);
-
-    for (size_t length = strlen(dir); length > 1 && dir[length - 1] == '/'; length--)
-        dir[length - 1] = '\0';
-    if (dir[0] == '\0' || dir[0] == '-')
-        errx(EXIT_USAGE, "-dir must be a directory name that does not begin with a dash");
-    if (!text_is_utf8(view_of_text(dir)))
-        errx(EXIT_USAGE, "-dir takes a name in UTF-8");
-    for (const char *c = dir; *c != '\0'; c++)
-        if ((unsigned char)*c < ' ' || *c == '\\')
-            errx(EXIT_USAGE, "-dir takes a name without backslashes and control characters");
-    return dir;
-}
-
-static time_t end_of_new_certificates(const struct arguments *args)
-{
-    return time(NULL) + (args->ttl_ms > 0 ? (time_t)((args->ttl_ms + 999) / 1000) : INIT_DEFAULT_TTL_S);
-}
-
-static struct setup *setup_new(const struct arguments *args, time_t end)
-{
-    struct setup *s = xcalloc(1, sizeof *s);
-
-    s->dir = take_dir(args->dir);
-    s->end = end;
-    bytes_init(&s->clients, BYTES_NO_LIMIT);
-    steps_init(&s->steps, s->dir, s->end);
-    return s;
-}
-
-/* Writes the files, prints the steps, and frees `s`. */
-static int setup_finish(struct setup *s, const struct arguments *args)
-{
-    if (s->end != 0 && !ca_lasts_until(&s->ca, s->end))
-        errx(EXIT_USAGE, "the certificates would expire after their CA: use a shorter -ttl");
-    draft_commit(s->draft);
-    if (args->json)
-        steps_print_json(&s->steps);
-    else
-        steps_print_text(&s->steps);
-    steps_clear(&s->steps);
-    bytes_clear(&s->clients);
-    ca_clear(&s->ca);
-    draft_free(s->draft);
-    free(s->dir);
-    free(s);
-    return EXIT_DONE;
-}
-
-/* ---- a directory of an earlier run ---- */
-
-/* The result is in `buffer`, without the mark that an editor may have written. */
-static struct view read_text(const struct setup *s, const char *name, struct bytes *buffer)
-{
-    struct view text;
-
-    bytes_init(buffer, BYTES_NO_LIMIT);
-    draft_read(s->draft, name, buffer);
-    text = bytes_view(buffer);
-    (void)text_skip(&text, TEXT_BYTE_ORDER_MARK);
-    return text;
-}
-
-static void load_ca(struct setup *s)
-{
-    struct bytes key, certificate;
-    const struct view key_text = read_text(s, LAYOUT_CA_KEY, &key);
-    const struct view certificate_text = read_text(s, LAYOUT_CA, &certificate);
-    struct why why;
-
-    if (ca_load(&s->ca, key_text, certificate_text, &why) != 0)
-        errx(EXIT_LOCAL_ERROR, "%s: %s; restore the original " LAYOUT_CA_KEY " and " LAYOUT_CA, s->dir, why.text);
-    bytes_clear(&key);
-    bytes_clear(&certificate);
-}
-
-/* A machine whose directory was deleted has left the cluster. */
-static void load_machines(struct setup *s)
-{
-    const struct path source = path_of(s->dir, LAYOUT_SERVERS);
-    struct bytes buffer;
-    struct view list = read_text(s, LAYOUT_SERVERS, &buffer);
-
-    for (struct view word = text_word(&list, SEPARATORS); word.size > 0; word = text_word(&list, SEPARATORS)) {
-        const struct machine m = parse_machine(source.text, word);
-
-        if (draft_finds(s->draft, m.directory))
-            add_machine(s, source.text, word, &m);
-        else
-            (void)machines_add(&s->gone, &m, NULL);
-    }
-    bytes_clear(&buffer);
-    if (s->machines.count == 0)
-        errx(EXIT_LOCAL_ERROR, "all machine directories are missing from %s: restore them", source.text);
-}
-
-static void load_aliases(struct setup *s)
-{
-    struct bytes buffer;
-
-    take_aliases(s, path_of(s->dir, LAYOUT_ALIASES).text, read_text(s, LAYOUT_ALIASES, &buffer));
-    bytes_clear(&buffer);
-}
-
-static bool is_client(const struct setup *s, const char *name)
-{
-    return name[0] != '.' && token_is_user_name(name) && draft_finds(s->draft, path_of(name, LAYOUT_ENV).text);
-}
-
-static void load_clients(struct setup *s)
-{
-    struct dirent **entries = NULL;
-    const int count = scandir(s->dir, &entries, NULL, alphasort);
-
-    if (count < 0)
-        err(EXIT_LOCAL_ERROR, "%s", s->dir);
-    for (int i = 0; i < count; i++) {
-        if (is_client(s, entries[i]->d_name))
-            bytes_append(&s->clients, entries[i]->d_name, strlen(entries[i]->d_name) + 1);
-        free(entries[i]);
-    }
-    free(entries);
-}
-
-/* NULL: the list has ended. */
-static const char *next_client(struct view *clients)
-{
-    return clients->size > 0 ? (const char *)text_cut(clients, '\0').data : NULL;
-}
-
-static struct setup *setup_load(const struct arguments *args)
-{
-    struct setup *s = setup_new(args, end_of_new_certificates(args));
-
-    s->draft = draft_open(s->dir);
-    load_ca(s);
-    load_machines(s);
-    load_aliases(s);
-    load_clients(s);
-    return s;
-}
-
 /* ---- new directories ---- */
-
-static struct bytes *add_file(struct setup *s, const char *directory, const char *name)
-{
-    return draft_add_file(s->draft, path_of(directory, name).text);
-}
 
 static void certify_machine(const struct setup *s, const struct machine *m, struct bytes *out)
 {
     struct server_hosts hosts = {.count = 0};
 
-    add_host(&hosts, m->address.host);
+    setup_add_host(&hosts, m->address.host);
     for (unsigned i = 0; i < s->aliases.count; i++)
-        add_host(&hosts, s->aliases.all[i].host);
+        setup_add_host(&hosts, s->aliases.all[i].host);
     for (size_t i = 0; i < LOOPBACK_HOSTS; i++)
-        add_host(&hosts, loopback_hosts[i]);
+        setup_add_host(&hosts, loopback_hosts[i]);
     ca_certify_server(&s->ca, m->name, &hosts, s->end, out);
 }
 
@@ -300,7 +77,7 @@ static void certify_machine(const struct setup *s, const struct machine *m, stru
 static void add_machine_files(struct setup *s, const struct machines *added, struct common *common)
 {
     for (const struct machine *m = added->all; m < added->all + added->count; m++) {
-        struct bytes *options = add_file(s, m->directory, LAYOUT_OPTIONS);
+        struct bytes *options = setup_add_file(s, m->directory, LAYOUT_OPTIONS);
 
         layout_write_options(m, &s->machines, options);
         if (s->adds_learners)
@@ -309,32 +86,17 @@ static void add_machine_files(struct setup *s, const struct machines *added, str
             bytes_append_text(options, "# Copied from the other members. These lines override those above.\n");
             bytes_append(options, common->added_options.data, common->added_options.size);
         }
-        certify_machine(s, m, add_file(s, m->directory, LAYOUT_CERTIFICATE));
+        if (common->uploads.remote != NULL)
+            uploads_equip_member(s, &common->uploads, m, options);
+        certify_machine(s, m, setup_add_file(s, m->directory, LAYOUT_CERTIFICATE));
         for (int i = 0; i < COMMON_FILES; i++)
-            bytes_append(add_file(s, m->directory, common_names[i]), common->files[i].data, common->files[i].size);
+            bytes_append(setup_add_file(s, m->directory, common_names[i]), common->files[i].data,
+                         common->files[i].size);
     }
     for (int i = 0; i < COMMON_FILES; i++)
         bytes_clear(&common->files[i]);
     bytes_clear(&common->added_options);
-}
-
-static struct path absolute(const char *path)
-{
-    struct path here;
-
-    if (path[0] == '/')
-        return path_of("/", path + 1);
-    if (getcwd(here.text, sizeof here.text) == NULL)
-        err(EXIT_LOCAL_ERROR, "the current directory");
-    return path_of(here.text, path);
-}
-
-static void add_client_files(struct setup *s, const char *name)
-{
-    ca_write_certificate(&s->ca, add_file(s, name, LAYOUT_CA));
-    ca_certify_client(&s->ca, name, s->end, add_file(s, name, LAYOUT_CERTIFICATE));
-    layout_write_servers(&s->machines, add_file(s, name, LAYOUT_SERVERS));
-    layout_write_env(absolute(path_of(s->dir, name).text).text, add_file(s, name, LAYOUT_ENV));
+    uploads_clear(&common->uploads);
 }
 
 /* ---- init ---- */
@@ -368,25 +130,26 @@ static struct common new_common(const struct setup *s, const struct token *admin
 
 int run_init(struct ctl *ctl)
 {
-    struct setup *s = setup_new(&ctl->args, end_of_new_certificates(&ctl->args));
+    struct setup *s = setup_new(&ctl->args);
     const struct machines added = take_machines(s, &ctl->args);
     const struct token admin = token_new(); /* for the console, which shows no certificate */
 
     if (ctl->args.alias != NULL)
-        take_aliases(s, "-alias", view_of_text(ctl->args.alias));
+        setup_take_aliases(s, "-alias", view_of_text(ctl->args.alias));
+    setup_choose_expiry(s, &ctl->args);
     s->draft = draft_new(s->dir);
     ca_create(&s->ca);
     struct common common = new_common(s, &admin);
 
     add_top_files(s);
     add_machine_files(s, &added, &common);
-    add_client_files(s, LAYOUT_ADMIN);
-    bytes_append_text(add_file(s, LAYOUT_ADMIN, LAYOUT_TOKEN), admin.text);
+    setup_add_client_files(s, LAYOUT_ADMIN);
+    bytes_append_text(setup_add_file(s, LAYOUT_ADMIN, LAYOUT_TOKEN), admin.text);
     steps_say(&s->steps,
               "Wrote %s, with a directory for each member and one for you.\n"
               "Keep it safe: its " LAYOUT_CA_KEY " signs certificates that the cluster trusts.",
               s->dir);
-    steps_start(&s->steps, &added);
+    steps_start(&s->steps, &added, UPLOADS_NONE);
     return setup_finish(s, &ctl->args);
 }
 
@@ -417,7 +180,7 @@ static struct bytes read_added_options(const struct setup *s, const struct machi
     struct view files[RAFT_MEMBERS_MAX] = {{0}};
 
     for (unsigned i = 0; i < present->count; i++)
-        files[i] = read_text(s, path_of(present->all[i].directory, LAYOUT_OPTIONS).text, &buffers[i]);
+        files[i] = setup_read_text(s, path_of(present->all[i].directory, LAYOUT_OPTIONS).text, &buffers[i]);
     layout_inherit_options(present, files, &added);
     for (unsigned i = 0; i < present->count; i++)
         bytes_clear(&buffers[i]);
@@ -430,7 +193,7 @@ static void update_options(struct setup *s, const struct machine *m)
 {
     const struct path path = path_of(m->directory, LAYOUT_OPTIONS);
     struct bytes buffer;
-    const struct view old = read_text(s, path.text, &buffer);
+    const struct view old = setup_read_text(s, path.text, &buffer);
 
     if (!layout_update_options(old, &s->machines, draft_replace_file(s->draft, path.text)))
         warnx("%s/%s has no line that begins with RAFTD_CLUSTER=: change its list of members by hand", s->dir,
@@ -446,7 +209,7 @@ static void update_lists(struct setup *s, const struct machines *present)
     for (unsigned i = 0; i < present->count; i++)
         update_options(s, &present->all[i]);
     layout_write_servers(&s->machines, draft_replace_file(s->draft, LAYOUT_SERVERS));
-    for (const char *name = next_client(&clients); name != NULL; name = next_client(&clients))
+    for (const char *name = setup_next_client(&clients); name != NULL; name = setup_next_client(&clients))
         layout_write_servers(&s->machines, draft_replace_file(s->draft, path_of(name, LAYOUT_SERVERS).text));
 }
 
@@ -463,6 +226,9 @@ int run_init_add(struct ctl *ctl)
 
     s->adds_learners = ctl->args.learner;
     common.added_options = read_added_options(s, present);
+    common.uploads = uploads_load(s);
+    const enum upload_kind kind = uploads_kind(&common.uploads);
+
     update_lists(s, present);
     for (unsigned i = 0; i < added.count; i++)
         draft_add_directory(s->draft, added.all[i].directory);
@@ -477,7 +243,8 @@ int run_init_add(struct ctl *ctl)
                              "the " LAYOUT_OPTIONS " of each new member now.");
     }
     free(present);
-    steps_start(&s->steps, &added);
+    steps_start(&s->steps, &added, kind);
+    uploads_update_archiver(s);
     return setup_finish(s, &ctl->args);
 }
 
@@ -487,14 +254,14 @@ int run_init_add(struct ctl *ctl)
 /* A host alone stands for its machine, whatever port that has. */
 static struct machine parse_listed_machine(const struct setup *s, struct view word)
 {
-    const struct machine m = parse_machine("the host", word);
+    const struct machine m = setup_parse_machine("the host", word);
     const struct machine *listed = machines_find(&s->machines, &m);
     struct why why;
 
     if (listed == NULL || m.address.port == CLIENT_PORT || m.address.port == listed->address.port)
         return m;
     why_set(&why, ERR_NOT_FOUND, "that machine uses port %u", (unsigned)listed->address.port);
-    refuse_word("the host", word, &why);
+    setup_refuse_word("the host", word, &why);
 }
 
 static void remove_machine(struct setup *s, struct view word)
@@ -506,7 +273,7 @@ static void remove_machine(struct setup *s, struct view word)
 
     if (!was_listed && !has_directory) {
         why_set(&why, ERR_NOT_FOUND, "%s/" LAYOUT_SERVERS " lists no such machine", s->dir);
-        refuse_word("the host", word, &why);
+        setup_refuse_word("the host", word, &why);
     }
     if (s->machines.count == 0)
         errx(EXIT_USAGE, "no machine would be left: add another one first, or delete %s", s->dir);
@@ -518,12 +285,9 @@ static void remove_machine(struct setup *s, struct view word)
 
 int run_init_remove(struct ctl *ctl)
 {
-    struct setup *s = setup_new(&ctl->args, 0);
+    struct setup *s = setup_load_without_ca(&ctl->args);
     unsigned removed = 0;
 
-    s->draft = draft_open(s->dir);
-    load_machines(s);
-    load_clients(s);
     steps_say(&s->steps,
               "Updated the member list in the options of the other members, and in each file " LAYOUT_SERVERS ".\n"
               "The old files and directories are kept in %s/" DRAFT_REPLACED ".",
@@ -531,7 +295,8 @@ int run_init_remove(struct ctl *ctl)
     for (int i = 0; i < ctl->args.operand_count; i++) {
         struct view list = view_of_text(ctl->args.operands[i]);
 
-        for (struct view word = text_word(&list, SEPARATORS); word.size > 0; word = text_word(&list, SEPARATORS)) {
+        for (struct view word = text_word(&list, SETUP_SEPARATORS); word.size > 0;
+             word = text_word(&list, SETUP_SEPARATORS)) {
             remove_machine(s, word);
             removed++;
         }
@@ -543,32 +308,11 @@ int run_init_remove(struct ctl *ctl)
     if (!machines_are_local(&s->machines))
         steps_update_cluster(&s->steps, &s->machines, &s->machines);
     steps_show_cluster(&s->steps, &s->machines);
+    uploads_update_archiver(s);
     return setup_finish(s, &ctl->args);
 }
 
 /* ---- init client ---- */
-
-/* The line may be there already, after a crash or if the client's directory was given away. */
-static void admit(struct setup *s, const struct machine *m, const struct new_user *user)
-{
-    const struct path path = path_of(m->directory, LAYOUT_USERS);
-    struct bytes users = {.limit = BYTES_NO_LIMIT};
-
-    draft_read(s->draft, path.text, &users);
-    switch (init_users_find(bytes_view(&users), user)) {
-    case USER_PRESENT:
-        break;
-    case USER_HAS_OTHER_LINE:
-        errx(EXIT_LOCAL_ERROR,
-             "%s/%s lists %s with different permissions: specify the same permissions, or choose another name", s->dir,
-             path.text, user->name);
-    case USER_ABSENT:
-        init_users_append(&users, user);
-        *draft_replace_file(s->draft, path.text) = bytes_move(&users);
-        break;
-    }
-    bytes_clear(&users);
-}
 
 int run_init_client(struct ctl *ctl)
 {
@@ -579,9 +323,9 @@ int run_init_client(struct ctl *ctl)
     struct setup *s = setup_load(&ctl->args);
 
     for (unsigned i = 0; user.permissions != NULL && i < s->machines.count; i++)
-        admit(s, &s->machines.all[i], &user);
+        setup_admit(s, &s->machines.all[i], &user);
     draft_add_directory(s->draft, user.name);
-    add_client_files(s, user.name);
+    setup_add_client_files(s, user.name);
     steps_say(&s->steps,
               "Wrote %s/%s: give that directory to the client.\n"
               "It contains the CA in " LAYOUT_CA ", and both certificate and key in " LAYOUT_CERTIFICATE ".",
@@ -616,10 +360,10 @@ static void check_directory(const struct setup *s, const char *name)
     for (unsigned i = 0; i < s->machines.count; i++)
         if (strcmp(s->machines.all[i].directory, name) == 0)
             return;
-    if (is_client(s, name))
+    if (setup_is_client(s, name))
         return;
     why_set(&why, ERR_NOT_FOUND, "no machine or client has such a directory in %s", s->dir);
-    refuse_word("the name", view_of_text(name), &why);
+    setup_refuse_word("the name", view_of_text(name), &why);
 }
 
 static struct bytes *replace_certificate(struct setup *s, const char *directory)
@@ -646,10 +390,13 @@ static void renew_clients(struct setup *s, const struct arguments *args)
     struct view clients = bytes_view(&s->clients);
     struct bytes renewed = {.limit = BYTES_NO_LIMIT};
 
-    for (const char *name = next_client(&clients); name != NULL; name = next_client(&clients)) {
+    for (const char *name = setup_next_client(&clients); name != NULL; name = setup_next_client(&clients)) {
         if (is_chosen(args, name)) {
             ca_certify_client(&s->ca, name, s->end, replace_certificate(s, name));
-            bytes_printf(&renewed, " %s", name);
+            if (uploads_is_archiver(s, name))
+                uploads_restart_archiver(s);
+            else
+                bytes_printf(&renewed, " %s", name);
         }
     }
     if (renewed.size > 0)

@@ -86,8 +86,8 @@ struct draft *draft_new(const char *dir)
 {
     if (exists(dir))
         errx(EXIT_LOCAL_ERROR,
-             "%s already exists, and was not changed: use init add, remove, client or renew for its cluster, or "
-             "specify a new directory with -dir",
+             "%s already exists, and was not changed: use init add, remove, client, offsite or renew for its cluster, "
+             "or specify a new directory with -dir",
              dir);
     return allocate(dir, NOT_OPEN);
 }
@@ -127,6 +127,11 @@ void draft_free(struct draft *d)
 bool draft_finds(const struct draft *d, const char *name)
 {
     return exists(path_of(d->dir, name).text);
+}
+
+bool draft_finds_directory(const struct draft *d, const char *name)
+{
+    return draft_finds(d, path_of(name, ".").text);
 }
 
 /* A pipe or a device could block the reader for ever. */
@@ -236,6 +241,40 @@ struct bytes *draft_replace_file(struct draft *d, const char *name)
     add_replaced_directory(d);
     draft_read(d, name, add_file_like(d, path_of(d->replaced.text, name).text, &old));
     return add_file_like(d, name, &old);
+}
+
+static bool has_content(const struct draft *d, const char *name, struct view content)
+{
+    struct bytes old = {.limit = BYTES_NO_LIMIT};
+
+    draft_read(d, name, &old);
+    const bool is_equal = view_equal(bytes_view(&old), content);
+    bytes_clear(&old);
+    return is_equal;
+}
+
+static bool has_parent(const struct draft *d, const char *name)
+{
+    char *copy = xstrdup(name);
+    const bool is_found = draft_finds(d, dirname(copy));
+
+    free(copy);
+    return is_found;
+}
+
+void draft_put_file(struct draft *d, const char *name, struct view content)
+{
+    if (draft_finds(d, name)) {
+        if (!has_content(d, name, content))
+            bytes_append(draft_replace_file(d, name), content.data, content.size);
+        return;
+    }
+    if (has_parent(d, name)) { /* otherwise the file moves with its directory */
+        struct move *m = new_move(name, MOVE_ADDS);
+
+        TAILQ_INSERT_TAIL(&d->moves, m, link);
+    }
+    bytes_append(draft_add_file(d, name), content.data, content.size);
 }
 
 /* ---- writing; these return false with errno set ---- */

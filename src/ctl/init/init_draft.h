@@ -33,8 +33,9 @@ struct draft *draft_open(const char *dir);
 void draft_free(struct draft *d);
 
 /* All names are relative to the draft's directory. draft_finds returns whether a file exists, and
- * draft_read reads it. Both use the disk, and ignore changes in the draft. */
+ * draft_read reads it. All use the disk, and ignore changes in the draft. */
 bool draft_finds(const struct draft *d, const char *name);
+bool draft_finds_directory(const struct draft *d, const char *name);
 void draft_read(const struct draft *d, const char *name, struct bytes *out); /* appends to `out` */
 
 /* Adds a subdirectory, which must not exist yet, to a draft from draft_open. */
@@ -48,6 +49,9 @@ void draft_retire_directory(struct draft *d, const char *name);
  * DRAFT_REPLACED. */
 struct bytes *draft_add_file(struct draft *d, const char *name);
 struct bytes *draft_replace_file(struct draft *d, const char *name);
+/* Adds or replaces a file, in an existing directory or one that this draft creates. Does nothing if
+ * the file already has these contents. */
+void draft_put_file(struct draft *d, const char *name, struct view content);
 
 void draft_commit(struct draft *d);
 

@@ -8,9 +8,6 @@
 #include "ctl/init/init_draft.h"
 #include "ctl/io/shell.h"
 
-/* The package and the image make it, and the service may write to it. */
-#define BACKUPS_ON_MACHINE "/var/backups/raftd"
-
 bool layout_reserves(const char *name)
 {
     static const char *const names[] = {
@@ -44,7 +41,7 @@ void layout_write_options(const struct machine *m, const struct machines *cluste
     bytes_printf(out, "RAFTD_TLS_CERT=%s" LAYOUT_CERTIFICATE "\n", place);
     bytes_printf(out, "RAFTD_TLS_CA=%s" LAYOUT_CA "\n", place);
     bytes_printf(out, "RAFTD_TLS_CLIENT_CA=%s" LAYOUT_CA "\n", place);
-    bytes_printf(out, "RAFTD_BACKUP_DIR=%s\n", is_local ? "backups" : BACKUPS_ON_MACHINE);
+    bytes_printf(out, "RAFTD_BACKUP_DIR=%s\n", is_local ? "backups" : LAYOUT_BACKUPS_ON_MACHINE);
     if (is_local) {
         bytes_printf(out, "RAFTD_BIND=%s\n", m->address.host);
         bytes_append_text(out, "RAFTD_DATADIR=data\n");
@@ -174,6 +171,84 @@ void layout_inherit_options(const struct machines *current, const struct view *f
         }
         bytes_clear(&original);
     }
+}
+
+/* ---- single options ---- */
+
+#define PLAIN_IN_OPTIONS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_./@:,[]"
+
+/* The last line with a name takes effect. */
+static struct setting find_setting(struct view file, const char *name)
+{
+    struct setting found = {.name = {.size = 0}};
+
+    for (struct setting s = take_setting(&file); s.name.size > 0; s = take_setting(&file))
+        if (view_equal(s.name, view_of_text(name)))
+            found = s;
+    return found;
+}
+
+struct view layout_find_option(struct view file, const char *name)
+{
+    return find_setting(file, name).value;
+}
+
+/* systemd, raftd -env-file and sh all read this form. */
+static void quote_value(const char *value, struct bytes *out)
+{
+    if (text_consists_of(value, PLAIN_IN_OPTIONS)) {
+        bytes_append_text(out, value);
+        return;
+    }
+    bytes_append_char(out, '"');
+    for (const char *c = value; *c != '\0'; c++) {
+        if (strchr("\"\\`$", *c) != NULL)
+            bytes_append_char(out, '\\');
+        bytes_append_char(out, *c);
+    }
+    bytes_append_char(out, '"');
+}
+
+/* A setting of several lines stays, and the new line overrides it. */
+static void comment_out(struct bytes *file, struct setting s)
+{
+    const size_t offset = (size_t)(s.name.data - file->data);
+
+    if (memchr(s.value.data, '\n', s.value.size) != NULL)
+        return;
+    bytes_append_char(file, '#');
+    memmove(file->data + offset + 1, file->data + offset, file->size - 1 - offset);
+    file->data[offset] = '#';
+}
+
+/* After a backslash, only an empty line ends a value or a comment. */
+static void end_last_line(struct bytes *file)
+{
+    if (file->size > 0 && file->data[file->size - 1] != '\n')
+        bytes_append_char(file, '\n');
+    if (file->size > 1 && file->data[file->size - 2] == '\\')
+        bytes_append_char(file, '\n');
+}
+
+void layout_set_option(struct bytes *file, const char *name, const char *value)
+{
+    const struct setting old = find_setting(bytes_view(file), name);
+    struct bytes quoted = {.limit = BYTES_NO_LIMIT};
+
+    quote_value(value, &quoted);
+    if (!view_equal(old.value, bytes_view(&quoted))) {
+        if (old.name.size > 0)
+            comment_out(file, old);
+        end_last_line(file);
+        bytes_printf(file, "%s=%.*s\n", name, (int)quoted.size, (const char *)quoted.data);
+    }
+    bytes_clear(&quoted);
+}
+
+void layout_default_option(struct bytes *file, const char *name, const char *value)
+{
+    if (find_setting(bytes_view(file), name).name.size == 0)
+        layout_set_option(file, name, value);
 }
 
 /* ---- the files of clients ---- */

@@ -32,6 +32,22 @@
 #define LAYOUT_ENV   "env"
 #define LAYOUT_TOKEN "token" /* only in the administrator's directory */
 
+/* The files of init offsite. Their names are not reserved, because earlier releases accepted them
+ * for hosts and clients. raftd-offsite reads the first three from the top directory. */
+#define LAYOUT_OFFSITE_KEY "offsite.key" /* only in the top directory */
+#define LAYOUT_REMOTE      "offsite.remote"
+#define LAYOUT_RCLONE      "rclone.conf"
+#define LAYOUT_RECIPIENTS  "recipients"
+#define LAYOUT_DROP_IN     "offsite.conf" /* for systemd, if the remote is a path */
+/* The archiver is a client with this name, whose directory has two further files. */
+#define LAYOUT_ARCHIVER         "raftd-archive"
+#define LAYOUT_ARCHIVER_HOST    "host"
+#define LAYOUT_ARCHIVER_OPTIONS "archive.env"
+#define LAYOUT_ARCHIVER_PLACE   LAYOUT_ON_MACHINE "/archive" /* that directory on its machine */
+
+/* The package and the image make this directory, and the service may write to it. */
+#define LAYOUT_BACKUPS_ON_MACHINE "/var/backups/raftd"
+
 /* The text that precedes the list of members in a machine's options file (LAYOUT_OPTIONS). */
 #define LAYOUT_CLUSTER_IS "RAFTD_CLUSTER="
 
@@ -50,5 +66,14 @@ bool layout_update_options(struct view old, const struct machines *cluster, stru
  * about other added or changed settings, which are not copied. `files` holds the options file of
  * each member in `current`. */
 void layout_inherit_options(const struct machines *current, const struct view *files, struct bytes *out);
+
+/* Returns the value that an options file gives to `name`, as written, or an empty view. */
+struct view layout_find_option(struct view file, const char *name);
+/* Makes an options file set `name` to `value`, which must be UTF-8 without control characters. A
+ * line with another value becomes a comment, so the printed commands still recognize it in the
+ * machine's copy. */
+void layout_set_option(struct bytes *file, const char *name, const char *value);
+/* The same, unless the file has a line for `name`. */
+void layout_default_option(struct bytes *file, const char *name, const char *value);
 
 #endif

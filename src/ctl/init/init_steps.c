@@ -23,9 +23,13 @@
  * every machine, and no member would start. */
 #define FLUSH "sync -f " LAYOUT_ON_MACHINE
 
-void steps_init(struct steps *s, const char *dir, time_t end)
+#define SERVER_PACKAGE  "raftd_*.deb"
+#define CLIENT_PACKAGE  "raftd-client_*.deb"
+#define UPLOAD_PACKAGES "age rclone zstd"
+
+void steps_init(struct steps *s, const char *dir)
 {
-    *s = (struct steps){.dir = dir, .end = end, .text = {.limit = BYTES_NO_LIMIT}, .commands = json_array()};
+    *s = (struct steps){.dir = dir, .text = {.limit = BYTES_NO_LIMIT}, .commands = json_array()};
 }
 
 void steps_clear(struct steps *s)
@@ -61,14 +65,19 @@ static void add_command(struct steps *s, struct bytes *command)
     bytes_clear(command);
 }
 
+static void append_loop(struct bytes *command, const struct machines *list)
+{
+    bytes_append_text(command, "for h in");
+    for (unsigned i = 0; i < list->count; i++)
+        bytes_printf(command, " %s", list->all[i].directory);
+    bytes_append_text(command, "; do ");
+}
+
 static struct bytes begin_loop(const struct machines *list)
 {
     struct bytes command = {.limit = BYTES_NO_LIMIT};
 
-    bytes_append_text(&command, "for h in");
-    for (unsigned i = 0; i < list->count; i++)
-        bytes_printf(&command, " %s", list->all[i].directory);
-    bytes_append_text(&command, "; do ");
+    append_loop(&command, list);
     return command;
 }
 
@@ -81,22 +90,35 @@ static bool is_found(const char *pattern)
     return has_match;
 }
 
-/* No archive has the packages. At the top of the sources they are where package.sh has put them. */
-static void install(struct steps *s, const struct machines *list)
+/* No archive has the packages. At the top of the sources they are where package.sh has put them.
+ * Returns the prefix of the package's path, or NULL if it is missing. */
+static const char *find_package(const char *pattern)
 {
-    const bool are_here = is_found("raftd_*.deb"), are_built = is_found("build/raftd_*.deb");
-    const char *packages = are_built && !are_here ? "build/raftd*.deb" : "raftd*.deb";
+    if (is_found(pattern))
+        return "";
+    return is_found(path_of("build", pattern).text) ? "build/" : NULL;
+}
+
+static void install(struct steps *s, const struct machines *list, enum upload_kind kind)
+{
+    const char *found = find_package(SERVER_PACKAGE), *place = found != NULL ? found : "";
     struct bytes command = begin_loop(list);
 
-    if (are_here || are_built)
+    if (found != NULL)
         steps_say(s, "Install the package:");
     else
         steps_say(s, "Put the packages built by scripts/package.sh into this directory, and install them:");
     bytes_printf(&command,
-                 "tar -c %s | ssh root@$h" GOES_ON "'tar -x && apt-get update && apt-get install -y ./%s'; done",
-                 packages, packages);
+                 "tar -c %sraftd*.deb | ssh root@$h" GOES_ON
+                 "'tar -x && apt-get update && apt-get install -y ./%sraftd*.deb%s'; done",
+                 place, place, kind != UPLOADS_NONE ? " " UPLOAD_PACKAGES : "");
     add_command(s, &command);
 }
+
+/* Continues a command for a machine that has LAYOUT_DROP_IN in `place`. */
+#define ALLOW_PATH(place, unit)                                                                                        \
+    GOES_ON "'&& install -D -m 644 " place "/" LAYOUT_DROP_IN "'" GOES_ON "'/etc/systemd/system/" unit                 \
+            ".service.d/" LAYOUT_DROP_IN " && systemctl daemon-reload'"
 
 /* `there` is the command for each machine, quoted for the local shell. */
 static void send_files(struct steps *s, const struct machines *list, const char *files, const char *there)
@@ -111,11 +133,16 @@ static void send_files(struct steps *s, const struct machines *list, const char 
 
 /* With -k tar replaces no file of a cluster that the machine has already. Without its files the
  * service would found a cluster of its own, so it starts only if they have arrived. */
-static void start_services(struct steps *s, const struct machines *list)
+#define UNPACK_NEW    "'tar -C " LAYOUT_ON_MACHINE " -xmk && " FLUSH "'"
+#define ENABLE_MEMBER GOES_ON "'&& systemctl enable --now raftd'"
+
+static void start_services(struct steps *s, const struct machines *list, enum upload_kind kind)
 {
     steps_say(s, "Copy each directory to its machine, and start the service:");
-    send_files(s, list, ".",
-               "'tar -C " LAYOUT_ON_MACHINE " -xmk && " FLUSH "'" GOES_ON "'&& systemctl enable --now raftd'");
+    if (kind == UPLOADS_TO_PATH)
+        send_files(s, list, ".", UNPACK_NEW ALLOW_PATH(LAYOUT_ON_MACHINE, "raftd") ENABLE_MEMBER);
+    else
+        send_files(s, list, ".", UNPACK_NEW ENABLE_MEMBER);
 }
 
 static void start_in_place(struct steps *s, const struct machines *list)
@@ -173,13 +200,13 @@ void steps_show_cluster(struct steps *s, const struct machines *list)
     add_command(s, &command);
 }
 
-void steps_start(struct steps *s, const struct machines *list)
+void steps_start(struct steps *s, const struct machines *list, enum upload_kind kind)
 {
     if (machines_are_local(list)) {
         start_in_place(s, list);
     } else {
-        install(s, list);
-        start_services(s, list);
+        install(s, list, kind);
+        start_services(s, list, kind);
     }
     steps_show_cluster(s, list);
 }
@@ -207,36 +234,217 @@ void steps_update_cluster(struct steps *s, const struct machines *list, const st
     add_command(s, &command);
 }
 
-/* ---- printing ---- */
+/* ---- uploads ----
+ *
+ * A command for other machines is a subshell, so that "exit" ends it with a status. In it, $h is
+ * the machine, and $d is its directory here. */
 
-static struct timestamp end_of_certificates(const struct steps *s)
+static void append_dir_option(const struct steps *s, struct bytes *command)
 {
-    return timestamp_of((uint64_t)s->end * 1000);
+    if (strcmp(s->dir, LAYOUT_DEFAULT_DIR) == 0)
+        return;
+    bytes_append_text(command, " -dir ");
+    shell_quote(command, s->dir);
 }
 
-void steps_print_text(const struct steps *s)
+static void append_directory(const struct steps *s, struct bytes *command, const char *name)
 {
-    const struct timestamp end = end_of_certificates(s);
+    bytes_append_text(command, "d=");
+    shell_quote(command, s->dir);
+    bytes_printf(command, "/%s;", name);
+}
+
+/* Stops if the machine's options file has a setting that the new file lacks, even as a comment. */
+static void append_line_check(struct bytes *command, const char *file)
+{
+    bytes_printf(command,
+                 GOES_ON "old=$(ssh root@$h 'cd " LAYOUT_ON_MACHINE " 2>/dev/null && test -e %s || exit 0;'" GOES_ON
+                         "    'cat %s' </dev/null) || exit;",
+                 file, file);
+    bytes_printf(command,
+                 GOES_ON "printf '%%s\\n' \"$old\" | sed 's/^\\s*//; s/\\r$//' | grep '^[A-Za-z]' |" GOES_ON
+                         "    grep -vxFe \"$(sed 's/^[#[:space:]]*//; s/\\r$//' \"$d/%s\")\" &&" GOES_ON
+                         "    echo \"Only $h has these lines. Add them to $d/%s,\"" GOES_ON
+                         "        'after a # if they are obsolete, and repeat.' && exit 1;",
+                 file, file);
+}
+
+/* The package's file overrides the options file, and is not part of a recovery. */
+static void append_override_check(struct bytes *command)
+{
+    bytes_append_text(
+        command,
+        GOES_ON "old=$(ssh root@$h cat /etc/default/raftd </dev/null 2>/dev/null |" GOES_ON
+                "    grep '^\\s*[A-Z]' | grep -vx RAFTD_DATADIR=/var/lib/raftd) && printf '%s\\n' \"$old\"" GOES_ON
+                "    \"Move these lines from /etc/default/raftd on $h to $d/" LAYOUT_OPTIONS ".\";" GOES_ON
+                "case $old in *OFFSITE_*|*RCLONE_CONFIG=*|*BACKUP_COMMAND*|*EXPECT_ARCHIVE*) exit 1; esac;");
+}
+
+/* The local shell expands the names, because the machine may still have earlier packages. */
+static void append_installation(struct bytes *command, const char *packages)
+{
+    const char *place = find_package(CLIENT_PACKAGE);
+
+    if (place != NULL)
+        bytes_printf(command,
+                     GOES_ON "tar -c %s%s | ssh root@$h 'tar -x && apt-get update &&'" GOES_ON
+                             "    apt-get install -y " UPLOAD_PACKAGES " ./%s%s || exit;",
+                     place, packages, place, packages);
+    else
+        bytes_append_text(command, GOES_ON "ssh root@$h 'apt-get update && apt-get install -y " UPLOAD_PACKAGES
+                                           " &&'" GOES_ON "    'raftd-offsite -help >/dev/null' </dev/null || exit;");
+}
+
+/* These are the checks of the function roll in raftd-operations(7). */
+static void append_health_check(struct bytes *command)
+{
+    bytes_append_text(command,
+                      GOES_ON "members=$(raftctl members) || exit;" GOES_ON
+                              "for m in $(echo \"$members\" | awk '$2 != \"learner\" { print $3 }'); do" GOES_ON
+                              "    raftctl -servers $m ls roll/ >/dev/null && raftctl ready $m || exit; done;" GOES_ON
+                              "if raftctl status | grep link_broken; then exit 3; fi;");
+}
+
+static void restart_services(struct steps *s, const struct machines *list, const char *files, enum upload_kind kind)
+{
+    struct bytes command = {.limit = BYTES_NO_LIMIT};
+
+    steps_say(s, "Install the programs, copy the files, and restart the members one at a time:");
+    bytes_append_char(&command, '(');
+    append_admin_env(s, &command);
+    bytes_append_text(&command, " && ");
+    append_loop(&command, list);
+    append_directory(s, &command, "$h");
+    append_line_check(&command, LAYOUT_OPTIONS);
+    append_override_check(&command);
+    append_installation(&command, CLIENT_PACKAGE);
+    append_health_check(&command);
+    bytes_printf(&command,
+                 GOES_ON "tar -C \"$d\" " TAR_ACCESS GOES_ON "    -c %s | ssh root@$h" GOES_ON
+                         "'tar -C " LAYOUT_ON_MACHINE " -xm && " FLUSH "'%s" GOES_ON
+                         "'&& systemctl restart raftd' && raftctl ready -timeout 10m || exit;",
+                 files, kind == UPLOADS_TO_PATH ? ALLOW_PATH(LAYOUT_ON_MACHINE, "raftd") : "");
+    /* In that time the leader notices a link that the member cannot open again. */
+    bytes_printf(&command, "%s done)", list->count > 1 ? " sleep 30;" : "");
+    add_command(s, &command);
+}
+
+/* Ends the process, if any, that has locked this file and written its ID there. */
+#define STOP_OWNER(file)                                                                                               \
+    "{ flock -n \"$d/" file "\" true || kill $(grep -om 1 '[0-9]\\+' \"$d/" file "\" | head -n 1); } &&" GOES_ON       \
+    "flock -w 60 \"$d/" file "\" true"
+
+/* This is no subshell, so that the members remain jobs of the user's shell. */
+static void restart_in_place(struct steps *s, const struct machines *list)
+{
+    struct bytes command = {.limit = BYTES_NO_LIMIT};
+
+    steps_say(s, "Restart the members one at a time:");
+    append_admin_env(s, &command);
+    bytes_append_text(&command, " && ");
+    append_loop(&command, list);
+    append_directory(s, &command, "$h");
+    bytes_append_text(&command, GOES_ON "raftd-offsite -help >/dev/null && raftctl ready &&" GOES_ON);
+    bytes_append_text(&command, STOP_OWNER("data/lock"));
+    bytes_append_text(&command, " && flock -w 60 \"$d/data\" true &&" GOES_ON
+                                "{ (cd \"$d\" && exec raftd -env-file " LAYOUT_OPTIONS " 2>>log) & } &&" GOES_ON
+                                "raftctl ready -timeout 1m || { h=; break; }; done && test \"$h\"");
+    add_command(s, &command);
+}
+
+void steps_enable_uploads(struct steps *s, const struct machines *list, const char *files, enum upload_kind kind)
+{
+    if (machines_are_local(list))
+        restart_in_place(s, list);
+    else
+        restart_services(s, list, files, kind);
+}
+
+/* A member's machine has the programs, and a new package would restart its member unchecked. */
+static void start_archiver_service(struct steps *s, const struct machine *m, const struct machines *members,
+                                   enum upload_kind kind)
+{
+    const bool installs = kind != UPLOADS_NONE && machines_find(members, m) == NULL;
+    const char *host = m->directory;
+    struct bytes command = {.limit = BYTES_NO_LIMIT};
+
+    if (installs && find_package(CLIENT_PACKAGE) == NULL)
+        steps_say(s, "Start the archiver on %s, which must have both packages of raftd:", host);
+    else
+        steps_say(s, "Copy the archiver's files to %s, and start or restart it:", host);
+    bytes_printf(&command, "(h=%s; ", host);
+    append_directory(s, &command, LAYOUT_ARCHIVER);
+    append_line_check(&command, LAYOUT_ARCHIVER_OPTIONS);
+    if (installs)
+        append_installation(&command, "raftd*.deb");
+    bytes_printf(&command,
+                 GOES_ON "tar -C \"$d\" " TAR_ACCESS " -c . | ssh root@$h" GOES_ON "'mkdir -p " LAYOUT_ARCHIVER_PLACE
+                         " && cd " LAYOUT_ARCHIVER_PLACE " && tar -xm'" GOES_ON "'&& mv " LAYOUT_ARCHIVER_OPTIONS
+                         " .. && " FLUSH "'%s" GOES_ON
+                         "'&& systemctl enable raftd-archive && systemctl restart raftd-archive')",
+                 kind == UPLOADS_TO_PATH ? ALLOW_PATH(LAYOUT_ARCHIVER_PLACE, "raftd-archive") : "");
+    add_command(s, &command);
+}
+
+static void start_archiver_in_place(struct steps *s)
+{
+    struct bytes command = {.limit = BYTES_NO_LIMIT};
+
+    steps_say(s, "Start or restart the archiver in its directory, which will also hold the archive and a log:");
+    append_directory(s, &command, LAYOUT_ARCHIVER);
+    bytes_append_text(&command, GOES_ON STOP_OWNER("pid"));
+    bytes_append_text(&command, " &&" GOES_ON "{ (cd \"$d\" && . ./" LAYOUT_ENV
+                                " && set -a && . ./" LAYOUT_ARCHIVER_OPTIONS " && exec flock -F pid sh -c" GOES_ON
+                                "    'echo $$ >pid && exec raftctl archive data $ARCHIVE_OPTIONS' >>log 2>&1) & }");
+    add_command(s, &command);
+}
+
+void steps_start_archiver(struct steps *s, const struct machine *m, const struct machines *members,
+                          enum upload_kind kind)
+{
+    if (machines_are_local(members))
+        start_archiver_in_place(s);
+    else
+        start_archiver_service(s, m, members, kind);
+}
+
+void steps_check_uploads(struct steps *s, const char *identity)
+{
+    struct bytes command = {.limit = BYTES_NO_LIMIT};
+
+    steps_say(s, "Upload a backup, and rehearse a recovery. This machine needs raftd, age, rclone and zstd:");
+    append_admin_env(s, &command);
+    bytes_append_text(&command, " && raftctl backup -now");
+    add_command(s, &command);
+    bytes_append_text(&command, "raftd-offsite check");
+    append_dir_option(s, &command);
+    if (identity != NULL)
+        bytes_printf(&command, " -identity %s", identity);
+    add_command(s, &command);
+}
+
+/* ---- printing ---- */
+
+void steps_print_text(const struct steps *s, time_t end)
+{
+    const struct timestamp expiry = timestamp_of((uint64_t)end * 1000);
     struct bytes renewal = {.limit = BYTES_NO_LIMIT};
 
     output_write(&s->text);
-    if (s->end == 0)
+    if (end == 0)
         return;
-    bytes_printf(&renewal, "\nThe new certificates expire on %.10s. Before that, run: raftctl init renew", end.text);
-    if (strcmp(s->dir, LAYOUT_DEFAULT_DIR) != 0) {
-        bytes_append_text(&renewal, " -dir ");
-        shell_quote(&renewal, s->dir);
-    }
+    bytes_printf(&renewal, "\nThe new certificates expire on %.10s. Before that, run: raftctl init renew", expiry.text);
+    append_dir_option(s, &renewal);
     bytes_append_char(&renewal, '\n');
     output_write(&renewal);
     bytes_clear(&renewal);
 }
 
-void steps_print_json(const struct steps *s)
+void steps_print_json(const struct steps *s, time_t end)
 {
-    const struct timestamp end = end_of_certificates(s);
+    const struct timestamp expiry = timestamp_of((uint64_t)end * 1000);
     json_t *all =
-        json_pack("{s:s, s:s?, s:O}", "dir", s->dir, "expires", s->end != 0 ? end.text : NULL, "commands", s->commands);
+        json_pack("{s:s, s:s?, s:O}", "dir", s->dir, "expires", end != 0 ? expiry.text : NULL, "commands", s->commands);
 
     json_dumpf(all, stdout, JSON_COMPACT);
     putchar('\n');

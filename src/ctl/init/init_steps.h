@@ -14,14 +14,20 @@
 #include "base/bytes.h"
 #include "ctl/init/init_machines.h"
 
+/* Where the machines upload to. */
+enum upload_kind {
+    UPLOADS_NONE,
+    UPLOADS_TO_REMOTE,
+    UPLOADS_TO_PATH /* which the service's sandbox must let it write */
+};
+
 struct steps {
     const char *dir;
-    time_t end;        /* when the new certificates expire; 0 if there are none */
     struct bytes text; /* the human-readable output */
     json_t *commands;  /* the output for -json */
 };
 
-void steps_init(struct steps *s, const char *dir, time_t end);
+void steps_init(struct steps *s, const char *dir);
 void steps_clear(struct steps *s);
 /* Adds a paragraph of explanation to the human-readable output. */
 void steps_say(struct steps *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
@@ -34,7 +40,7 @@ void steps_suggest(struct steps *s, const char *format, ...) __attribute__((form
  * show their status. */
 void steps_show_cluster(struct steps *s, const struct machines *list);
 /* Adds commands that install and start the members, and show the cluster's status. */
-void steps_start(struct steps *s, const struct machines *list);
+void steps_start(struct steps *s, const struct machines *list, enum upload_kind kind);
 /* Adds commands that copy the file `file` from each machine's directory to that machine, where the
  * running member reloads it. */
 void steps_copy(struct steps *s, const struct machines *list, const char *file);
@@ -42,7 +48,19 @@ void steps_copy(struct steps *s, const struct machines *list, const char *file);
  * list of members with `cluster`, and keep its other lines. */
 void steps_update_cluster(struct steps *s, const struct machines *list, const struct machines *cluster);
 
-void steps_print_text(const struct steps *s);
-void steps_print_json(const struct steps *s);
+/* Adds one command that gives each running member the programs for uploads and these `files` of its
+ * directory, and restarts it. It stops at the first failure. */
+void steps_enable_uploads(struct steps *s, const struct machines *list, const char *files, enum upload_kind kind);
+/* Adds one command that copies the archiver's directory to `m`, and starts or restarts the
+ * archiver. Unless `kind` is UPLOADS_NONE, it first installs the programs. */
+void steps_start_archiver(struct steps *s, const struct machine *m, const struct machines *members,
+                          enum upload_kind kind);
+/* Adds the commands that upload a backup and check it. `identity` is a placeholder for the private
+ * key, or NULL if the top directory has the key. */
+void steps_check_uploads(struct steps *s, const char *identity);
+
+/* `end` is when the new certificates expire, or 0 if there are none. */
+void steps_print_text(const struct steps *s, time_t end);
+void steps_print_json(const struct steps *s, time_t end);
 
 #endif

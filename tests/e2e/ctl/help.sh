@@ -68,6 +68,7 @@ gives 64 'token does not take -in-parts' token a -in # and of 0.5.0
 for kept in -keep -kee; do gives 64 'run: missing -- COMMAND' run $kept -prefix a; done # and of 0.7.0
 gives 64 'token does not take -exclude' token a -e b
 for kept in -ve -ver; do gives 0 "^raftctl $version" $kept; done # and of 0.8.0
+gives 64 'token does not take -archive ' token a -arch b
 gives 64 'did you mean -json' get a -format json
 gives 64 'get does not take -to' get a -to 10m
 while IFS='|' read -r typed error; do
@@ -106,6 +107,7 @@ prepare() {
     *' members remove '*) eventually "the replaced member ends" 20 ended 4 ;;
     *' members move '*) eventually "the removed member ends" 20 ended 5 && stop_third ;;
     *' members demote '*) start 3 -name kv3 && eventually "the member is back" 20 is_whole ;;
+    *' init offsite '*) echo '[s3]' >rclone.conf && echo age1example >raftd-cluster/recipients ;;
     *' members lead '*) eventually "the learner has its vote" 20 is_whole ;;
     *' auth enable '*) ctl user add ops admin -out ops.token 2>/dev/null ;;
     esac

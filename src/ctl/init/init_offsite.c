@@ -1,0 +1,238 @@
+/* The subcommand init offsite: the keys, files and options for copies off site. Like the other
+ * subcommands of init, it asks no server, and writes all of its files or none. */
+#include <err.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/check.h"
+#include "base/text.h"
+#include "ctl/ctl.h"
+#include "ctl/init/init_layout.h"
+#include "ctl/init/init_recipients.h"
+#include "ctl/init/init_remote.h"
+#include "ctl/init/init_setup.h"
+#include "ctl/init/init_uploads.h"
+#include "ctl/io/exit_status.h"
+
+/* ---- a cluster whose first host is named offsite ---- */
+
+static bool are_hosts(struct view list)
+{
+    struct machine ignored;
+    struct why why;
+
+    for (struct view word = text_word(&list, SETUP_SEPARATORS); word.size > 0;
+         word = text_word(&list, SETUP_SEPARATORS))
+        if (machine_parse(word, &ignored, &why) != 0)
+            return false;
+    return true;
+}
+
+/* Release 0.8.0 accepted such a command only if the directory did not exist, which init offsite
+ * requires. */
+static bool means_new_cluster(const struct arguments *args)
+{
+    struct stat ignored;
+
+    if (args->rclone_config != NULL || args->archive_host != NULL)
+        return false;
+    for (int i = 0; i < args->operand_count; i++)
+        if (!are_hosts(view_of_text(args->operands[i])))
+            return false;
+    return lstat(args->dir != NULL ? args->dir : LAYOUT_DEFAULT_DIR, &ignored) != 0;
+}
+
+static int run_init_with_host(struct ctl *ctl)
+{
+    static char host[] = "offsite";
+    struct arguments *args = &ctl->args;
+    char **operands = xcalloc((size_t)args->operand_count + 2, sizeof *operands);
+
+    warnx("there is no cluster directory yet, so \"offsite\" is taken as the name of a host");
+    operands[0] = host;
+    memcpy(operands + 1, args->operands, (size_t)args->operand_count * sizeof *operands);
+    free(args->operands);
+    args->operands = operands;
+    args->operand_count++;
+    return run_init(ctl);
+}
+
+/* ---- the top directory ---- */
+
+static void check_arguments(const struct arguments *args)
+{
+    if (args->operand_count != 1)
+        errx(EXIT_USAGE, "specify one remote, as in: raftctl init offsite s3:backups/raftd -rclone-config rclone.conf");
+    if (args->alias != NULL)
+        errx(EXIT_USAGE, "init offsite does not take -alias");
+    remote_check(args->operands[0]);
+}
+
+static void check_names(const struct setup *s)
+{
+    static const char *const names[] = {LAYOUT_OFFSITE_KEY, LAYOUT_REMOTE, LAYOUT_RCLONE, LAYOUT_RECIPIENTS};
+
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+        if (draft_finds_directory(s->draft, names[i]))
+            errx(EXIT_LOCAL_ERROR,
+                 "%s/%s is a directory, but init offsite needs that name for a file: rename the client's directory, "
+                 "or replace the member with one of another name",
+                 s->dir, names[i]);
+}
+
+static void take_rclone_config(struct setup *s, const char *given, struct uploads *u)
+{
+    const struct path kept = path_of(s->dir, LAYOUT_RCLONE);
+    const char *file = given;
+
+    if (given == NULL && draft_finds(s->draft, LAYOUT_RCLONE))
+        file = kept.text;
+    if (file != NULL)
+        remote_read_config(file, &u->rclone_config);
+    remote_check_config(u->remote, file, bytes_view(&u->rclone_config));
+    if (file != NULL)
+        draft_put_file(s->draft, LAYOUT_RCLONE, bytes_view(&u->rclone_config));
+}
+
+static void put_remote(struct setup *s, const char *remote)
+{
+    struct bytes line = {.limit = BYTES_NO_LIMIT};
+
+    bytes_printf(&line, "%s\n", remote);
+    draft_put_file(s->draft, LAYOUT_REMOTE, bytes_view(&line));
+    bytes_clear(&line);
+}
+
+/* ---- the machines ---- */
+
+static void equip_member(struct setup *s, const struct uploads *u, const struct machine *m)
+{
+    const struct path path = path_of(m->directory, LAYOUT_OPTIONS);
+    struct bytes buffer, options = {.limit = BYTES_NO_LIMIT};
+    const struct view old = setup_read_text(s, path.text, &buffer);
+
+    bytes_append(&options, old.data, old.size);
+    uploads_equip_member(s, u, m, &options);
+    draft_put_file(s->draft, path.text, bytes_view(&options));
+    bytes_clear(&options);
+    bytes_clear(&buffer);
+}
+
+static struct machine choose_archiver_machine(const struct setup *s, const char *given)
+{
+    const struct machine m =
+        given != NULL ? setup_parse_machine("-archiver", view_of_text(given)) : uploads_archiver_machine(s);
+    const bool is_local = address_is_loopback(m.address.host);
+
+    if (is_local && !machines_are_local(&s->machines))
+        errx(EXIT_USAGE,
+             "-archiver needs the name or address by which ssh reaches the machine, not a loopback address");
+    if (!is_local && machines_are_local(&s->machines))
+        errx(EXIT_USAGE, "other machines cannot reach members on loopback addresses: use -archiver localhost");
+    return m;
+}
+
+/* Only an administrator's backups contain the users. */
+static void add_archiver_client(struct setup *s, const struct arguments *args)
+{
+    const struct new_user user = {.name = LAYOUT_ARCHIVER, .permissions = "admin"};
+
+    for (unsigned i = 0; i < s->machines.count; i++)
+        setup_admit(s, &s->machines.all[i], &user);
+    if (uploads_is_archiver(s, LAYOUT_ARCHIVER))
+        return;
+    setup_choose_expiry(s, args);
+    setup_load_ca(s);
+    draft_add_directory(s->draft, LAYOUT_ARCHIVER);
+    setup_add_client_files(s, LAYOUT_ARCHIVER);
+}
+
+static void mention_old_archiver(struct setup *s, const char *new_host)
+{
+    if (!uploads_is_archiver(s, LAYOUT_ARCHIVER))
+        return;
+    const struct machine old = uploads_archiver_machine(s);
+
+    if (strcmp(old.address.host, new_host) != 0 && !machines_are_local(&s->machines))
+        steps_say(&s->steps, "The archiver moves. On %s, run: systemctl disable --now raftd-archive", old.address.host);
+}
+
+static void set_up_archiver(struct setup *s, const struct uploads *u, const struct arguments *args)
+{
+    const struct machine m = choose_archiver_machine(s, args->archive_host);
+
+    if (draft_finds(s->draft, LAYOUT_ARCHIVER) && !uploads_is_archiver(s, LAYOUT_ARCHIVER))
+        errx(EXIT_LOCAL_ERROR, "%s/" LAYOUT_ARCHIVER " exists, but the archiver needs that name: rename the directory",
+             s->dir);
+    add_archiver_client(s, args);
+    uploads_equip_archiver(s, u, m.address.host);
+    mention_old_archiver(s, m.address.host);
+    steps_start_archiver(&s->steps, &m, &s->machines, uploads_kind(u));
+}
+
+/* ---- the steps ---- */
+
+static void introduce(struct setup *s, const struct uploads *u)
+{
+    steps_say(&s->steps,
+              "Wrote the settings for copies off site into %s. Keep a copy of that directory away\n"
+              "from the cluster and the bucket: without the private key, no upload can be read.\n"
+              "If the cluster has never run, first run the commands that raftctl init printed.",
+              s->dir);
+    if (remote_is_path(u->remote) && !machines_are_local(&s->machines))
+        steps_say(&s->steps, "Mount the destination on every machine, including this one, and let the user raftd\n"
+                             "write to it.");
+}
+
+static void add_member_steps(struct setup *s, const struct uploads *u)
+{
+    struct bytes files = {.limit = BYTES_NO_LIMIT};
+
+    bytes_append_text(&files, LAYOUT_OPTIONS " " LAYOUT_RECIPIENTS);
+    if (u->rclone_config.size > 0)
+        bytes_append_text(&files, " " LAYOUT_RCLONE);
+    if (remote_is_path(u->remote))
+        bytes_append_text(&files, " " LAYOUT_DROP_IN);
+    if (u->has_archiver)
+        bytes_append_text(&files, " " LAYOUT_USERS);
+    bytes_append_char(&files, '\0');
+    steps_enable_uploads(&s->steps, &s->machines, (const char *)files.data, uploads_kind(u));
+    bytes_clear(&files);
+}
+
+static int set_up_uploads(const struct arguments *args)
+{
+    struct setup *s = setup_load_without_ca(args);
+    struct uploads u = {.remote = xstrdup(args->operands[0]),
+                        .recipients = {.limit = BYTES_NO_LIMIT},
+                        .rclone_config = {.limit = BYTES_NO_LIMIT},
+                        .has_archiver = args->archive_host != NULL || uploads_is_archiver(s, LAYOUT_ARCHIVER)};
+
+    check_names(s);
+    if (!machines_are_local(&s->machines))
+        remote_check_for_service(u.remote);
+    take_rclone_config(s, args->rclone_config, &u);
+    const bool has_private_key = recipients_provide(s, &u.recipients);
+
+    for (unsigned i = 0; i < s->machines.count; i++)
+        equip_member(s, &u, &s->machines.all[i]);
+    introduce(s, &u);
+    add_member_steps(s, &u);
+    if (u.has_archiver)
+        set_up_archiver(s, &u, args);
+    put_remote(s, u.remote);
+    if (!has_private_key)
+        steps_say(&s->steps, "The keys are your own, so replace KEY below with the file of a private key.");
+    steps_check_uploads(&s->steps, has_private_key ? NULL : "KEY");
+    uploads_clear(&u);
+    return setup_finish(s, args);
+}
+
+int run_init_offsite(struct ctl *ctl)
+{
+    if (means_new_cluster(&ctl->args))
+        return run_init_with_host(ctl);
+    check_arguments(&ctl->args);
+    return set_up_uploads(&ctl->args);
+}
