@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
 # The Debian packages under systemd, on three machines: installation and removal, the manual's
-# set-up with the last release, its upgrade, both units in their sandbox, a reboot and a power cut.
+# set-up with the last release, its upgrade, both units in their sandbox, a reboot, a power cut, and
+# a recovery from the bucket.
 # shellcheck disable=SC2016 # the machines' shells expand these
 . "$(dirname "$0")/lib.sh"
 . "$top/tests/e2e/cmd/lib.sh"
-PATH=$programs/conda/minio-server/bin:$PATH
+PATH=$top/scripts/offsite:$programs/conda/minio-server/bin:$programs/conda/rclone/bin:$PATH
 begin_emulation
 hosts=(alpha beta gamma)
 
@@ -45,6 +46,7 @@ has_versions() { # VERSION...
 check "the packages are installed" install_on alpha "$package" "$client"
 equals "the directories belong to the service" "raftd 700 raftd 700" \
     "$(on alpha "stat -c '%U %a' /var/lib/raftd /var/backups/raftd" | xargs)"
+equals "and so does that of the audit log" raftd "$(on alpha stat -c %U /var/log/raftd)"
 equals "the services are neither enabled nor started" "disabled disabled inactive inactive" \
     "$(on alpha 'systemctl is-enabled raftd raftd-archive; systemctl is-active raftd raftd-archive' | xargs)"
 
@@ -147,50 +149,64 @@ give() {
     tar --owner=root --group=raftd --mode=u=rwX,g=rX,o= -c "$2" | on "$1" 'tar -C /etc/raftd -xm && sync -f /etc/raftd'
 }
 
-set_up_uploads() {
-    export MINIO_ROOT_USER=test-key MINIO_ROOT_PASSWORD=test-secret MINIO_UPDATE=off MINIO_BROWSER=off
-    HOME=$dir minio server --quiet --address 192.0.2.100:9000 objects >node.minio.log 2>&1 </dev/null &
-    helpers+=($!)
-    require "MinIO is ready" 20 curl -sf -o /dev/null http://192.0.2.100:9000/minio/health/cluster
-    save_example rclone.conf "s|https://s3.example.org|http://192.0.2.100:9000|; s/KEY/$MINIO_ROOT_USER/
-        s/SECRET/$MINIO_ROOT_PASSWORD/"
-    check "gamma gets rclone.conf" give gamma rclone.conf
-    check "there is a bucket" on gamma rclone --config /etc/raftd/rclone.conf --s3-no-check-bucket=false mkdir s3:backups
-    check "the keys are made" on gamma "set -e; $(example offsite-keys); install -m 644 recipients /etc/raftd"
-    example offsite.env | on gamma 'cat >>/etc/default/raftd'
-    example offsite.env | grep ^OFFSITE_REMOTE >>archive.env
-    sed -i 's|^ARCHIVE_OPTIONS=.*|& -command /usr/bin/raftd-offsite|' archive.env
-    # A start that finds no backup makes one at once.
-    check "gamma restarts" roll 'rm /var/backups/raftd/* && systemctl restart raftd' gamma
+set_up_archiver_by_hand() {
+    local file
+    raftctl init client archive admin >client.out
+    type_printed client.out
+    save_example archive.env
+    cp -r raftd-cluster/archive .
+    for file in archive archive.env; do check "gamma gets $file" give gamma $file; done
+    check "the archiver starts" on gamma systemctl enable --now raftd-archive
+}
+
+# type_its_output: of raftctl init offsite. One command restarts all members.
+type_its_output() {
+    printf '%s\n' "${typed/ sleep 30;/}" >offsite.out
+    equals "four more commands are printed" 4 "$(count_printed offsite.out)"
+    equals "the last one is the check" "    raftd-offsite check" "$(grep '^    ' offsite.out | tail -n 1)"
+    type_printed offsite.out
 }
 
 bucket_has() { # PATTERN
     pause 1
-    compgen -G "objects/backups/raftd/$1" >/dev/null
+    compgen -G "objects/backups/raftd/$1.zst.age" >/dev/null
 }
 
-raftctl init client archive admin >client.out
-type_printed client.out
-save_example archive.env
-if command -v minio >/dev/null; then
-    set_up_uploads
+cluster_id() {
+    raftcurl -sf https://alpha:4001/cluster/identity | grep -oP '"cluster":\K[0-9]+'
+}
+
+members_upload() {
+    local host
+    cluster=$(wait_for "$patience" cluster_id)
+    for host in "${hosts[@]}"; do eventually "$host uploads a backup" 20 bucket_has "raftd-*-c$cluster-*-$host.dump"; done
+}
+
+archiver_uploads() {
+    eventually "the archiver uploads a base backup" 20 bucket_has "2*-c$cluster-*.dump"
+}
+
+# As in the manual, both packages are in the current directory, and none is in a machine's.
+cp "$client" .
+for host in "${hosts[@]}"; do on "$host" 'rm -f raftd*.deb'; done
+type_example send_options
+type_example audit-on 's/ && roll.*//'
+if command -v minio >/dev/null && command -v rclone >/dev/null && command -v age >/dev/null; then
+    start_bucket
+    type_example offsite-init s/epsilon/gamma/
+    type_its_output
+    members_upload
+    archiver_uploads
+    lacks "no member has the private key" AGE-SECRET-KEY on gamma 'cat /etc/raftd/* /etc/raftd/archive/* 2>/dev/null; true'
 else
-    skip_part "MinIO is missing, so nothing is uploaded"
+    skip_part "MinIO, rclone or age is missing, so nothing is uploaded"
+    set_up_archiver_by_hand
 fi
-cp -r raftd-cluster/archive .
-for file in archive archive.env; do check "gamma gets $file" give gamma $file; done
-check "the archiver starts" on gamma systemctl enable --now raftd-archive
-require "and takes a base backup" 20 on gamma 'sleep 1; ls /var/lib/raftd-archive | grep -q dump$'
+require "the archiver takes a base backup" 20 on gamma 'sleep 1; ls /var/lib/raftd-archive | grep -q dump$'
 check "in its sandbox" is_in_sandbox gamma raftd-archive
 eventually "it checks that base backup" 20 on gamma 'sleep 1; journalctl -u raftd-archive | grep -q "is intact"'
 lacks "at a low priority" 'cannot lower' on gamma journalctl -u raftd-archive
 check "another user can read its metrics" ssh operator@gamma grep -q ^raftd_archive_ /var/lib/raftd-archive/archive.prom
-if [ -d objects ]; then
-    eventually "the member uploads a backup" 20 bucket_has 'raftd-*-gamma.dump.zst.age'
-    eventually "the archiver uploads its base backup" 20 bucket_has '2*.dump.zst.age'
-    check "the installed raftd-offsite fetches a backup" on gamma \
-        'raftd-offsite fetch -remote s3:backups/raftd -identity offsite.key latest.dump && raftd verify latest.dump'
-fi
 
 # ---- a power cut ----
 
@@ -212,6 +228,47 @@ await_cluster "the cluster returns by itself"
 end_load
 eventually "the archiver continues" 20 archive_has_key "$(tail -n 1 acked.load)"
 lacks "without a gap" gap on gamma raftctl backup -archive /var/lib/raftd-archive -list
+
+# ---- the loss of every machine ----
+
+replace_machines() {
+    local host
+    for host in "${hosts[@]}"; do
+        cut_power "$host"
+        rm "$dir/$host.disk"
+        ip link delete "to-$host"
+        power_on "$host" 1024 1
+    done
+    await_boot "${hosts[@]}"
+}
+
+path_has() { # HOST PATTERN
+    on "$1" "sleep 1; ls /mnt/*/$2.zst.age" >/dev/null 2>&1
+}
+
+if [ -d objects ]; then
+    check "a last backup is uploaded" raftctl backup -now
+    lost_cluster=$cluster
+    replace_machines
+    type_example offsite-fetch
+    type_example offsite-rebuild
+    await_cluster "the recovered cluster is ready"
+    check "it has all acknowledged writes" has_acked_keys
+    members_upload
+    differs "they are those of the new cluster" "$lost_cluster" "$cluster"
+    eventually "a key is written" 10 raftctl put shape round
+    eventually "the audit log has it" 10 on beta 'sleep 1; grep -q shape /var/log/raftd/audit.log'
+    type_example offsite-again
+    type_its_output
+    archiver_uploads
+
+    # A path needs a drop-in file for each unit. This machine cannot read it, so there is no check.
+    for host in "${hosts[@]}"; do on "$host" "install -d -o raftd '/mnt/100% \"off\" site'"; done
+    raftctl init offsite '/mnt/100% "off" site' | sed 's/ sleep 30;//; /raftd-offsite check/d' >path.out
+    type_printed path.out
+    eventually "a member writes to a path outside its sandbox" 20 path_has alpha 'raftd-*.dump'
+    eventually "and so does the archiver" 20 path_has gamma '2*.dump'
+fi
 
 check "the package is removed" on gamma apt-get remove -qy raftd
 lacks "which stops both services" raft on gamma ps -e

@@ -68,6 +68,7 @@ matches "the old secret cannot be read any more" 'has been compacted' \
 # ---- options ----
 
 type_example roll /sleep/d
+type_example send_options
 type_example rejoin
 before=$(processes)
 type_example timeouts
@@ -80,13 +81,24 @@ eventually "and has recorded that" 10 [ -s "$machines/alpha/var/lib/raftd/record
 type_example replay
 matches "the replay has found every state as recorded" 'as recorded' "$typed"
 
+# keeps_line FILE: a setting that only beta has stops send_options.
+keeps_line() {
+    echo RAFTD_BACKUP_KEEP=48 >>"$machines/beta$1"
+    matches "send_options shows a setting in $1" '^RAFTD_BACKUP_KEEP=48.*move these lines.*1$' "$(send_options beta; echo $?)"
+    check "and leaves it there" grep -q KEEP=48 "$machines/beta$1"
+    sed -i /KEEP=48/d "$machines/beta$1"
+}
+keeps_line /etc/raftd/raftd.env
+keeps_line /etc/default/raftd
+
 # ---- members ----
 
 type_example verify
 await_cluster "beta is back"
 
 # gamma has -rejoin by now, which must not be what brings it back.
-ssh root@gamma "sed -i /^RAFTD_REJOIN/d /etc/default/raftd"
+sed -i 's/^RAFTD_REJOIN/#&/' raftd-cluster/gamma/raftd.env
+check "an option is withdrawn" send_options gamma
 old_id=$(wait_for "$patience" id_of gamma)
 type_example replace
 eventually "gamma is a new member" 10 has_new_id gamma "$old_id"

@@ -44,6 +44,7 @@ greps_nothing "equal stores show no difference" '"key"' <<<"$typed"
 check "and the files have the keys" grep -q '"colour"' beta.json
 
 # The page has turned -rejoin on by now, which must keep nobody out of a new cluster.
+type_example send_options
 type_example rejoin
 type_example new-cluster
 is_new_cluster

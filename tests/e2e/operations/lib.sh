@@ -127,6 +127,21 @@ end_load() {
     eventually "the cluster has all $(acked) acknowledged writes" 10 has_acked_keys
 }
 
+# ---- a bucket ----
+
+# start_bucket: starts MinIO on the administrator's machine, and saves the manual's rclone.conf for
+# it. The bucket "backups" is the directory objects/backups.
+start_bucket() {
+    local url=http://192.0.2.100:9000
+    unset "${!AWS_@}" "${!RCLONE_@}" "${!MINIO_@}" "${!OFFSITE_@}"
+    mkdir -p objects/backups
+    HOME=$dir MINIO_ROOT_USER=test-key MINIO_ROOT_PASSWORD=test-secret MINIO_UPDATE=off MINIO_BROWSER=off \
+        minio server --quiet --address ${url#*//} objects >node.minio.log 2>&1 </dev/null &
+    helpers+=($!)
+    eventually "MinIO is ready" 20 curl -sf -o /dev/null $url/minio/health/cluster
+    save_example rclone.conf "s|https://s3.example.org|$url|; s/KEY/test-key/; s/SECRET/test-secret/"
+}
+
 # ---- a second region ----
 
 # make_region MILLISECONDS: puts delta and epsilon behind the device "far", with this round trip.

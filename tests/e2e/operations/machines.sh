@@ -92,17 +92,27 @@ make_packages() (
     local from=$top/scripts/debian
     umask 022
     mkdir -p "$machines/package" && cd "$machines/package" || return
-    install -D "$build/raftctl" usr/local/bin/raftctl &&
-        tar -cf "$dir/raftd-client_1_all.deb" --remove-files usr/local/bin/raftctl &&
+    install -D -t usr/local/bin "$build/raftctl" "$top/scripts/offsite/raftd-offsite" &&
+        tar -cf "$dir/raftd-client_1_all.deb" --remove-files usr/local/bin/raft{ctl,d-offsite} &&
         install -D "$raftd" usr/local/bin/raftd &&
         sed 's|^ExecStart=/usr|&/local|' "$from/raftd.service" |
         install -D -m 644 /dev/stdin usr/local/lib/systemd/system/raftd.service &&
+        sed 's|^ExecStart=/usr|&/local|' "$from/raftd.raftd-archive.service" \
+            >usr/local/lib/systemd/system/raftd-archive.service &&
         install -D -m 644 "$from/raftd.sysusers" usr/local/lib/sysusers.d/raftd.conf &&
         install -D -m 644 "$from/raftd.tmpfiles" usr/local/lib/tmpfiles.d/raftd.conf &&
         install -D -m 644 "$from/raftd.default" etc/default/raftd &&
         xargs mkdir -p <"$from/raftd.dirs" &&
         tar -cf "$dir/raftd_1_all.deb" --remove-files etc usr/local
 )
+
+# offer_upload_programs: from now on, apt-get can install this machine's age, rclone and zstd.
+offer_upload_programs() {
+    local name
+    mkdir -m 755 "$machines/packages" && install "$(command -v age)" "$(command -v rclone)" "$(command -v zstd)" \
+        "$machines/packages" || return
+    for name in "${machine_names[@]}"; do cp -al "$machines/packages" "$machines/$name/run" || return; done
+}
 
 # ---- the administrator ----
 
@@ -120,6 +130,10 @@ type_printed() {
         fi
         [ $not_oks = 0 ] || { cat "$dir/typed.out" && finish; }
     done 3< <(sed -n 's/^    //p' "$1")
+}
+
+count_printed() { # FILE
+    grep -c '^    .*[^\]$' "$1"
 }
 
 type_line() {
@@ -148,6 +162,7 @@ set_up_cluster() {
 finish_machines() {
     local name
     for name in "${machine_names[@]}"; do
+        [ ! -e "$machines/$name/run/raftd-archive.pid" ] || ssh "root@$name" systemctl stop raftd-archive
         [ -e "$machines/$name/run/raftd.pid" ] || continue
         check "the service stops on $name" ssh "root@$name" systemctl stop raftd
     done

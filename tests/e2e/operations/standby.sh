@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # A standby in another region, in raftd-recovery(7). delta and epsilon are a round trip of 100 ms
-# away from the other machines and the administrator.
+# away from the other machines and the administrator. epsilon runs an archiver, which has no fence.
 . "$(dirname "$0")/machines.sh"
 . "$(dirname "$0")/lib.sh"
 need_programs $python nft
@@ -75,20 +75,53 @@ all_are_in_cluster() { # ID
     done
 }
 
+in_archive() { # RAFTCTL-ARGUMENT...
+    raftctl "$@" -archive "$machines/epsilon/var/lib/raftd-archive"
+}
+
+archive_has() { # KEY
+    pause 0.5
+    rm -f archived.dump
+    in_archive backup archived.dump -cluster "$(cluster_of delta)" >/dev/null 2>&1 &&
+        raftctl get -from archived.dump "$1" >/dev/null 2>&1
+}
+
+# is_archived KEY: writes the key, which must reach the archive of delta's cluster.
+is_archived() {
+    eventually "$1 is written" 20 as_app -servers delta put "$1" yes
+    eventually "the archiver records it" 60 archive_has "$1"
+}
+
+start_archiver_by_hand() {
+    raftctl init client archive admin >client.out
+    type_printed client.out
+    save_example archive.env
+    tar -c raftd*.deb | ssh root@epsilon 'tar -x && apt-get install -y ./raftd*.deb' &&
+        tar --owner=root --group=raftd --mode=g+rX -c archive.env -C raftd-cluster archive |
+        ssh root@epsilon 'tar -C /etc/raftd -xm && systemctl enable --now raftd-archive'
+}
+
 # ---- set-up ----
 
+# The administrator's fence must not filter what only crosses the test's bridges.
+bridge_filter=/proc/sys/net/bridge/bridge-nf-call-iptables
+[ ! -e $bridge_filter ] || echo 0 >$bridge_filter
 make_region 100 || abort "the second region is connected"
 set_up_cluster
 type_example roll /sleep/d
+type_example send_options
 type_example timeouts
 type_example client-token
 type_example standby-add
 echo "$typed" >add.out
-printf '%s\n' RAFTD_ELECTION_TIMEOUT=1s RAFTD_HEARTBEAT=200ms >>raftd-cluster/delta/raftd.env
 type_printed add.out
 has_roles voter learner
 connect_time=$(raftcurl -s -o /dev/null -w '%{time_connect}' https://delta:4001/livez)
 check "a round trip to the standby takes at least 100 ms" awk "BEGIN { exit $connect_time < 0.1 }"
+
+check "an archiver starts, with only the first site's addresses" start_archiver_by_hand
+type_example standby-archiver
+is_archived app/first
 
 # ---- the standby loses its disk ----
 
@@ -103,6 +136,8 @@ type_example standby-switch
 has_roles learner voter
 lose_site
 eventually "delta accepts a write without the first site" 10 as_app -servers delta put app/moved yes
+is_archived app/switched
+lacks "without a gap" gap in_archive backup -list
 boot_site
 type_example standby-switch-back
 has_roles voter learner
@@ -112,6 +147,7 @@ equals "the switchovers keep the cluster ID" "$first_cluster" "$(cluster_of delt
 
 # ---- the link fails, and then the site ----
 
+check "the archiver has only the first site's addresses, as without a switchover" archive_from alpha,beta,gamma
 eventually "the standby has no lag" 20 prints 0 lag_of_standby
 ip link set far down
 eventually "the voters accept a write without the standby" 10 as_app put app/missing acknowledged
@@ -140,6 +176,8 @@ check "a fenced client cannot write to the old cluster" cannot_write_to_site as_
 check "a fenced client that still lists the old site writes" as_app -servers alpha,beta,gamma,delta put app/listed yes
 eventually "its write is in the new cluster" 10 prints yes as_app -servers delta get app/listed
 check "delta restarts while the old cluster runs" roll 'systemctl restart raftd' delta
+check "the archiver restarts too" ssh root@epsilon systemctl restart raftd-archive
+is_archived app/returned
 eventually "delta reports the old cluster" 30 reports_old_cluster
 check "delta still accepts writes" as_app put app/meanwhile yes
 type_example standby-stop-old
@@ -150,6 +188,8 @@ greps_nothing "the old cluster has accepted no write since its return" app/split
 type_example standby-unfence
 type_example standby-rejoin
 all_are_in_cluster "$new_cluster"
+check "the archiver knows both sites again" grep -q '^RAFTCTL_SERVERS=.*alpha.*delta' "$machines/epsilon/etc/raftd/archive.env"
+is_archived app/rejoined
 type_example standby-switch-back
 has_roles voter learner
 
