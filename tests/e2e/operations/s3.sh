@@ -138,6 +138,8 @@ RAFTCTL_SERVERS=$(at 2)
 type_example offsite-earlier "s/2026-01-09 16:00/$good_time/; s/restore -prefix/restore -yes -prefix/"
 matches "the list has the archive's period" $'Periods of the archive, in UTC:\nFROM .*\n20' "$typed"
 check "the deleted key is back" test_value 2 app/colour green
+type_example offsite-search
+matches "the fetched period shows the deletion" 'deleted.*created: "green"' "$typed"
 offsite 1 'first usable base is later.*with -scheduled' fetch -identity offsite.key -before "$newest" none.dump
 offsite 0 '3 keys, by kv1' fetch -identity offsite.key -scheduled today.dump
 offsite 0 "revision $revision, 4 keys" fetch -identity /dev/stdin piped.dump < <(cat offsite.key)
