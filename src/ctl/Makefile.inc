@@ -150,10 +150,13 @@ raftctl_SOURCES = \
 	src/ctl/init/init_machines.c \
 	src/ctl/init/init_machines.h \
 	src/ctl/init/init_offsite.c \
+	src/ctl/init/init_probe.c \
+	src/ctl/init/init_probe.h \
 	src/ctl/init/init_recipients.c \
 	src/ctl/init/init_recipients.h \
 	src/ctl/init/init_remote.c \
 	src/ctl/init/init_remote.h \
+	src/ctl/init/init_rotate.c \
 	src/ctl/init/init_setup.c \
 	src/ctl/init/init_setup.h \
 	src/ctl/init/init_steps.c \

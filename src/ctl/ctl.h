@@ -64,5 +64,6 @@ int run_init_remove(struct ctl *ctl);   /* init.c */
 int run_init_client(struct ctl *ctl);   /* init.c */
 int run_init_offsite(struct ctl *ctl);  /* init_offsite.c */
 int run_init_renew(struct ctl *ctl);    /* init.c */
+int run_init_rotate(struct ctl *ctl);   /* init_rotate.c */
 
 #endif

@@ -387,6 +387,8 @@ _Static_assert(NODE_REPORT_MS + API_WATCH_DETAILS_MS + ARCHIVE_TICK_MS + ARCHIVE
 /* Maximum size of the file for -rclone-config. A remote takes a few hundred bytes, so a larger file
  * is a mistake, and is rejected. */
 #define INIT_RCLONE_CONFIG_MAX_BYTES ((size_t)1 << 20)
+/* Pause before init rotate-ca asks a member again whether it has reloaded a file. */
+#define INIT_PROBE_PAUSE_US 200000
 
 _Static_assert(INIT_DEFAULT_TTL_S < (time_t)INIT_CA_DAYS * 24 * 60 * 60, "a new CA outlasts its certificates");
 

@@ -21,12 +21,6 @@
 #include "ctl/io/exit_status.h"
 #include "ctl/limits.h"
 
-/* Probes and health checks ask a member on its own machine. */
-static const char *const loopback_hosts[] = {"localhost", "127.0.0.1", "::1"};
-#define LOOPBACK_HOSTS (sizeof loopback_hosts / sizeof loopback_hosts[0])
-_Static_assert(1 + LOOPBACK_HOSTS + INIT_ALIASES_MAX <= INIT_SERVER_HOSTS_MAX,
-               "a certificate has room for all its hosts");
-
 /* The files that all machines have in common. */
 enum { COMMON_CA, COMMON_SECRET, COMMON_USERS, COMMON_FILES };
 static const char *const common_names[COMMON_FILES] = {LAYOUT_CA, LAYOUT_SECRET, LAYOUT_USERS};
@@ -61,18 +55,6 @@ static struct machines take_machines(struct setup *s, const struct arguments *ar
 
 /* ---- new directories ---- */
 
-static void certify_machine(const struct setup *s, const struct machine *m, struct bytes *out)
-{
-    struct server_hosts hosts = {.count = 0};
-
-    setup_add_host(&hosts, m->address.host);
-    for (unsigned i = 0; i < s->aliases.count; i++)
-        setup_add_host(&hosts, s->aliases.all[i].host);
-    for (size_t i = 0; i < LOOPBACK_HOSTS; i++)
-        setup_add_host(&hosts, loopback_hosts[i]);
-    ca_certify_server(&s->ca, m->name, &hosts, s->end, out);
-}
-
 /* It clears `common`. */
 static void add_machine_files(struct setup *s, const struct machines *added, struct common *common)
 {
@@ -88,7 +70,7 @@ static void add_machine_files(struct setup *s, const struct machines *added, str
         }
         if (common->uploads.remote != NULL)
             uploads_equip_member(s, &common->uploads, m, options);
-        certify_machine(s, m, setup_add_file(s, m->directory, LAYOUT_CERTIFICATE));
+        setup_certify_machine(s, m, setup_add_file(s, m->directory, LAYOUT_CERTIFICATE));
         for (int i = 0; i < COMMON_FILES; i++)
             bytes_append(setup_add_file(s, m->directory, common_names[i]), common->files[i].data,
                          common->files[i].size);
@@ -108,7 +90,7 @@ static void add_top_files(struct setup *s)
     for (unsigned i = 0; i < s->aliases.count; i++)
         bytes_printf(aliases, "%s\n", s->aliases.all[i].host);
     ca_write_key(&s->ca, draft_add_file(s->draft, LAYOUT_CA_KEY));
-    ca_write_certificate(&s->ca, draft_add_file(s->draft, LAYOUT_CA));
+    bytes_append(draft_add_file(s->draft, LAYOUT_CA), s->trusted.data, s->trusted.size);
     layout_write_servers(&s->machines, draft_add_file(s->draft, LAYOUT_SERVERS));
     /* In a checkout no key gets into a commit. */
     bytes_append_text(draft_add_file(s->draft, ".gitignore"), "*\n");
@@ -139,6 +121,7 @@ int run_init(struct ctl *ctl)
     setup_choose_expiry(s, &ctl->args);
     s->draft = draft_new(s->dir);
     ca_create(&s->ca);
+    ca_write_certificate(&s->ca, &s->trusted);
     struct common common = new_common(s, &admin);
 
     add_top_files(s);
@@ -366,18 +349,13 @@ static void check_directory(const struct setup *s, const char *name)
     setup_refuse_word("the name", view_of_text(name), &why);
 }
 
-static struct bytes *replace_certificate(struct setup *s, const char *directory)
-{
-    return draft_replace_file(s->draft, path_of(directory, LAYOUT_CERTIFICATE).text);
-}
-
 static void renew_machines(struct setup *s, const struct arguments *args)
 {
     struct machines renewed = {.count = 0};
 
     for (const struct machine *m = s->machines.all; m < s->machines.all + s->machines.count; m++) {
         if (is_chosen(args, m->directory)) {
-            certify_machine(s, m, replace_certificate(s, m->directory));
+            setup_certify_machine(s, m, setup_replace_certificate(s, m->directory));
             renewed.all[renewed.count++] = *m;
         }
     }
@@ -392,7 +370,7 @@ static void renew_clients(struct setup *s, const struct arguments *args)
 
     for (const char *name = setup_next_client(&clients); name != NULL; name = setup_next_client(&clients)) {
         if (is_chosen(args, name)) {
-            ca_certify_client(&s->ca, name, s->end, replace_certificate(s, name));
+            ca_certify_client(&s->ca, name, s->end, setup_replace_certificate(s, name));
             if (uploads_is_archiver(s, name))
                 uploads_restart_archiver(s);
             else

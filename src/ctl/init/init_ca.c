@@ -16,6 +16,8 @@
 #define CURVE       "P-256" /* every client of TLS 1.2 and 1.3 knows it */
 #define SERIAL_BITS 127
 
+static char no_password[] = ""; /* OpenSSL would ask at the terminal */
+
 static void require(bool has_succeeded, const char *step)
 {
     const char *reason = NULL;
@@ -124,6 +126,15 @@ static BIO *new_reader(struct view text)
     return checked(BIO_new_mem_buf(text.size > 0 ? (const void *)text.data : "", (int)text.size));
 }
 
+/* Returns the next certificate, or NULL. */
+static X509 *read_certificate(BIO *reader)
+{
+    X509 *x = PEM_read_bio_X509(reader, NULL, NULL, no_password);
+
+    ERR_clear_error(); /* or `require` would later report the end of this file */
+    return x;
+}
+
 /* ---- the CA ---- */
 
 void ca_create(struct ca *a)
@@ -140,34 +151,44 @@ void ca_create(struct ca *a)
     sign(a->certificate, a);
 }
 
-static int check_loaded(const struct ca *a, struct why *why)
+/* Returns the certificate that belongs to the key, or NULL. */
+static X509 *find_certificate(const EVP_PKEY *key, struct view certificates, struct why *why)
 {
-    if (a->key == NULL)
-        return why_set(why, ERR_INVALID, "the CA key is not in PEM format, or is encrypted");
-    if (a->certificate == NULL)
-        return why_set(why, ERR_INVALID, "the CA certificate is not in PEM format");
-    if (X509_check_private_key(a->certificate, a->key) != 1)
-        return why_set(why, ERR_INVALID, "the CA key does not match the CA certificate");
-    return 0;
+    BIO *reader = new_reader(certificates);
+    X509 *x = read_certificate(reader);
+
+    why_set(why, ERR_INVALID, "the CA certificate is not in PEM format");
+    while (x != NULL && X509_check_private_key(x, key) != 1) {
+        why_set(why, ERR_INVALID, "the CA key does not match the CA certificate");
+        X509_free(x);
+        x = read_certificate(reader);
+    }
+    BIO_free(reader);
+    return x;
 }
 
-int ca_load(struct ca *a, struct view key, struct view certificate, struct why *why)
+int ca_load(struct ca *a, struct view key, struct view certificates, struct why *why)
 {
-    static char no_password[] = ""; /* OpenSSL would ask at the terminal */
-    BIO *key_reader = new_reader(key), *certificate_reader = new_reader(certificate);
-    struct ca loaded = {
-        .key = PEM_read_bio_PrivateKey(key_reader, NULL, NULL, no_password),
-        .certificate = PEM_read_bio_X509(certificate_reader, NULL, NULL, no_password),
-    };
+    BIO *reader = new_reader(key);
+    struct ca loaded = {.key = PEM_read_bio_PrivateKey(reader, NULL, NULL, no_password)};
 
-    BIO_free(key_reader);
-    BIO_free(certificate_reader);
-    if (check_loaded(&loaded, why) != 0) {
+    BIO_free(reader);
+    if (loaded.key == NULL)
+        return why_set(why, ERR_INVALID, "the CA key is not in PEM format, or is encrypted");
+    loaded.certificate = find_certificate(loaded.key, certificates, why);
+    if (loaded.certificate == NULL) {
         ca_clear(&loaded);
         return ERR_INVALID;
     }
     *a = loaded;
     return 0;
+}
+
+void ca_copy(struct ca *to, const struct ca *from)
+{
+    require(EVP_PKEY_up_ref(from->key) == 1, "copy a key");
+    require(X509_up_ref(from->certificate) == 1, "copy a certificate");
+    *to = *from;
 }
 
 void ca_clear(struct ca *a)
@@ -190,6 +211,53 @@ void ca_write_certificate(const struct ca *a, struct bytes *out)
 bool ca_lasts_until(const struct ca *a, time_t end)
 {
     return ASN1_TIME_cmp_time_t(X509_get0_notAfter(a->certificate), end) >= 0;
+}
+
+bool ca_equal(const struct ca *a, const struct ca *b)
+{
+    return X509_cmp(a->certificate, b->certificate) == 0;
+}
+
+/* ---- files of certificates ---- */
+
+void ca_unlist(const struct ca *a, struct view certificates, struct bytes *out)
+{
+    BIO *reader = new_reader(certificates);
+    size_t begin = 0;
+
+    for (X509 *x = read_certificate(reader); x != NULL; x = read_certificate(reader)) {
+        const size_t end = certificates.size - BIO_ctrl_pending(reader);
+
+        if (X509_cmp(x, a->certificate) != 0)
+            bytes_append(out, certificates.data + begin, end - begin);
+        begin = end;
+        X509_free(x);
+    }
+    if (begin < certificates.size)
+        bytes_append(out, certificates.data + begin, certificates.size - begin);
+    BIO_free(reader);
+}
+
+bool ca_is_listed(const struct ca *a, struct view certificates)
+{
+    struct bytes others = {.limit = BYTES_NO_LIMIT};
+
+    ca_unlist(a, certificates, &others);
+
+    const bool is_listed = others.size < certificates.size;
+    bytes_clear(&others);
+    return is_listed;
+}
+
+bool ca_has_signed(const struct ca *a, struct view certificates)
+{
+    BIO *reader = new_reader(certificates);
+    X509 *x = read_certificate(reader);
+    const bool has_signed = x != NULL && X509_verify(x, a->key) == 1;
+
+    X509_free(x);
+    BIO_free(reader);
+    return has_signed;
 }
 
 /* ---- members and clients ---- */

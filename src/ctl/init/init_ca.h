@@ -28,13 +28,23 @@ struct server_hosts {
 };
 
 void ca_create(struct ca *a);
-/* Loads an existing CA. On ERR_INVALID, *why says whether the key or the certificate is invalid. */
-int ca_load(struct ca *a, struct view key, struct view certificate, struct why *why);
+/* Loads the CA whose key is `key`, from among `certificates`. On ERR_INVALID, *why says whether the
+ * key or the certificate is invalid. */
+int ca_load(struct ca *a, struct view key, struct view certificates, struct why *why);
+void ca_copy(struct ca *to, const struct ca *from);
 void ca_clear(struct ca *a);
 
 void ca_write_key(const struct ca *a, struct bytes *out);
 void ca_write_certificate(const struct ca *a, struct bytes *out);
 bool ca_lasts_until(const struct ca *a, time_t end);
+bool ca_equal(const struct ca *a, const struct ca *b);
+
+/* `certificates` is the text of a PEM file. */
+bool ca_is_listed(const struct ca *a, struct view certificates);
+/* Appends that text without the CA's certificate and the comments before it. */
+void ca_unlist(const struct ca *a, struct view certificates, struct bytes *out);
+/* Returns whether the CA has signed the first certificate. */
+bool ca_has_signed(const struct ca *a, struct view certificates);
 
 /* Each of these generates a key and a certificate for it that expires at `end`. It appends the
  * certificate to `out`, followed by the key. Both go in one file, so that they can be replaced

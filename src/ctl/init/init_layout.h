@@ -19,6 +19,9 @@
 #define LAYOUT_CA_KEY  "ca.key"
 #define LAYOUT_ALIASES "aliases"
 #define LAYOUT_ADMIN   "admin"
+/* The CAs of the last rotation, in the top directory. Each file has a certificate and its key. */
+#define LAYOUT_OLD_CA "ca-old.key"
+#define LAYOUT_NEW_CA "ca-new.key"
 /* Files in both the top directory and the subdirectories. */
 #define LAYOUT_CA      "ca.pem"
 #define LAYOUT_SERVERS "servers"

@@ -14,6 +14,12 @@
 #include "ctl/io/exit_status.h"
 #include "ctl/limits.h"
 
+/* Probes and health checks ask a member on its own machine. */
+static const char *const loopback_hosts[] = {"localhost", "127.0.0.1", "::1"};
+#define LOOPBACK_HOSTS (sizeof loopback_hosts / sizeof loopback_hosts[0])
+_Static_assert(1 + LOOPBACK_HOSTS + INIT_ALIASES_MAX <= INIT_SERVER_HOSTS_MAX,
+               "a certificate has room for all its hosts");
+
 /* ---- what the user has typed ---- */
 
 /* A word that is right is ASCII, so other bytes are shown as numbers: they may be the mistake. */
@@ -101,6 +107,7 @@ struct setup *setup_new(const struct arguments *args)
     struct setup *s = xcalloc(1, sizeof *s);
 
     s->dir = take_dir(args->dir);
+    bytes_init(&s->trusted, BYTES_NO_LIMIT);
     bytes_init(&s->clients, BYTES_NO_LIMIT);
     steps_init(&s->steps, s->dir);
     return s;
@@ -117,6 +124,7 @@ int setup_finish(struct setup *s, const struct arguments *args)
         steps_print_text(&s->steps, s->end);
     steps_clear(&s->steps);
     bytes_clear(&s->clients);
+    bytes_clear(&s->trusted);
     ca_clear(&s->ca);
     draft_free(s->draft);
     free(s->dir);
@@ -146,6 +154,7 @@ void setup_load_ca(struct setup *s)
 
     if (ca_load(&s->ca, key_text, certificate_text, &why) != 0)
         errx(EXIT_LOCAL_ERROR, "%s: %s; restore the original " LAYOUT_CA_KEY " and " LAYOUT_CA, s->dir, why.text);
+    bytes_append(&s->trusted, certificate_text.data, certificate_text.size);
     bytes_clear(&key);
     bytes_clear(&certificate);
 }
@@ -234,6 +243,23 @@ struct bytes *setup_add_file(struct setup *s, const char *directory, const char 
     return draft_add_file(s->draft, path_of(directory, name).text);
 }
 
+struct bytes *setup_replace_certificate(struct setup *s, const char *directory)
+{
+    return draft_replace_file(s->draft, path_of(directory, LAYOUT_CERTIFICATE).text);
+}
+
+void setup_certify_machine(const struct setup *s, const struct machine *m, struct bytes *out)
+{
+    struct server_hosts hosts = {.count = 0};
+
+    setup_add_host(&hosts, m->address.host);
+    for (unsigned i = 0; i < s->aliases.count; i++)
+        setup_add_host(&hosts, s->aliases.all[i].host);
+    for (size_t i = 0; i < LOOPBACK_HOSTS; i++)
+        setup_add_host(&hosts, loopback_hosts[i]);
+    ca_certify_server(&s->ca, m->name, &hosts, s->end, out);
+}
+
 static struct path absolute(const char *path)
 {
     struct path here;
@@ -247,7 +273,7 @@ static struct path absolute(const char *path)
 
 void setup_add_client_files(struct setup *s, const char *name)
 {
-    ca_write_certificate(&s->ca, setup_add_file(s, name, LAYOUT_CA));
+    bytes_append(setup_add_file(s, name, LAYOUT_CA), s->trusted.data, s->trusted.size);
     ca_certify_client(&s->ca, name, s->end, setup_add_file(s, name, LAYOUT_CERTIFICATE));
     layout_write_servers(&s->machines, setup_add_file(s, name, LAYOUT_SERVERS));
     layout_write_env(absolute(path_of(s->dir, name).text).text, setup_add_file(s, name, LAYOUT_ENV));

@@ -20,7 +20,8 @@ struct setup {
     char *dir;
     struct draft *draft;
     struct ca ca;
-    time_t end; /* of new certificates; 0: this run makes none */
+    struct bytes trusted; /* the top directory's LAYOUT_CA, which has two CAs during a rotation */
+    time_t end;           /* of new certificates; 0: this run makes none */
     struct machines machines;
     struct machines gone; /* listed in LAYOUT_SERVERS, but without a directory */
     bool adds_learners;
@@ -53,6 +54,9 @@ const char *setup_next_client(struct view *clients);
 /* These add files to a directory that the draft creates. */
 struct bytes *setup_add_file(struct setup *s, const char *directory, const char *name);
 void setup_add_client_files(struct setup *s, const char *name);
+/* Returns the buffer for a directory's new LAYOUT_CERTIFICATE. */
+struct bytes *setup_replace_certificate(struct setup *s, const char *directory);
+void setup_certify_machine(const struct setup *s, const struct machine *m, struct bytes *out);
 /* Adds the user to the machine's users file. */
 void setup_admit(struct setup *s, const struct machine *m, const struct new_user *user);
 

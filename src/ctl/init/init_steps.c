@@ -423,6 +423,24 @@ void steps_check_uploads(struct steps *s, const char *identity)
     add_command(s, &command);
 }
 
+/* ---- further runs of raftctl init ---- */
+
+void steps_suggest_init(struct steps *s, const char *words)
+{
+    bytes_printf(&s->text, "  raftctl init %s", words);
+    append_dir_option(s, &s->text);
+    bytes_append_char(&s->text, '\n');
+}
+
+void steps_run_init(struct steps *s, const char *words)
+{
+    struct bytes command = {.limit = BYTES_NO_LIMIT};
+
+    bytes_printf(&command, "raftctl init %s", words);
+    append_dir_option(s, &command);
+    add_command(s, &command);
+}
+
 /* ---- printing ---- */
 
 void steps_print_text(const struct steps *s, time_t end)

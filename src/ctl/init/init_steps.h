@@ -36,6 +36,11 @@ void steps_say(struct steps *s, const char *format, ...) __attribute__((format(p
  * omitted from the -json output. */
 void steps_suggest(struct steps *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
+/* These add raftctl init with `words`, for this directory. The first is omitted from the -json
+ * output, because the user decides when to run it. */
+void steps_suggest_init(struct steps *s, const char *words);
+void steps_run_init(struct steps *s, const char *words);
+
 /* Adds commands that make the shell's raftctl use this cluster, wait for the listed members, and
  * show their status. */
 void steps_show_cluster(struct steps *s, const struct machines *list);

@@ -12,9 +12,9 @@ version=$("$raftd" -version | sed -n '1s/raftd //p')
 for word in -version --version version; do gives 0 "^raftctl $version" $word; done
 gives 64 'put does not take -version' put a b -version
 RAFTCTL_SERVERS=:: RAFTCTL_TOKEN_FILE=none gives 0 '^raftctl is.*Membership:.*  members list  .*-servers HOST:PORT' help
-names=$(sed -nE 's/^  ([a-z]+( [a-z]+)?) +[A-Z].*\.$/\1/p' <<<"$said")
+names=$(sed -nE 's/^  ([a-z]+( [a-z][a-z-]+)?) +[A-Z].*\.$/\1/p' <<<"$said")
 equals "help has a sentence for each subcommand of the usage" \
-    "$(ctl -help | grep -oE 'raftctl [a-z]+( [a-z]+)?' | grep -v 'raftctl help' | cut -c 9- | uniq)" "$names"
+    "$(ctl -help | grep -oE 'raftctl [a-z]+( [a-z][a-z-]+)?' | grep -v 'raftctl help' | cut -c 9- | uniq)" "$names"
 while read -r name; do
     # shellcheck disable=SC2086 # one word or two
     gives 0 "^usage: raftctl $name.*"$'\n  [A-Z][^\n]*\\.\n'"  Example: raftctl $name" help $name

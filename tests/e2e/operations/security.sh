@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# raftd-security(7): a plain cluster is secured, and gets other users, another secret
-# and a CA that raftctl init has not made.
+# raftd-security(7): a plain cluster is secured, and gets other users, another secret, a new CA,
+# and one that raftctl init has not made.
 . "$(dirname "$0")/machines.sh"
 . "$(dirname "$0")/lib.sh"
 begin_machines
@@ -72,6 +72,22 @@ done
 matches "one secret is left" '^[0-9a-f]{64}$' "$(<"$machines/gamma/etc/raftd/secret")"
 check "which is not the old one" [ "$old" != "$(<"$machines/gamma/etc/raftd/secret")" ]
 
+# ---- the next CA ----
+
+cp raftd-cluster/admin/cert.pem stolen.pem
+for phase in 1 2 3; do
+    type_example rotate-ca "$phase!d"
+    echo "$typed" >rotate.out
+    type_printed rotate.out
+    for host in "${hosts[@]}"; do
+        check "$host serves after phase $phase" prints v raftctl -servers "$host" get k
+    done
+done
+for host in "${hosts[@]}"; do
+    check "$host refuses the earlier certificate" is_refused -servers "$host" -cert stolen.pem get k
+done
+reloads=$(grep -c 'the certificates were read again' node.*a.log | cut -d : -f 2 | sort -n | tail -n 1)
+
 # ---- another CA ----
 
 new=(openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -days 30)
@@ -81,7 +97,7 @@ cp raftd-cluster/admin/cert.pem old-admin.pem
     "${new[@]}" -subj /CN=own -keyout own.key -out own.pem
     tee -a raftd-cluster/*/ca.pem <own.pem >/dev/null
     send ca.pem
-    eventually "all members trust both CAs" 20 all_have_logged 1 'the certificates were read again'
+    eventually "all members trust both CAs" 20 all_have_logged $((reloads + 1)) 'the certificates were read again'
     for host in "${hosts[@]}"; do
         "${new[@]}" "${signed[@]}" -subj "/CN=$host" -addext "subjectAltName=DNS:$host" -addext extendedKeyUsage=serverAuth \
             -keyout "raftd-cluster/$host/cert.pem" -out "raftd-cluster/$host/cert.pem"
