@@ -110,4 +110,8 @@ for directory in "$programs/usr/bin" "$programs/conda/rclone/bin"; do
     OFFSITE_REMOTE=unknown:backups offsite 3 "cannot upload: .*didn't find section in config file" notes
     offsite 3 'cannot list anonymous:locked/1: .*AccessDenied.*may only write' list -remote anonymous:locked/1
 done
+
+mkdir -m 333 drop-box
+OFFSITE_REMOTE=$dir/drop-box check "a directory need not be readable" \
+    setpriv --bounding-set -dac_override,-dac_read_search "$program" notes
 finish

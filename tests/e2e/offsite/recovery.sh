@@ -43,9 +43,9 @@ seal() { # OBJECT, and its content on standard input
     zstd -q | age -R recipients >"$1"
 }
 
-# seal_scheduled FILE TIME: as a member would have at that time. The name is `scheduled`.
+# seal_scheduled FILE TIME [KEYS]: as a member would have at that time. The name is `scheduled`.
 seal_scheduled() {
-    scheduled=bucket/raftd-$(date -u -d "$2" +%Y%m%dT%H%M%SZ)-c$cluster-n1-r$revision-k3-kv1.dump.zst.age
+    scheduled=bucket/raftd-$(date -u -d "$2" +%Y%m%dT%H%M%SZ)-c$cluster-n1-r$revision-k${3:-3}-kv1.dump.zst.age
     seal "$scheduled" <"$1"
 }
 
@@ -53,7 +53,13 @@ start 1
 eventually "a member is ready" 10 ctl ready
 cluster=$(ctl info -json | grep -oP '"cluster":\K\d+' | head -n 1)
 offsite 1 'has no backups' check -identity offsite.key
-ctl put -ttl 1h session alive
+save empty
+seal_scheduled empty.dump now 0
+offsite 0 ' 0 keys.*same keys now.*has passed' check -identity offsite.key
+RAFTCTL_SERVERS=$(at 2) RAFTCTL_TIMEOUT=0.1s offsite 1 'the copy has no keys' check -identity offsite.key
+rm "$scheduled"
+gateway lease/grant '{"ID": 7, "TTL": 3600}'
+gateway kv/put '{"key": "bGVhc2Vk", "value": "dg==", "lease": 7}'
 printf '\0\377' | ctl put $'odd "\n,"ttl":1'
 start_archiver -command "$program"
 eventually "the first base is uploaded" 20 has_copy '*.dump'
@@ -91,14 +97,23 @@ truncate -s -20 "$last"
 offsite 3 'cannot decrypt.*usable files end at revision [0-9]+: for that state, add -before' \
     fetch -identity offsite.key none.dump
 fetches green 'saved the backup' -before "${said##* }"
-seal_scheduled blue.dump now
-fetches blue 'a scheduled backup has the same keys'
+seal_scheduled blue.dump '1 hour ago'
+fetches blue 'trying the other copies.*by kv1'
 rm "$scheduled"
 cp "intact/${last##*/}" "${last%.zst.age}.again-1.zst.age"
 fetches blue 'saved the backup'
 rm "$last"
 fetches blue '^saved the backup'
 offsite 0 $'^Periods[^\n]*\nFROM[^\n]*\n20[^\n]*$' list
+
+afresh
+seal_scheduled blue.dump '1 minute'
+fetches blue '^saved the backup.* by kv1' # for its newer users
+truncate -s -20 "$scheduled"
+fetches blue 'cannot decrypt raftd-.*trying the other copies.*3 keys$'
+rm "${bases[@]}"
+seal_scheduled blue.dump '2 minutes'
+fetches blue '^saved the backup.* by kv1'
 
 afresh
 truncate -s -20 "${bases[@]}"
@@ -137,21 +152,25 @@ values_in() { # DIRECTORY [OPTION...]
     ctl history -archive "$1" app/colour "${@:2}" 2>/dev/null | grep -owE 'red|green|blue' | sort -u | xargs
 }
 
-offsite 0 '^FROM' fetch -identity offsite.key -period whole
+offsite 0 '^RESULT' fetch -identity offsite.key -period whole
 equals "the whole archive has every change" "blue green red" "$(values_in whole)"
-check "and its proof succeeds" ctl backup -archive whole -verify
+matches "and is proven" proven "$said"
 offsite 64 'whole exists' fetch -identity offsite.key -period whole
-offsite 0 '^FROM' fetch -identity offsite.key -period -since "$revision" late/
+offsite 0 '^RESULT' fetch -identity offsite.key -period -since "$revision" late/
 equals "a late period begins with the second base" 1 "$(find late -name '*.dump' | wc -l)"
 matches "and has its change" blue "$(values_in late)"
-offsite 0 '^FROM' fetch -identity offsite.key -period -before "$red" early
+mkdir early
+offsite 0 '^RESULT' fetch -identity offsite.key -period -before "$red" early
 equals "an early period ends with the file that reaches it" red "$(values_in early)"
-offsite 0 '^FROM' fetch -identity offsite.key -period -since 2020-01-01 -before 2100-01-01 wide
+offsite 0 '^RESULT' fetch -identity offsite.key -period -since 2020-01-01 -before 2100-01-01 wide
 check "times select files too" diff -r whole wide
 offsite 1 'nothing of that period' fetch -identity offsite.key -period -since 2100-01-01 none
 truncate -s -20 "$last"
-offsite 3 'cannot decrypt.*has only the periods above: 1 of' fetch -identity offsite.key -period part
+offsite 3 'cannot decrypt.*not the whole period' fetch -identity offsite.key -period part
 equals "the other files are kept" "green red" "$(values_in part)"
+afresh
+rm bucket/*"0$red"-2*.jsonl.zst.age
+offsite 3 'not the whole period' fetch -identity offsite.key -period gap
 
 # ---- check ----
 
@@ -167,6 +186,8 @@ mkdir raftd-cluster
 cp offsite.key raftd-cluster
 echo "$OFFSITE_REMOTE" >raftd-cluster/offsite.remote
 OFFSITE_REMOTE='' offsite 0 'has passed' check
+mkdir ./-a:b
+OFFSITE_REMOTE=$dir/bucket/ TMPDIR=-a:b offsite 0 'has passed' check
 read -r _ _ _ _ _ timer < <(named_example offsite-timer "$top/man/raftd-offsite.1")
 PATH=${program%/*}:$PATH RAFTCTL_TIMEOUT=1s prints_nothing "the manual's timer is silent" sh -c "$timer 2>&1"
 OFFSITE_REMOTE=$dir/intact offsite 64 'give the private key' check
@@ -185,6 +206,7 @@ seal_scheduled blue.dump tomorrow
 offsite 1 'time is in the future' check -identity offsite.key -max-age 2h
 rm "$scheduled"
 seal_scheduled blue.dump '3 hours ago'
+gateway lease/revoke '{"ID": 7}'
 ctl put app/colour black
 offsite 0 'had the same keys at that revision' check -identity offsite.key -max-age 4h
 offsite 1 'copy is older than 2h' check -identity offsite.key -max-age 2h
