@@ -1,9 +1,9 @@
 #include "ctl/init/init_remote.h"
 
 #include <err.h>
-#include <errno.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/check.h"
@@ -90,9 +90,11 @@ void remote_read_config(const char *file, struct bytes *out)
     FILE *stream = fopen(file, "re");
 
     CHECK(data != NULL);
-    if (stream == NULL)
-        errx(EXIT_LOCAL_ERROR, "%s: %s; -rclone-config needs the file that \"rclone config file\" names", file,
-             strerror(errno));
+    if (stream == NULL) {
+        warn("%s", file);
+        warnx("-rclone-config needs the file that \"rclone config file\" names");
+        exit(EXIT_LOCAL_ERROR);
+    }
     struct view text = view_of(data, fread(data, 1, INIT_RCLONE_CONFIG_MAX_BYTES + 1, stream));
     if (ferror(stream))
         err(EXIT_LOCAL_ERROR, "%s", file);
