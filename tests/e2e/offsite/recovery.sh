@@ -114,6 +114,8 @@ fetches blue 'cannot decrypt raftd-.*trying the other copies.*3 keys$'
 rm "${bases[@]}"
 seal_scheduled blue.dump '2 minutes'
 fetches blue '^saved the backup.* by kv1'
+mv "$last" "${last/0$revision-2/0$((revision + 1))-2}" # as if an election had followed the change
+fetches blue '^saved the backup.* by kv1'
 
 afresh
 truncate -s -20 "${bases[@]}"
