@@ -43,8 +43,18 @@
  * asks for more. A raised rate limit thus takes effect soon. */
 #define CLIENT_RETRY_AFTER_MAX_S 60
 /* Time that raftctl waits for one name server before it asks the next. If none responds in time,
- * libcurl repeats the look-up with the system's timeouts. */
+ * the look-up is repeated with the system's timeouts. */
 #define CLIENT_NAME_SERVER_TIMEOUT_S 1
+/* Time that a request waits for a look-up, unless a probe may take longer or -timeout ends sooner.
+ * It lets the last of resolv.conf's three name servers respond. Then the next server is tried. */
+#define CLIENT_NAME_WAIT_MS (2000 * CLIENT_NAME_SERVER_TIMEOUT_S + 500)
+/* Time that a request waits for a look-up even if -timeout has ended. */
+#define CLIENT_NAME_WAIT_MIN_MS 250
+/* After a look-up was late, this many others share the time of one, so that a long list of names
+ * leaves time for a server that is given by address. */
+#define CLIENT_NAMES_PER_WAIT 16
+/* Maximum size of a name with its addresses as text. Further addresses are not tried. */
+#define CLIENT_NAME_ENTRY_MAX_BYTES 2048
 /* The result of a look-up is reused for this multiple of the time that it took, up to the maximum.
  * Slow look-ups are thus rare, and with healthy name servers a new address applies at once. */
 #define CLIENT_NAME_REUSE_FACTOR 20

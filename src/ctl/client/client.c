@@ -103,13 +103,25 @@ static void await_rate_limit(struct client *c)
 
 /* ---- one member ---- */
 
-static void ask_once(struct client *c, struct member_address member, const struct http_request *r)
+/* A short probe must not end the wait before the next name server has been asked. */
+static uint64_t look_up_limit_ms(const struct client *c, uint64_t deadline_ms)
+{
+    const uint64_t now_ms = clock_now_ms();
+    const uint64_t left_ms = deadline_ms > now_ms ? deadline_ms - now_ms : 0;
+    const uint64_t usual_ms = MAX(client_probe_ms(c), CLIENT_NAME_WAIT_MS);
+
+    /* The last third is for the servers that need no look-up. */
+    return MIN(usual_ms, MAX(left_ms - left_ms / 3, CLIENT_NAME_WAIT_MIN_MS));
+}
+
+static void ask_once(struct client *c, struct member_address member, const struct http_request *r, uint64_t deadline_ms)
 {
     /* These two go to a server that is not yet known to be raftd, so they have no credentials. */
     bool is_probe = strcmp(r->path, PROBE_PATH) == 0 || strcmp(r->path, CLIENT_READY_PATH) == 0;
     bool sends_token = c->options.token[0] != '\0' && !is_probe;
     const struct http_server server = {
         .address = member.address,
+        .look_up_ms = look_up_limit_ms(c, deadline_ms),
         .tls = member.tls || c->options.only_tls,
         .ca_file = c->options.ca_file,
         .cert_file = c->options.cert_file,
@@ -136,7 +148,7 @@ void client_request_member(struct client *c, struct member_address member, const
     const uint64_t deadline_ms = clock_now_ms() + c->options.timeout_ms;
 
     do {
-        ask_once(c, member, r);
+        ask_once(c, member, r, deadline_ms);
         if (is_rate_limited(&c->response) && clock_now_ms() + 1000 * c->response.retry_after_s < deadline_ms)
             sleep(retry_pause_s(&c->response));
         else if (!replace_refused_credentials(c, deadline_ms))
@@ -145,12 +157,12 @@ void client_request_member(struct client *c, struct member_address member, const
 }
 
 /* Whether the member shows a sign of life. If not, c->response says why the request is not sent. */
-static bool probe(struct client *c, struct member_address member, uint64_t request_limit_ms)
+static bool probe(struct client *c, struct member_address member, const struct http_request *r, uint64_t deadline_ms)
 {
-    const struct http_request livez = {.path = PROBE_PATH, .limit_ms = MIN(request_limit_ms, client_probe_ms(c))};
+    const struct http_request livez = {.path = PROBE_PATH, .limit_ms = MIN(r->limit_ms, client_probe_ms(c))};
     struct http_response *response = &c->response;
 
-    ask_once(c, member, &livez);
+    ask_once(c, member, &livez, deadline_ms);
     if (response->status == HTTP_OK)
         return true;
     /* A port with TLS answers plain HTTP with 400, and a port with a profile lacks the path. */
@@ -195,9 +207,9 @@ static void attempt(struct client *c, struct member_address member, const struct
     struct http_request http = r->http;
 
     http.limit_ms = limit_of_attempt_ms(r, deadline_ms);
-    if (!probe(c, member, http.limit_ms))
+    if (!probe(c, member, &http, deadline_ms))
         return;
-    ask_once(c, member, &http);
+    ask_once(c, member, &http, deadline_ms);
     if (ignores_past(r, &c->response))
         http_fail(&c->response, CONTACT_UNUSABLE, "%s keeps no history: upgrade all members to raftd 0.3.0 or later",
                   member.address);
@@ -207,11 +219,13 @@ static void attempt(struct client *c, struct member_address member, const struct
 
 /* Returns whether the server can reach its leader. raftctl asks for forwarding only then, because a
  * write that is forwarded to a failed leader would have an unknown outcome. */
-static bool reaches_leader(struct client *c, struct member_address server, uint64_t limit_ms)
+static bool reaches_leader(struct client *c, struct member_address server, const struct request *r,
+                           uint64_t deadline_ms)
 {
+    const uint64_t limit_ms = MIN(limit_of_attempt_ms(r, deadline_ms), client_probe_ms(c));
     const struct http_response kept = c->response;
 
-    ask_once(c, server, &(struct http_request){.path = "/readyz/linearizable_read", .limit_ms = limit_ms});
+    ask_once(c, server, &(struct http_request){.path = "/readyz/linearizable_read", .limit_ms = limit_ms}, deadline_ms);
     const bool reaches = c->response.status == HTTP_OK;
     c->response = kept;
     return reaches;
@@ -250,9 +264,7 @@ static void attempt_via_server(struct client *c, const struct request *r, uint64
     attempt(c, (struct member_address){.address = redirect.leader, .tls = redirect.leader_speaks_tls}, r, deadline_ms);
     if (!has_missed_leader(&c->response))
         return;
-
-    const uint64_t probe_ms = MIN(limit_of_attempt_ms(r, deadline_ms), client_probe_ms(c));
-    if (reaches_leader(c, server, probe_ms))
+    if (reaches_leader(c, server, r, deadline_ms))
         memcpy(c->unreachable_leader, redirect.leader, sizeof c->unreachable_leader);
 }
 

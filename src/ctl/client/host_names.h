@@ -1,12 +1,21 @@
-/* host_names.h -- resolves the servers' host names although a name server does not respond.
+/* host_names.h -- resolves the servers' host names in limited time, even with silent name servers.
  *
  * The C library waits five seconds for each silent name server, which is longer than the timeout
- * of a probe, and libcurl would repeat that look-up for every request. */
+ * of a probe, and libcurl waits for the end of a look-up even after its own timeout.
+ *
+ * A look-up is a child process, so callers may get a SIGCHLD that is not about their own child. */
 #ifndef CTL_CLIENT_HOST_NAMES_H
 #define CTL_CLIENT_HOST_NAMES_H
 
-/* Returns the addresses of HOST:PORT as an entry for CURLOPT_RESOLVE, which is valid until the next
- * call. Returns NULL if libcurl is to resolve the name itself, and to report any error. */
-const char *host_names_resolve(const char *address);
+#include <stdint.h>
+
+#include "base/err.h"
+
+/* Sets *entry to the addresses of HOST:PORT for CURLOPT_RESOLVE, which are valid until the next
+ * call, or to NULL if libcurl is to resolve the host itself. Waits until the look-up has run for
+ * `limit_ms` at most. The only error is ERR_RESOLVE. */
+int host_names_resolve(const char *address, uint64_t limit_ms, const char **entry, struct why *why);
+/* Ends the running look-ups. Call it before an exec, because the new program would inherit them. */
+void host_names_cancel(void);
 
 #endif

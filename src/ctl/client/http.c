@@ -279,7 +279,7 @@ static enum contact contact_after(CURLcode failure)
         return CONTACT_UNUSABLE;
     if (failure == CURLE_SSL_CERTPROBLEM) /* with the file of -cert or -key */
         return CONTACT_UNUSABLE;
-    if (failure == CURLE_COULDNT_CONNECT)
+    if (failure == CURLE_COULDNT_CONNECT || failure == CURLE_COULDNT_RESOLVE_HOST)
         return CONTACT_NOT_SENT;
     return CONTACT_LOST;
 }
@@ -437,17 +437,10 @@ static struct curl_slist *headers_new(const struct http_request *r)
     return headers;
 }
 
-static struct curl_slist *resolved_names_new(const struct http_server *server)
-{
-    const char *entry = host_names_resolve(server->address);
-
-    return entry != NULL ? curl_slist_append(NULL, entry) : NULL;
-}
-
 /* Each request has a connection of its own, because libcurl sends a request again if it fails on a
  * connection that was used before. A write could then be applied twice. */
-void http_perform(const struct http_server *server, const struct http_request *r, struct http_response *response,
-                  struct bytes *body)
+static void transfer(const struct http_server *server, const char *resolved_name, const struct http_request *r,
+                     struct http_response *response, struct bytes *body)
 {
     struct transfer t = {
         .curl = curl_easy_init(),
@@ -458,9 +451,8 @@ void http_perform(const struct http_server *server, const struct http_request *r
         .active_at_ms = clock_now_ms(),
     };
     struct curl_slist *headers = headers_new(r);
-    struct curl_slist *resolved_names = resolved_names_new(server);
+    struct curl_slist *resolved_names = resolved_name != NULL ? curl_slist_append(NULL, resolved_name) : NULL;
 
-    bytes_reset(body);
     set_server(t.curl, server, r->path);
     set_limit(t.curl, r);
     set_keepalive(t.curl);
@@ -492,4 +484,17 @@ void http_perform(const struct http_server *server, const struct http_request *r
     bytes_clear(&t.head);
     curl_slist_free_all(resolved_names);
     curl_slist_free_all(headers);
+}
+
+void http_perform(const struct http_server *server, const struct http_request *r, struct http_response *response,
+                  struct bytes *body)
+{
+    const char *resolved_name = NULL;
+    struct why why;
+
+    bytes_reset(body);
+    if (host_names_resolve(server->address, server->look_up_ms, &resolved_name, &why) != 0)
+        http_fail(response, CONTACT_NOT_SENT, "%s: %s", server->address, why.text);
+    else
+        transfer(server, resolved_name, r, response, body);
 }

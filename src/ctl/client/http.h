@@ -37,6 +37,7 @@ enum http_status {
 /* A server, and the settings for connecting to it. */
 struct http_server {
     const char *address; /* HOST:PORT */
+    uint64_t look_up_ms; /* how long to wait for the addresses of HOST, before the request begins */
     bool tls;
     const char *ca_file;   /* if NULL, the system's CAs are trusted */
     const char *cert_file; /* the client certificate, or NULL */

@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "ctl/args/operand.h"
+#include "ctl/client/host_names.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/jobs/environment.h"
@@ -36,6 +37,7 @@ static int execute(struct ctl *ctl)
     struct bytes environment = environment_read(ctl);
     char **variables = environment_split(&environment);
 
+    host_names_cancel();
     execvpe(ctl->args.command[0], ctl->args.command, variables);
     warn("%s", ctl->args.command[0]);
     free(variables);

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# raftctl reaches members by name although the first name server is silent.
+# raftctl reaches members by name although the first name server is silent. If all are silent, it
+# keeps to -timeout, and uses the servers that are given by address.
 . "$(dirname "$0")/../lib.sh"
 unshare --net --mount true 2>/dev/null || skip "a name server needs root and namespaces"
 [ -e /etc/resolv.conf ] || skip "there is no /etc/resolv.conf to replace"
@@ -47,4 +48,18 @@ earlier=$(wc -l <look-ups)
 # shellcheck disable=SC2016 # the command expands it
 gives 0 '^none$' lock a -- sh -c 'echo "${RES_OPTIONS-none}"'
 equals "the requests of a lock share one look-up" $((earlier + 1)) "$(wc -l <look-ups)"
+
+# The C library would wait for five minutes, and `ctl` ends raftctl sooner.
+printf '%s\n' 'nameserver 127.0.0.53' >resolv.conf
+start 2 -host alpha.test
+eventually "member 2, which has a host name, is ready" 10 ready 2
+start 3 -host alpha.test -join "alpha.test:$(port 2)"
+eventually "member 3 follows it" 10 ready 3
+printf '%s\n' 'nameserver 127.0.0.52' 'nameserver 127.0.0.52' 'options timeout:30 attempts:5' >resolv.conf
+names=$(printf '%s.test:1,' a b c d e f)
+gives 0 '^blue$' -servers "${names}127.0.0.1:$(port 1)" -timeout 10 get colour
+gives 0 '' -servers "127.0.0.1:$(port 3)" -timeout 10 put redirected yes
+gives 3 'resolve host: alpha.test .no name server has responded' -timeout 0.3s put colour red
+gives 3 'resolve host: alpha.test' -timeout 0.3s ready
+gives 3 'no answer' -servers "127.0.0.1:$(port 3)" -timeout 1 status
 finish
