@@ -85,8 +85,13 @@ raftctl_SOURCES = \
 	src/ctl/client/password.h \
 	src/ctl/client/token.c \
 	src/ctl/client/token.h \
+	src/ctl/cluster/can_stop.c \
 	src/ctl/cluster/info.c \
+	src/ctl/cluster/member_poll.c \
+	src/ctl/cluster/member_poll.h \
 	src/ctl/cluster/members.c \
+	src/ctl/cluster/mesh.c \
+	src/ctl/cluster/mesh.h \
 	src/ctl/cluster/ready.c \
 	src/ctl/cluster/status.c \
 	src/ctl/cluster/status_advice.c \

@@ -39,6 +39,7 @@ int run_lock(struct ctl *ctl);          /* lock.c */
 int run_members(struct ctl *ctl);       /* members.c */
 int run_members_list(struct ctl *ctl);  /* members.c */
 int run_reconfigure(struct ctl *ctl);   /* members.c */
+int run_can_stop(struct ctl *ctl);      /* can_stop.c */
 int run_user_list(struct ctl *ctl);     /* user_list.c */
 int run_user_add(struct ctl *ctl);      /* user.c */
 int run_user_change(struct ctl *ctl);   /* user.c */

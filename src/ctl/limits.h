@@ -31,6 +31,8 @@
 /* Interval between requests while raftctl waits for a member to become ready, or to advance its
  * compact revision. */
 #define CLIENT_POLL_PAUSE_US 100000
+/* Pause of members can-stop between two checks, each of which sends several requests per voter. */
+#define CAN_STOP_PAUSE_US 250000
 /* Maximum size of a -cert file that raftctl reads into memory. For a larger file, it passes the
  * path to libcurl. */
 #define CLIENT_CERT_FILE_MAX_BYTES (1 << 20)

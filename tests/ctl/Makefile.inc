@@ -19,6 +19,9 @@ tests_ctl_test_archive_times_LDADD = libstore.a $(wire_test_libs)
 check_PROGRAMS += tests/ctl/test_diff
 tests_ctl_test_diff_SOURCES = tests/ctl/test_diff.c src/ctl/io/diff.c src/ctl/io/visible.c
 tests_ctl_test_diff_LDADD = $(base_test_libs)
+check_PROGRAMS += tests/ctl/test_mesh
+tests_ctl_test_mesh_SOURCES = tests/ctl/test_mesh.c src/ctl/cluster/mesh.c
+tests_ctl_test_mesh_LDADD = $(base_test_libs)
 check_PROGRAMS += tests/ctl/test_status_advice
 tests_ctl_test_status_advice_SOURCES = tests/ctl/test_status_advice.c src/ctl/client/fields.c \
 	src/ctl/cluster/status_advice.c src/ctl/io/shell.c

@@ -113,6 +113,8 @@ OPTION(OPTION_REQUESTS, KIND_COUNT, requests, "requests", "N", .text = "requests
 OPTION(OPTION_WRITE_BYTES, KIND_SIZE, write_bytes, "write-bytes", "SIZE",
        .text = "bytes written per second, such as 1M")
 OPTION(OPTION_WATCHES, KIND_COUNT, watches, "watches", "N", .text = "maximum number of open watches")
+OPTION(OPTION_WITH_PAUSE, KIND_FLAG, with_pause, "with-pause",
+       .text = "with one or two voters, accept that the cluster pauses")
 OPTION(OPTION_YES, KIND_FLAG, yes, "yes", .text = "do not ask for confirmation", .keeps_abbreviations = true)
 OPTION(OPTION_DRY_RUN, KIND_FLAG, dry_run, "dry-run", .text = "only show what would be done")
 OPTION(OPTION_CHECK, KIND_FLAG, check, "check", .text = "change nothing, and exit with 1 if keys differ")

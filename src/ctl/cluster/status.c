@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "ctl/client/fields.h"
+#include "ctl/cluster/member_poll.h"
 #include "ctl/cluster/status_advice.h"
 #include "ctl/cluster/status_table.h"
 #include "ctl/ctl.h"
@@ -13,8 +14,6 @@
 
 /* Any key will do for a read that is expected to fail. */
 #define ANY_KEY_PATH "/db/%00"
-
-#define NO_RESPONSE "no answer"
 
 /* The responses to GET /cluster. Each of their members has got its "status" or an "error". */
 struct status_poll {
@@ -38,52 +37,10 @@ static json_t *members_of(const json_t *cluster)
 
 /* ---- asking ---- */
 
-/* Returns the JSON of a 200, which the caller owns. Otherwise it returns NULL, and client->response
- * says why. */
-static json_t *ask_member(struct client *client, const json_t *member, const char *path, uint64_t limit_ms)
-{
-    const struct member_address address = {.address = field_text(member, "client"),
-                                           .tls = field_is_true(member, "tls")};
-    const struct http_request get = {.path = path, .limit_ms = limit_ms};
-
-    if (!field_has_text(member, "client")) {
-        http_fail(&client->response, CONTACT_NOT_SENT, "it has not joined yet");
-        return NULL;
-    }
-    client_request_member(client, address, &get);
-    if (client->response.status != HTTP_OK)
-        return NULL;
-    return fields_parse(&client->body);
-}
-
-static const char *explain_other_server(const json_t *members, const json_t *status)
-{
-    for (size_t i = 0; i < json_array_size(members); i++)
-        if (field_number(json_array_get(members, i), "id") == field_number(status, "id"))
-            return "its client address leads to another member";
-    return "another server responds at its address";
-}
-
-static void add_status(struct client *client, const json_t *members, json_t *member)
-{
-    const struct http_response *response = &client->response;
-    json_auto_t *status = ask_member(client, member, "/status", client_probe_ms(client));
-
-    /* A member that has lost its data may run again, even as the leader of a cluster of its own. */
-    if (status != NULL && field_number(status, "id") != field_number(member, "id"))
-        json_object_set_new(member, "error", json_string(explain_other_server(members, status)));
-    else if (status != NULL)
-        json_object_set(member, "status", status);
-    else if (response->contact == CONTACT_UNUSABLE || response->status >= HTTP_BAD_REQUEST)
-        json_object_set_new(member, "error", json_string(response->why.text));
-    else
-        json_object_set_new(member, "error", json_string(NO_RESPONSE));
-}
-
 static void add_statuses(struct client *client, json_t *members)
 {
     for (size_t i = 0; i < json_array_size(members); i++)
-        add_status(client, members, json_array_get(members, i));
+        member_poll_add_status(client, members, json_array_get(members, i));
 }
 
 static bool says_it_leads(const json_t *member)
@@ -104,20 +61,6 @@ static const json_t *choose_witness(const json_t *members)
     return witness;
 }
 
-/* A follower says "active" of itself alone, so only the leader says it of the leader. */
-static bool comes_from_leader(const json_t *cluster)
-{
-    const json_t *members = members_of(cluster);
-
-    for (size_t i = 0; i < json_array_size(members); i++) {
-        const json_t *member = json_array_get(members, i);
-
-        if (field_number(member, "id") == field_number(cluster, "leader_id") && field_is_true(member, "active"))
-            return true;
-    }
-    return false;
-}
-
 static const json_t *find_by_address(const json_t *members, const char *address)
 {
     for (size_t i = 0; i < json_array_size(members); i++) {
@@ -129,12 +72,12 @@ static const json_t *find_by_address(const json_t *members, const char *address)
     return NULL;
 }
 
-/* Returns whether add_status has left nothing to find out about the server at its address. */
+/* Returns whether the poll has left nothing to find out about the server at its address. */
 static bool is_polled(const json_t *member)
 {
     if (field_exists(member, "status"))
         return true;
-    return strcmp(field_text(member, "error"), NO_RESPONSE) == 0;
+    return strcmp(field_text(member, "error"), MEMBER_POLL_NO_RESPONSE) == 0;
 }
 
 /* If DNS fails on this machine too, a member that reports `dns_fails` can be reached only at its
@@ -173,7 +116,7 @@ static void ask_listed_servers(struct status_poll *poll, struct client *client)
             status_count_server(&census, address, json_object_get(member, "status"));
             continue;
         }
-        json_auto_t *status = ask_member(client, server, "/status", client_probe_ms(client));
+        json_auto_t *status = member_poll_ask(client, server, "/status", client_probe_ms(client));
         status_count_server(&census, address, status);
         keep_dns_report(members, status);
         if (strcmp(field_text(status, "role"), "joining") != 0)
@@ -194,11 +137,11 @@ static void poll_init(struct status_poll *poll, struct client *client)
     ask_listed_servers(poll, client);
     poll->witness = choose_witness(members_of(poll->first));
     if (says_it_leads(poll->witness)) {
-        poll->of_leader = ask_member(client, poll->witness, "/cluster", client_probe_ms(client));
+        poll->of_leader = member_poll_ask(client, poll->witness, "/cluster", client_probe_ms(client));
         add_statuses(client, members_of(poll->of_leader));
     }
     /* Through a tunnel or proxy the members' own addresses may be out of reach. */
-    if (poll->of_leader == NULL && comes_from_leader(poll->first))
+    if (poll->of_leader == NULL && member_poll_is_from_leader(poll->first))
         poll->of_leader = json_incref(poll->first);
 }
 
@@ -226,18 +169,6 @@ static bool responds(const struct status_poll *poll, const json_t *member)
     return !field_exists(member, "error");
 }
 
-/* Why a member that responds adds no fault tolerance, or NULL if it does. */
-static const char *find_impediment(const json_t *member)
-{
-    if (field_is_true(member, "full"))
-        return "waits for space";
-    if (field_is_true(member, "needs_snapshot"))
-        return "needs a snapshot";
-    if (field_is_true(member, "link_broken"))
-        return "lacks a link to another voter";
-    return status_has_condition(member, "stalled") ? "is stalled" : NULL;
-}
-
 static struct votes count_votes(const struct status_poll *poll)
 {
     const json_t *members = poll_members(poll);
@@ -260,7 +191,7 @@ static struct votes count_votes(const struct status_poll *poll)
             continue;
         }
         responding++;
-        if (find_impediment(member) != NULL) {
+        if (member_poll_find_impediment(member) != NULL) {
             impeded_count++;
             impeded = member;
         }
@@ -277,7 +208,7 @@ static void append_silences(struct bytes *verdict, struct client *client, const 
 
     if (poll->of_leader != NULL || poll->witness == NULL)
         return;
-    json_decref(ask_member(client, poll->witness, ANY_KEY_PATH, CLIENT_RESPONSE_MS));
+    json_decref(member_poll_ask(client, poll->witness, ANY_KEY_PATH, CLIENT_RESPONSE_MS));
     if (response->status == HTTP_UNAVAILABLE && response->reason.text[0] != '\0')
         bytes_printf(verdict, "; %s", response->reason.text);
 }
@@ -336,7 +267,7 @@ static bool judge(struct bytes *verdict, struct client *client, const struct sta
     bytes_printf(verdict, "can lose %d more member%s", votes.can_lose, votes.can_lose == 1 ? "" : "s");
     if (votes.impeded != NULL)
         bytes_printf(verdict, "; %s %s, and does not count towards fault tolerance", field_text(votes.impeded, "name"),
-                     find_impediment(votes.impeded));
+                     member_poll_find_impediment(votes.impeded));
     return true;
 }
 
