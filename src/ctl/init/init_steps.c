@@ -295,15 +295,9 @@ static void append_installation(struct bytes *command, const char *packages)
                                            " &&'" GOES_ON "    'raftd-offsite -help >/dev/null' </dev/null || exit;");
 }
 
-/* These are the checks of the function roll in raftd-operations(7). */
-static void append_health_check(struct bytes *command)
-{
-    bytes_append_text(command,
-                      GOES_ON "members=$(raftctl members) || exit;" GOES_ON
-                              "for m in $(echo \"$members\" | awk '$2 != \"learner\" { print $3 }'); do" GOES_ON
-                              "    raftctl -servers $m ls roll/ >/dev/null && raftctl ready $m || exit; done;" GOES_ON
-                              "if raftctl status | grep link_broken; then exit 3; fi;");
-}
+/* As in the function roll of raftd-operations(7). The option matters only with one or two voters,
+ * and the list of machines does not say which of them are learners. */
+#define CAN_STOP "raftctl members can-stop -with-pause -timeout 1m $h"
 
 static void restart_services(struct steps *s, const struct machines *list, const char *files, enum upload_kind kind)
 {
@@ -318,14 +312,13 @@ static void restart_services(struct steps *s, const struct machines *list, const
     append_line_check(&command, LAYOUT_OPTIONS);
     append_override_check(&command);
     append_installation(&command, CLIENT_PACKAGE);
-    append_health_check(&command);
+    bytes_append_text(&command, GOES_ON CAN_STOP " || exit;");
     bytes_printf(&command,
                  GOES_ON "tar -C \"$d\" " TAR_ACCESS GOES_ON "    -c %s | ssh root@$h" GOES_ON
                          "'tar -C " LAYOUT_ON_MACHINE " -xm && " FLUSH "'%s" GOES_ON
                          "'&& systemctl restart raftd' && raftctl ready -timeout 10m || exit;",
                  files, kind == UPLOADS_TO_PATH ? ALLOW_PATH(LAYOUT_ON_MACHINE, "raftd") : "");
-    /* In that time the leader notices a link that the member cannot open again. */
-    bytes_printf(&command, "%s done)", list->count > 1 ? " sleep 30;" : "");
+    bytes_append_text(&command, " done)");
     add_command(s, &command);
 }
 
@@ -344,7 +337,8 @@ static void restart_in_place(struct steps *s, const struct machines *list)
     bytes_append_text(&command, " && ");
     append_loop(&command, list);
     append_directory(s, &command, "$h");
-    bytes_append_text(&command, GOES_ON "raftd-offsite -help >/dev/null && raftctl ready &&" GOES_ON);
+    bytes_append_text(&command,
+                      GOES_ON "raftd-offsite -help >/dev/null && raftctl ready &&" GOES_ON CAN_STOP " &&" GOES_ON);
     bytes_append_text(&command, STOP_OWNER("data/lock"));
     bytes_append_text(&command, " && flock -w 60 \"$d/data\" true &&" GOES_ON
                                 "{ (cd \"$d\" && exec raftd -env-file " LAYOUT_OPTIONS " 2>>log) & } &&" GOES_ON

@@ -77,16 +77,17 @@ alpha=$(wait_for "$patience" id_of alpha)
 # ---- rolling restarts; each new container has a new address ----
 
 begin_load
-type_example compose-restart /sleep/d
+type_example compose-restart
 equals "the rolling restart has stopped three containers in an orderly way" "0 0 0" "$(stops)"
 await_cluster "all are ready after it"
 end_load
 eventually "alpha becomes the leader" 20 raftctl members lead -yes alpha
 check "gamma is muted" mute gamma
-type_example compose-restart 's/ ls / -timeout 5s ls /'
+type_example compose-restart 's/-timeout 1m/-timeout 10s/'
+matches "can-stop names gamma" 'alpha cannot stop: .*gamma' "$typed"
 equals "while gamma cannot send, the rolling restart stops no container" "0 0 0" "$(stops)"
 check "gamma stops" docker compose down gamma
-type_example compose-restart
+type_example compose-restart 's/-timeout 1m/-timeout 10s/'
 equals "with gamma down, the rolling restart stops no other container" "0 0 0 0" "$(stops)"
 check "the others stop" docker compose down
 check "all start again at new addresses" docker compose up -d --wait

@@ -93,7 +93,7 @@ begin_load
 rm raftd*.deb
 cp "$package" .
 for host in "${hosts[@]}"; do on "$host" 'rm raftd*.deb'; done
-type_example roll /sleep/d
+type_example roll
 type_example upgrade
 eventually "all members run $version" 10 has_versions "$version"{,,}
 for host in "${hosts[@]}"; do
@@ -161,7 +161,7 @@ set_up_archiver_by_hand() {
 
 # type_its_output: of raftctl init offsite. One command restarts all members.
 type_its_output() {
-    printf '%s\n' "${typed/ sleep 30;/}" >offsite.out
+    printf '%s\n' "$typed" >offsite.out
     equals "four more commands are printed" 4 "$(count_printed offsite.out)"
     equals "the last one is the check" "    raftd-offsite check" "$(grep '^    ' offsite.out | tail -n 1)"
     type_printed offsite.out
@@ -264,7 +264,7 @@ if [ -d objects ]; then
 
     # A path needs a drop-in file for each unit. This machine cannot read it, so there is no check.
     for host in "${hosts[@]}"; do on "$host" "install -d -o raftd '/mnt/100% \"off\" site'"; done
-    raftctl init offsite '/mnt/100% "off" site' | sed 's/ sleep 30;//; /raftd-offsite check/d' >path.out
+    raftctl init offsite '/mnt/100% "off" site' | sed '/raftd-offsite check/d' >path.out
     type_printed path.out
     eventually "a member writes to a path outside its sandbox" 20 path_has alpha 'raftd-*.dump'
     eventually "and so does the archiver" 20 path_has gamma '2*.dump'

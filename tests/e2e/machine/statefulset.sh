@@ -95,10 +95,12 @@ eventually "raftd-1 is the member that it was" 10 prints "$old_id" id_of raftd-1
 type_example kubernetes-volume
 eventually "the budget refuses the eviction of a second member" 20 eviction_says raftd-0 'disruption budget'
 eventually "the Service has the two others" 20 prints "raftd-0 raftd-2" clients_reach
-generation=$(kubectl get statefulset raftd -o 'jsonpath={.metadata.generation}')
-type_line "$(example kubernetes-restart | sed 's/rollout status/& --timeout 10s/')"
-equals "with raftd-1 down, the rolling restart does not begin" "${generation:?}" \
-    "$(kubectl get statefulset raftd -o 'jsonpath={.metadata.generation}')"
+# Without "rollout restart", no new revision is left for the later steps.
+type_example kubernetes-restart 's/ && kubectl rollout restart.*//; s/-timeout 1m/-timeout 10s/'
+matches "with raftd-1 down, can-stop names it" 'raftd-2 cannot stop: .*raftd-1' "$typed"
+equals "and the loop releases no pod" 3 \
+    "$(kubectl get statefulset raftd -o 'jsonpath={.spec.updateStrategy.rollingUpdate.partition}')"
+check "the partition is reset" partition 0
 eventually "the two others take a write" 10 raftctl put second 2
 check "a new volume is provided" provide_volume store data-raftd-1
 await_pods raftd-1

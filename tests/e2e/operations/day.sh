@@ -67,7 +67,7 @@ matches "the old secret cannot be read any more" 'has been compacted' \
 
 # ---- options ----
 
-type_example roll /sleep/d
+type_example roll
 type_example send_options
 type_example rejoin
 before=$(processes)

@@ -19,15 +19,15 @@ processes() {
 is_stopped_by() {
     local before loop
     before=$(processes 2>/dev/null)
-    loop=$(sed -n '/^    (\. /,/done)$/p' offsite.out)
-    RAFTCTL_TIMEOUT=${slow}s sh -c "$loop" >typed.out 2>&1 </dev/null
+    loop=$(sed -n '/^    (\. /,/done)$/p' offsite.out | sed "s/-timeout 1m/-timeout ${slow}s/")
+    sh -c "$loop" >typed.out 2>&1 </dev/null
     differs "the loop fails at $1" 0 $?
     matches "and says so" "$2" "$(<typed.out)"
     equals "and restarts no member" "$before" "$(processes 2>/dev/null)"
 }
 
 save_its_output() {
-    printf '%s\n' "${typed/ sleep 30;/}" >offsite.out
+    printf '%s\n' "$typed" >offsite.out
 }
 
 has_uploaded() { # DIRECTORY PATTERN
@@ -50,7 +50,7 @@ lose_machine() { # HOST
 }
 
 eventually "a key is written" 20 raftctl put colour blue
-type_example roll /sleep/d
+type_example roll
 type_example send_options
 type_example audit-on
 
@@ -65,7 +65,7 @@ ssh root@alpha 'echo RAFTD_HISTORY_TIME=9d >>/etc/raftd/raftd.env'
 is_stopped_by "a setting that only the machine has" '^RAFTD_HISTORY_TIME=9d.Only alpha has'
 printf '%s\r\n' RAFTD_HISTORY_TIME=9d | tee -a raftd-cluster/*/raftd.env >/dev/null
 check "gamma stops" ssh root@gamma systemctl stop raftd
-is_stopped_by "a voter that is down" 'RAFTD_BACKUP_KEEP=48.Move these lines.*raftctl: '
+is_stopped_by "a voter that is down" 'RAFTD_BACKUP_KEEP=48.Move these lines.*alpha cannot stop: gamma'
 sed -i 's/\r$//' raftd-cluster/*/raftd.env # unlike systemd, its stand-in would keep them
 check "gamma starts" ssh root@gamma systemctl start raftd
 await_cluster "all are ready"

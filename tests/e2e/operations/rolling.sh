@@ -9,7 +9,7 @@ need_programs nft
 nft list tables >/dev/null || skip "this kernel has no nftables"
 begin_machines
 raftd=$build/released/$last_release/raftd set_up_cluster
-type_example roll /sleep/d
+type_example roll
 
 processes() { # HOST...
     local host
@@ -25,14 +25,18 @@ restart_all_with_example() {
     await_cluster "$1: all three members are ready"
 }
 
+impatient_roll() {
+    example roll | sed "s/-timeout 1m/-timeout ${slow}s/"
+}
+
 # is_stopped_by_beta EXAMPLE
 is_stopped_by_beta() {
     local before
     before=$(processes alpha gamma)
-    RAFTCTL_TIMEOUT=${slow}s type_line "set -e; $(example "$1")" &
+    type_line "set -e; $(impatient_roll); $(example "$1")" &
     wait $!
     equals "$1: roll fails while beta is unavailable" 3 $?
-    matches "$1: the output names beta" 'checking beta:4001.*raftctl: ' "$(<typed.out)"
+    matches "$1: the output names beta" 'gamma cannot stop: beta ' "$(<typed.out)"
     equals "$1: the other members keep running" "$before" "$(processes alpha gamma)"
     eventually "$1: the cluster still accepts writes" 20 more_acked_than "$(acked)"
 }
@@ -43,6 +47,24 @@ begin_load
 
 check "the new packages are made" make_packages
 equals "all members run the last release" 3 "$(raftctl status | grep -c ":4001 *$last_release ")"
+
+# The followers lose each other, which the leader would report only after 15 seconds.
+eventually "alpha becomes the leader" 20 raftctl members lead -yes alpha
+check "the leader can stop" raftctl members can-stop -timeout "$patience" alpha
+ip -netns beta route add blackhole 192.0.2.3
+matches "but not while the followers are partitioned" 'alpha cannot stop: (beta and gamma|gamma and beta) cannot reach' \
+    "$(raftctl members can-stop -timeout "$slow" alpha 2>&1)"
+check "a follower still can" raftctl members can-stop -timeout "$patience" beta
+ip -netns beta route delete blackhole 192.0.2.3
+check "the leader can stop when the partition has ended" raftctl members can-stop -timeout "$patience" alpha
+raftctl init client reader read:app/ >reader.out
+type_printed reader.out
+is_refused_to_reader() {
+    pause 0.2
+    [[ $(raftctl -cert raftd-cluster/reader/cert.pem members can-stop alpha 2>&1) = *'only an administrator'* ]]
+}
+eventually "another user cannot check the links" 20 is_refused_to_reader
+
 check "beta stops" ssh root@beta systemctl stop raftd
 is_stopped_by_beta upgrade
 check "beta starts" ssh root@beta systemctl start raftd
@@ -67,9 +89,7 @@ for n in 1 3; do ip -netns beta route delete blackhole 192.0.2.$n; done
 await_cluster "beta is connected again"
 
 # A firewall on beta rejects only new connections, so gamma loses its link by restarting. The two
-# could then not elect a leader. Only this case needs the pause in roll.
-has_broken_link() { pause 0.5 && [[ $(raftctl status) = *link_broken* ]]; }
-has_no_broken_link() { pause 0.5 && answer=$(raftctl status) && answer_has 0 link_broken; }
+# could then not elect a leader.
 has_both_links() { [ "$(ss -N beta -Htn state established 'sport = 14001' | wc -l)" = 2 ]; }
 eventually "alpha leads again" 20 raftctl members lead -yes alpha
 eventually "both other voters are connected to beta" 20 has_both_links
@@ -77,14 +97,12 @@ check "beta gets a firewall" ip netns exec beta nft 'add table inet test;
     add chain inet test input { type filter hook input priority 0; };
     add rule inet test input tcp dport 14001 tcp flags syn drop'
 before=$(processes alpha)
-type_example roll
-roll 'systemctl restart raftd' gamma alpha
+(eval "$(impatient_roll)" && roll 'systemctl restart raftd' gamma alpha) >roll.out 2>&1
 equals "roll fails after a restart has broken a link" 3 $?
-check "status reports the link" has_broken_link
+matches "it names the link" 'alpha cannot stop: (beta and gamma|gamma and beta) cannot reach' "$(<roll.out)"
 equals "the leader keeps running" "$before" "$(processes alpha)"
-type_example roll /sleep/d
 ip netns exec beta nft delete table inet test
-eventually "the link works again" 30 has_no_broken_link
+check "the link works again" raftctl members can-stop -timeout "$patience" alpha
 
 before=$(processes alpha beta)
 roll 'echo RAFTD_HEARTBEAT=wrong >>/etc/default/raftd && systemctl restart raftd' gamma beta alpha

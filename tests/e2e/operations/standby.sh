@@ -108,7 +108,7 @@ bridge_filter=/proc/sys/net/bridge/bridge-nf-call-iptables
 [ ! -e $bridge_filter ] || echo 0 >$bridge_filter
 make_region 100 || abort "the second region is connected"
 set_up_cluster
-type_example roll /sleep/d
+type_example roll 's/can-stop/& -with-pause/' # after a failover, delta is the only voter
 type_example send_options
 type_example timeouts
 type_example client-token
