@@ -383,12 +383,17 @@ static int finish_send(struct link *l, int err, struct refusal *refusal)
     return link_close_on_error(l, err);
 }
 
+int link_check(struct link *l, struct refusal *refusal)
+{
+    return link_close_on_error(l, look_for_refusal(l, refusal));
+}
+
 int link_send_now(struct link *l, enum frame_type type, struct iovec *parts, int count, struct refusal *refusal)
 {
-    int err = look_for_refusal(l, refusal);
+    int err = link_check(l, refusal);
 
     if (err != 0)
-        return link_close_on_error(l, err);
+        return err;
     begin_frame(l, type, parts, count);
     err = link_io_error(l, tls_write_now(l->tls, l->fd, &l->rest, &l->rest_count));
     if (err == ERR_TIMEOUT)

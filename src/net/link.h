@@ -52,6 +52,9 @@ int link_probe(const struct secret *secret, const struct address *to, const stru
 const struct welcome *link_welcomed(const struct link *l);
 /* Returns zeros if the link is closed. */
 struct round_trip link_round_trip(const struct link *l);
+/* Returns the error that link_send would return before it sends a byte: ERR_CLOSED if the other end
+ * has closed the link, or ERR_REFUSED with *refusal. Does not block. Any error closes the link. */
+int link_check(struct link *l, struct refusal *refusal);
 /* Sends one frame, whose payload is in `parts`. It may have at most LINK_PARTS_MAX parts and
  * FRAME_PAYLOAD_MAX bytes. The time limit is timeout_ms, plus 1 ms for each LINK_RATE_MIN bytes in
  * the frame or already queued in the socket. Returns ERR_REFUSED and sets *refusal if the other end

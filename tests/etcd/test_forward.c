@@ -15,6 +15,7 @@
 #include "etcd/rpc/rpc.h"
 #include "etcd_test.h"
 #include "net/link.h"
+#include "net/link_private.h"
 #include "wire/base64.h"
 #include "wire/protobuf.h"
 
@@ -509,6 +510,27 @@ START_TEST(a_large_change_times_out_if_its_response_may_have_been_lost_with_a_li
 }
 END_TEST
 
+/* In most rounds the write precedes the next heartbeat response, which also reopens the link. */
+START_TEST(a_write_is_not_lost_on_a_link_that_the_leader_had_closed)
+{
+    start_follower();
+    for (int round = 0; round < 5; round++) {
+        struct shared *s = node_lock(leader->node);
+
+        for (unsigned i = 0; i < NODE_RECEIVERS; i++)
+            if (leader->node->receivers[i].peer != 0)
+                shutdown(leader->node->receivers[i].link->fd, SHUT_RDWR);
+        node_unlock(leader->node, &s);
+        const int fd = send_http("PUT /db/a");
+        const struct etcd_envelope request = take_request();
+
+        respond_to_http(&request, 1);
+        expect_http(fd, "HTTP/1.1 200");
+    }
+    stop();
+}
+END_TEST
+
 /* The member opens a new link at once, so no send fails. */
 START_TEST(a_large_change_times_out_if_its_request_may_have_been_lost_with_a_link)
 {
@@ -628,6 +650,7 @@ TEST_MAIN("etcd forward", alarms_are_listed_although_the_leader_fails_the_reques
           a_serializable_read_waits_for_a_forwarded_http_write, a_large_change_outlasts_the_deadline_of_a_small_write,
           a_large_change_times_out_if_its_response_may_have_been_lost_with_a_link,
           a_large_change_times_out_if_its_request_may_have_been_lost_with_a_link,
+          a_write_is_not_lost_on_a_link_that_the_leader_had_closed,
           an_http_write_waits_no_longer_for_a_leader_than_without_forwarding,
           renewals_do_not_wait_for_each_other_and_are_answered_in_order,
           a_renewal_that_fails_ends_its_stream_after_the_earlier_responses)

@@ -461,11 +461,14 @@ static int send_frame(struct sender_job *j)
     return err == 0 ? send_rest(j, send_now(j)) : err;
 }
 
-/* A piece is never sent again, since a write must not be made twice. */
+/* A piece is never sent again, since a write must not be made twice. So the link is checked first:
+ * that to a new leader has been idle, and the peer may have closed it or restarted. */
 static int send_forwarded(struct sender_job *j)
 {
-    int err = link_is_open(j->link) ? 0 : open_link(j);
+    int err = link_is_open(j->link) ? link_check(j->link, &j->refusal) : ERR_CLOSED;
 
+    if (err == ERR_CLOSED)
+        err = open_link(j);
     if (err == 0 && j->outbox.size > 0) {
         struct iovec piece = {j->outbox.data + j->forwarded, MIN(j->outbox.size - j->forwarded, SEND_BYTES_MAX)};
 
