@@ -69,14 +69,15 @@ _Static_assert(2 * (RAFT_MEMBERS_MAX - 1) < HTTP_OTHER_FILES,
 
 /* ---- shutdown ----
  *
- * A member that shuts down first "drains", in three steps:
+ * A member that shuts down first "drains", in four steps:
  * - it transfers its leadership;
  * - it waits until requests stop arriving;
- * - it waits for the requests in progress. */
+ * - it refuses new connections, and waits until the open ones have ended;
+ * - it rejects new requests, and waits for those in progress. */
 
 /* Maximum duration of a shutdown, as guaranteed by raftd(8). */
 #define STOP_MS 5000
-/* Maximum time for all three steps of draining together. */
+/* Maximum time for all four steps of draining together. */
 #define STOP_DRAIN_MS 3000
 /* Maximum time for the leadership transfer. */
 #define STOP_TRANSFER_MS 1200
@@ -85,6 +86,8 @@ _Static_assert(2 * (RAFT_MEMBERS_MAX - 1) < HTTP_OTHER_FILES,
 /* Time without a new request after which requests count as having stopped. Requests still arrive
  * after the transfer, because other members briefly keep redirecting clients to the old leader. */
 #define STOP_QUIET_MS 300
+/* Maximum time to wait until the open connections have ended. */
+#define STOP_CLOSE_MS 700
 /* Maximum time, after draining, for the last responses to reach their clients. */
 #define STOP_LAST_RESPONSES_MS 1000
 /* Time after which a shutdown that has not finished is assumed to be blocked on a hung disk. A
@@ -93,7 +96,8 @@ _Static_assert(2 * (RAFT_MEMBERS_MAX - 1) < HTTP_OTHER_FILES,
 /* Stack size of the thread that ends a blocked shutdown. */
 #define STOP_GUARD_STACK_BYTES (192u << 10)
 
-_Static_assert(STOP_TRANSFER_MS + STOP_RETIRE_MS < STOP_DRAIN_MS, "time is left for the requests that the node has");
+_Static_assert(STOP_TRANSFER_MS + STOP_RETIRE_MS + STOP_CLOSE_MS < STOP_DRAIN_MS, "time is left for the last step");
+_Static_assert(HTTP_LAST_REQUEST_MS + HTTP_PARTING_MS < STOP_CLOSE_MS, "a silent client does not outlast its step");
 _Static_assert(STOP_QUIET_MS < STOP_RETIRE_MS, "a quiet port ends the second step early");
 _Static_assert(STOP_DRAIN_MS + STOP_LAST_RESPONSES_MS < STOP_MS, "time is left to close log and store");
 

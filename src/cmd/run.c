@@ -294,7 +294,8 @@ static enum node_news wait_for_end(struct run *r, struct why *why)
 }
 
 /* Hands leadership over before an orderly stop, so that clients see no interruption. A leader that
- * has done so, or a member that was removed, goes on for a moment to send its clients elsewhere. */
+ * has done so, or a member that was removed, goes on for a moment to send its clients elsewhere.
+ * The connections end while the member still serves, because etcd's clients repeat no write. */
 static void retire(struct run *r, enum node_news ending)
 {
     bool handed_over;
@@ -304,6 +305,7 @@ static void retire(struct run *r, enum node_news ending)
     handed_over = node_transfer_leadership(r->node, STOP_TRANSFER_MS);
     if (handed_over || ending == NODE_REMOVED)
         http_retire(r->apis->http, STOP_QUIET_MS, STOP_RETIRE_MS);
+    http_close(r->apis->http, STOP_CLOSE_MS);
 }
 
 static void close_member(struct run *r, uint64_t until)

@@ -47,6 +47,18 @@ static bool ends_with_input(const struct client *c)
     return c->state == CLIENT_STREAMING;
 }
 
+bool clients_only_wait(const struct clients *all)
+{
+    for (const struct client *c = TAILQ_FIRST(&all->all); c != NULL; c = TAILQ_NEXT(c, link)) {
+        /* A stream ends at a tick, but only a shutdown of the member ends a long poll. */
+        const bool is_long_poll = c->state == CLIENT_DEFERRED && ends_with_input(c) && !c->request->deferral->is_stream;
+
+        if (!is_long_poll)
+            return false;
+    }
+    return true;
+}
+
 static bool has_gone(const struct client *c, uint32_t events)
 {
     if ((events & (EPOLLERR | EPOLLHUP)) != 0)
@@ -209,7 +221,8 @@ static void switch_to_http2(struct client *c)
 {
     const struct http2_binding *binding = &c->listener->http2;
 
-    if (!binding->protocol->accepts(binding->context)) {
+    /* A gRPC client reconnects after GOAWAY, and repeats a refused call only once. */
+    if (c->loop->stage != HTTP_SERVING || !binding->protocol->accepts(binding->context)) {
         begin_lingering(c, c->loop->http->limits.linger_ms);
         return;
     }

@@ -119,6 +119,8 @@ struct clients {
 struct clients *clients_new(void);
 void clients_close_all(struct clients *all);
 void clients_free(struct clients *all);
+/* Returns whether each client, if there is any, is waiting in a long poll. */
+bool clients_only_wait(const struct clients *all);
 
 void client_open(struct loop *l, const struct listener *listener, int fd);
 /* Reads requests, runs their handlers and sends responses, until the connection has to wait. */

@@ -89,14 +89,26 @@ static bool sends_too_slowly(const struct client *c, unsigned pause_ms)
     return is_silent_for(c, pause_ms) || c->loop->now_ms >= c->arrival.began_ms + allowed_ms;
 }
 
+static bool is_closing(const struct client *c)
+{
+    return c->loop->stage >= HTTP_CLOSING;
+}
+
+static unsigned idle_ms(const struct client *c)
+{
+    if (!is_closing(c))
+        return c->loop->http->limits.keep_alive_ms;
+    return c->socket.has_received ? HTTP_PARTING_MS : HTTP_LAST_REQUEST_MS;
+}
+
 static void tick_receiving(struct client *c)
 {
-    const struct http_limits *limits = &c->loop->http->limits;
+    const unsigned pause_ms = is_closing(c) ? HTTP_LAST_REQUEST_MS : c->loop->http->limits.stall_ms;
 
     if (c->arrival.awaits == ARRIVAL_NOTHING) {
-        if (is_silent_for(c, limits->keep_alive_ms))
+        if (is_silent_for(c, idle_ms(c)))
             client_close(c);
-    } else if (sends_too_slowly(c, limits->stall_ms)) {
+    } else if (sends_too_slowly(c, pause_ms)) {
         http1_give_up(c, BODY_TIMED_OUT);
         request_serve(c);
         client_advance(c);
@@ -154,17 +166,20 @@ static void tick_http2(struct client *c)
     const struct http *h = c->loop->http;
     const bool is_idle = !http2_has_streams(c) && is_silent_for(c, h->limits.keep_alive_ms);
 
+    if (c->loop->stage != HTTP_SERVING)
+        http2_retire(c);
     if (!http2_tick(c))
         cut(c);
-    else if (is_idle || atomic_load(&h->stage) != HTTP_SERVING)
+    else if (is_idle)
         http2_go_away(c);
 }
 
 static void tick_lingering(struct client *c)
 {
     const bool is_over = c->loop->now_ms >= c->linger.began_ms + c->loop->http->limits.body_ms;
+    const unsigned pause_ms = is_closing(c) ? MIN(c->linger.pause_ms, HTTP_PARTING_MS) : c->linger.pause_ms;
 
-    if (is_over || is_silent_for(c, c->linger.pause_ms))
+    if (is_over || is_silent_for(c, pause_ms))
         client_close(c);
 }
 

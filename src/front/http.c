@@ -152,16 +152,33 @@ static void await_quiet(struct http *h, unsigned quiet_ms, unsigned timeout_ms)
         usleep(1000 * HTTP_DRAIN_POLL_MS);
 }
 
+static void enter_stage(struct http *h, enum http_stage stage)
+{
+    atomic_store(&h->stage, stage);
+    notifier_notify(h->loop->notifier);
+}
+
 void http_retire(struct http *h, unsigned quiet_ms, unsigned timeout_ms)
 {
     atomic_store(&h->last_arrival_ms, clock_now_ms());
-    atomic_store(&h->stage, HTTP_RETIRING);
+    enter_stage(h, HTTP_RETIRING);
     await_quiet(h, quiet_ms, timeout_ms);
+}
+
+void http_close(struct http *h, unsigned timeout_ms)
+{
+    const uint64_t until = clock_now_ms() + timeout_ms;
+
+    for (unsigned i = 0; i < h->listener_count; i++)
+        socket_refuse_new_connections(h->listeners[i].fd);
+    enter_stage(h, HTTP_CLOSING);
+    while (!atomic_load(&h->has_closed) && clock_now_ms() < until)
+        usleep(1000 * HTTP_DRAIN_POLL_MS);
 }
 
 void http_drain(struct http *h, unsigned timeout_ms)
 {
-    atomic_store(&h->stage, HTTP_STOPPING);
+    enter_stage(h, HTTP_STOPPING);
     await_quiet(h, 0, timeout_ms);
 }
 

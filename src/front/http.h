@@ -92,6 +92,7 @@ struct http_thread {
 enum http_stage {
     HTTP_SERVING,
     HTTP_RETIRING, /* requests are served, but each connection closes after its response */
+    HTTP_CLOSING,  /* in addition, the ports refuse connections, and idle connections are ended */
     HTTP_STOPPING  /* the protocols reject new requests */
 };
 
@@ -113,6 +114,7 @@ struct http {
     _Atomic unsigned clients;         /* open connections */
     _Atomic unsigned in_flight;       /* unfinished requests, which a shutdown waits for */
     _Atomic unsigned busy_workers;
+    atomic_bool has_closed; /* set in HTTP_CLOSING, once no client is left to wait for */
     /* Number of connections that were closed because the client was slow or idle. */
     _Atomic uint64_t cut;
 
@@ -150,6 +152,9 @@ int64_t http_tls_expiry(struct http *h);
  * server is quiet, but at most for timeout_ms. The server is quiet if no request is in flight, and
  * none has arrived for quiet_ms. */
 void http_retire(struct http *h, unsigned quiet_ms, unsigned timeout_ms);
+/* Refuses new connections, and waits up to timeout_ms for the open ones to end. Their requests are
+ * still served. It does not wait for a request that only waits, such as a long poll. */
+void http_close(struct http *h, unsigned timeout_ms);
 /* Makes the protocols reject new requests, and waits up to timeout_ms for those in flight. */
 void http_drain(struct http *h, unsigned timeout_ms);
 /* Closes all connections and joins all threads, even after a failed start. No protocol callback is

@@ -16,6 +16,7 @@ struct http2 {
     const struct http2_protocol *protocol;
     nghttp2_session *session;
     LIST_HEAD(http2_stream_list, http2_stream) streams;
+    uint64_t notified_ms; /* when the client was told of a shutdown; 0: not yet */
     bool is_going_away;
 };
 
@@ -367,6 +368,22 @@ void http2_go_away(struct client *c)
                               NGHTTP2_NO_ERROR, NULL, 0);
     h->is_going_away = true;
     client_wake(c);
+}
+
+/* The first GOAWAY refuses no stream [RFC 9113 6.8], since not all clients repeat refused ones. */
+void http2_retire(struct client *c)
+{
+    struct http2 *h = c->http2;
+
+    if (h->is_going_away)
+        return;
+    if (h->notified_ms == 0) {
+        h->notified_ms = c->loop->now_ms;
+        (void)nghttp2_submit_shutdown_notice(h->session);
+        client_wake(c);
+    } else if (c->loop->now_ms >= h->notified_ms + HTTP_PARTING_MS) {
+        http2_go_away(c);
+    }
 }
 
 void http2_end(struct client *c)

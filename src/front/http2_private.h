@@ -20,6 +20,8 @@ bool http2_tick(struct client *c);
 /* Tells the client to open no more streams, and ends the connection when the open streams
  * finish. */
 void http2_go_away(struct client *c);
+/* Like http2_go_away, but still serves the streams that are in transit. Call it at each tick. */
+void http2_retire(struct client *c);
 void http2_end(struct client *c); /* closes all streams */
 
 #endif

@@ -40,6 +40,14 @@
 #define HTTP_READ_BYTES_A_MS 25
 /* Interval at which a stopping server checks whether all requests have finished. */
 #define HTTP_DRAIN_POLL_MS 2
+/* Replaces HTTP_TICK_MS during a shutdown, because ticks end the watches and idle connections. */
+#define HTTP_STOP_TICK_MS 10
+/* Time that a stopping server allows for a request in transit: before it closes a connection, or
+ * sends its final GOAWAY. It exceeds the round trip to most clients. */
+#define HTTP_PARTING_MS 100
+/* Time for which a stopping server waits for a silent client that has a new connection or has begun
+ * a request. */
+#define HTTP_LAST_REQUEST_MS 500
 
 _Static_assert(HTTP_PRESSED_MS <= HTTP_STALL_MS, "a shortage does not make the server more patient");
 _Static_assert(HTTP_STALL_MS <= HTTP_BODY_MS, "a request has time for its longest pause");

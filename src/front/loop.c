@@ -66,7 +66,7 @@ static uint64_t due_us(const struct loop *l)
     if (acceptors_have_more(l->acceptors))
         return LOOP_AT_ONCE;
     /* A server without clients sleeps through its ticks. */
-    if (!TAILQ_EMPTY(&l->clients->all) || acceptors_are_paused(l->acceptors))
+    if (!TAILQ_EMPTY(&l->clients->all) || acceptors_are_paused(l->acceptors) || l->stage == HTTP_CLOSING)
         due = 1000 * l->next_tick_ms;
     if (atomic_load(&l->http->memory.waiting) > 0)
         due = MIN(due, 1000 * l->http->memory.due_ms);
@@ -147,20 +147,50 @@ static void flush_parts(struct loop *l)
             l->parts[i].hooks->flush(l->parts[i].state);
 }
 
+static unsigned tick_ms(const struct loop *l)
+{
+    if (l->stage == HTTP_SERVING)
+        return l->http->limits.tick_ms;
+    return MIN(l->http->limits.tick_ms, HTTP_STOP_TICK_MS);
+}
+
+/* The tick of a new stage follows a full interval, in which TCP handshakes can finish. */
+static void follow_stage(struct loop *l)
+{
+    const enum http_stage stage = atomic_load(&l->http->stage);
+
+    if (stage == l->stage)
+        return;
+    l->stage = stage;
+    l->next_tick_ms = clock_now_ms() + tick_ms(l);
+}
+
+static bool has_closed(const struct loop *l)
+{
+    if (l->stage != HTTP_CLOSING)
+        return false;
+    if (acceptors_have_more(l->acceptors))
+        return false;
+    return clients_only_wait(l->clients);
+}
+
 static void tick(struct loop *l)
 {
-    l->next_tick_ms = l->now_ms + l->http->limits.tick_ms;
+    l->next_tick_ms = l->now_ms + tick_ms(l);
     acceptors_resume(l->acceptors);
     for (unsigned i = 0; i < l->part_count; i++)
         if (l->parts[i].hooks->tick != NULL)
             l->parts[i].hooks->tick(l->parts[i].state);
     clients_tick(l->clients);
+    if (has_closed(l))
+        atomic_store(&l->http->has_closed, true);
 }
 
 static void run_iteration(struct loop *l)
 {
     struct epoll_event events[LOOP_EVENTS_MAX];
 
+    follow_stage(l);
     memory_serve(&l->http->memory, l->now_ms);
     run_parts(l);
     clients_advance_woken(l->clients);

@@ -60,6 +60,7 @@ struct loop {
      * the loop began. */
     unsigned notified;
     atomic_bool stopping;
+    enum http_stage stage; /* http.stage at the beginning of this iteration */
 
     /* The state of other modules in src/front. Each module owns its own field. */
     struct acceptors *acceptors;

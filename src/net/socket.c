@@ -83,6 +83,14 @@ void socket_set_client_options(int listener)
 
 /* ---- listening ---- */
 
+/* Closing the listener would reset the connections in its queue and in the TCP handshake, whose
+ * clients may have sent a request. A listener that is bound to an interface that does not exist
+ * keeps those, but matches no further SYN, so the kernel refuses it. */
+void socket_refuse_new_connections(int listener)
+{
+    set_option(listener, SOL_SOCKET, SO_BINDTOIFINDEX, INT_MAX);
+}
+
 static socklen_t size_of(const union ip_address *a)
 {
     return a->any.sa_family == AF_INET ? sizeof a->v4 : sizeof a->v6;

@@ -36,6 +36,9 @@ int socket_listen(const char *host, uint16_t port, int *fd, struct why *why);
 /* Sets TCP_NODELAY and TCP keepalive on a listener for clients. Its connections inherit them from
  * accept(2); socket_accept would replace them with the stricter options for peers. */
 void socket_set_client_options(int listener);
+/* Refuses further connections, but lets accept(2) return those that have begun. Before Linux 5.7
+ * it has no effect without CAP_NET_RAW. Any thread may call it. */
+void socket_refuse_new_connections(int listener);
 enum socket_reach {
     SOCKET_REACHES_NOT,
     /* The name cannot be resolved, or the listener has all addresses and may be behind NAT. */

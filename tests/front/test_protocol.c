@@ -602,6 +602,93 @@ START_TEST(a_retiring_server_answers_until_connections_stop)
 }
 END_TEST
 
+#define A_WRITE "PUT /db/k HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\n\r\nv"
+
+static void *close_server(void *data)
+{
+    struct world *w = data;
+
+    http_close(w->apis->http, 50000);
+    return NULL;
+}
+
+/* The client of a new connection has not sent its request yet, but will. */
+START_TEST(a_closing_server_serves_the_connections_that_it_has)
+{
+    struct world *w = start_world(4, &patient);
+    struct client *c = connect_client(w);
+    const struct response *a;
+    pthread_t thread;
+
+    pthread_create(&thread, NULL, close_server, w);
+    while (atomic_load(&w->apis->http->stage) != HTTP_CLOSING)
+        wait_ms(1);
+    wait_ms(3 * HTTP_STOP_TICK_MS);
+    ck_assert(!atomic_load(&w->apis->http->has_closed));
+    send_text(c, A_WRITE);
+    a = receive(c, true);
+    ck_assert_int_eq(a->status, 201);
+    ck_assert_str_eq(field(a, "Connection"), "close");
+    pthread_join(thread, NULL);
+    close_client(c);
+    end_world(w);
+}
+END_TEST
+
+START_TEST(silent_clients_and_long_polls_do_not_hold_up_a_closing_server)
+{
+    struct world *w = start_world(4, &patient);
+    struct client *mute = connect_client(w), *stalled = connect_client(w), *polling = connect_client(w);
+
+    send_text(stalled, "PUT /db/k HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\nv");
+    send_text(polling, "GET /db/k?wait=10m HTTP/1.1\r\nHost: x\r\nIf-None-Match: \"0\"\r\n\r\n");
+    close_server(w);
+    ck_assert(atomic_load(&w->apis->http->has_closed));
+    ck_assert_uint_eq(w->apis->http->in_flight, 1);
+    ck_assert(is_closed(mute));
+    ck_assert_int_eq(receive(stalled, false)->status, 408);
+    close_client(mute);
+    close_client(stalled);
+    close_client(polling);
+    end_world(w);
+}
+END_TEST
+
+/* Skips other frames, and returns the last stream that the next GOAWAY accepts. */
+static uint32_t receive_goaway(const struct client *c)
+{
+    const uint8_t goaway = 7;
+    uint8_t head[9], payload[256];
+
+    do {
+        ck_assert_int_eq(recv(c->fd, head, sizeof head, MSG_WAITALL), sizeof head);
+        if (head[2] > 0)
+            ck_assert_int_eq(recv(c->fd, payload, head[2], MSG_WAITALL), head[2]);
+    } while (head[3] != goaway);
+    return (uint32_t)payload[0] << 24 | (uint32_t)payload[1] << 16 | (uint32_t)payload[2] << 8 | payload[3];
+}
+
+/* RFC 9113 6.8. */
+START_TEST(a_retiring_server_announces_goaway_and_takes_no_new_http2_connection)
+{
+    static const char preface[] = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\4\0\0\0\0\0";
+    struct world *w = start_world(4, &patient);
+    struct client *early = connect_client(w), *late = connect_client(w);
+    char first;
+
+    send_bytes(early, preface, sizeof preface - 1);
+    ck_assert_int_eq(recv(early->fd, &first, 1, MSG_PEEK), 1);
+    retire(w);
+    ck_assert_uint_eq(receive_goaway(early), INT32_MAX);
+    ck_assert_uint_eq(receive_goaway(early), 0);
+    send_bytes(late, preface, sizeof preface - 1);
+    ck_assert(is_closed(late));
+    close_client(early);
+    close_client(late);
+    end_world(w);
+}
+END_TEST
+
 static void *drain(void *data)
 {
     struct world *w = data;
@@ -666,4 +753,7 @@ TEST_MAIN("http_protocol", ambiguous_framing_is_refused, malformed_chunks_are_re
           no_page_of_another_site_may_read_responses, no_page_of_another_site_may_write,
           a_local_server_refuses_browsers_that_use_a_public_name, only_the_leader_answers_200_to_leader,
           a_port_that_is_taken_is_named, a_retiring_server_answers_until_connections_stop,
+          a_closing_server_serves_the_connections_that_it_has,
+          silent_clients_and_long_polls_do_not_hold_up_a_closing_server,
+          a_retiring_server_announces_goaway_and_takes_no_new_http2_connection,
           a_drain_waits_for_requests_in_flight_and_refuses_new_ones, a_stop_does_not_wait_for_idle_clients)

@@ -240,6 +240,22 @@ START_TEST(a_port_without_a_listener_is_unreachable)
 }
 END_TEST
 
+START_TEST(a_listener_that_refuses_new_connections_keeps_its_queue)
+{
+    struct address at;
+    const int listener = loopback_listen(&at);
+    int early, late, accepted;
+
+    ck_assert_int_eq(socket_connect(&at, socket_wait_for(WAIT, -1), &early), 0);
+    socket_refuse_new_connections(listener);
+    ck_assert_int_eq(socket_connect(&at, socket_wait_for(WAIT, -1), &late), ERR_UNREACHABLE);
+    ck_assert_int_eq(loopback_accept(listener, WAIT, &accepted), 0);
+    socket_close(accepted);
+    socket_close(early);
+    socket_close(listener);
+}
+END_TEST
+
 /* A full backlog drops new connections. */
 START_TEST(an_unanswered_connect_times_out)
 {
@@ -549,8 +565,8 @@ END_TEST
 TEST_MAIN("socket", a_name_is_resolved_at_each_connect, a_late_answer_serves_the_next_attempt,
           only_a_members_address_survives_failures_and_other_names, listening_on_all_addresses_includes_IPv4_and_IPv6,
           names_can_be_listened_on_and_connected_to, an_address_that_cannot_be_listened_on_is_named,
-          a_port_without_a_listener_is_unreachable, an_unanswered_connect_times_out,
-          connections_wait_for_a_busy_server_up_to_the_limit_of_the_system,
+          a_port_without_a_listener_is_unreachable, a_listener_that_refuses_new_connections_keeps_its_queue,
+          an_unanswered_connect_times_out, connections_wait_for_a_busy_server_up_to_the_limit_of_the_system,
           descriptors_are_nonblocking_close_on_exec_and_undelayed, accept_times_out,
           shutdown_from_another_thread_ends_accept_and_read, a_lack_of_descriptors_is_reported_and_temporary,
           partial_writes_are_continued, an_empty_write_succeeds, a_write_to_a_stalled_reader_times_out,
