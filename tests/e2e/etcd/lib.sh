@@ -33,6 +33,16 @@ need_modules() {
     done
 }
 
+# use_go_client: prepares "go build" for programs with etcd's client, or fails if either is missing.
+use_go_client() {
+    unset "${!GO@}"
+    export GO111MODULE=off GOENV=off CGO_ENABLED=0 GOPATH=$programs/usr/share/gocode:/usr/share/gocode
+    GOCACHE=$(realpath "$build")/go-cache
+    export GOCACHE
+    command -v go >/dev/null || return 1
+    [[ -d ${GOPATH%:*}/src/go.etcd.io/etcd/clientv3 || -d ${GOPATH#*:}/src/go.etcd.io/etcd/clientv3 ]]
+}
+
 # endpoints [SCHEME://]: those of members 1 to 3.
 endpoints() {
     echo "${1:-}localhost:$(port 1),${1:-}localhost:$(port 2),${1:-}localhost:$(port 3)"

@@ -4,12 +4,7 @@
 # replacement of a member. recipes.go uses its STM, Mutex, Election and mirror, all at once.
 . "$(dirname "$0")/../servers.sh"
 need_programs etcd etcdctl go
-unset "${!GO@}"
-export GO111MODULE=off GOENV=off CGO_ENABLED=0 GOPATH=$programs/usr/share/gocode:/usr/share/gocode
-[[ -d ${GOPATH%:*}/src/go.etcd.io/etcd/clientv3 || -d ${GOPATH#*:}/src/go.etcd.io/etcd/clientv3 ]] ||
-    skip "clientv3 3.4 of golang-etcd-server-dev is missing: see tests/unpack.sh"
-GOCACHE=$(realpath "$build")/go-cache
-export GOCACHE
+use_go_client || skip "clientv3 3.4 of golang-etcd-server-dev is missing: see tests/unpack.sh"
 begin 19
 cd "$dir" || exit 1
 
