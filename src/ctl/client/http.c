@@ -273,13 +273,24 @@ static void read_response(const struct transfer *t, const char *address, struct 
         read_error(t, response);
 }
 
-static enum contact contact_after(CURLcode failure)
+/* A request is sent only after the TLS handshake. */
+static bool lacks_handshake(const struct transfer *t)
+{
+    curl_off_t us = -1;
+
+    curl_easy_getinfo(t->curl, CURLINFO_APPCONNECT_TIME_T, &us);
+    return t->server->tls && us == 0;
+}
+
+static enum contact contact_after(const struct transfer *t, CURLcode failure)
 {
     if (failure == CURLE_PEER_FAILED_VERIFICATION || failure == CURLE_SSL_CACERT_BADFILE)
         return CONTACT_UNUSABLE;
     if (failure == CURLE_SSL_CERTPROBLEM) /* with the file of -cert or -key */
         return CONTACT_UNUSABLE;
     if (failure == CURLE_COULDNT_CONNECT || failure == CURLE_COULDNT_RESOLVE_HOST)
+        return CONTACT_NOT_SENT;
+    if (lacks_handshake(t))
         return CONTACT_NOT_SENT;
     return CONTACT_LOST;
 }
@@ -301,7 +312,7 @@ static void read_failure(const struct transfer *t, const struct http_server *ser
     else if (failure == CURLE_SSL_CERTPROBLEM && is_corrupt(server->cert_file, &corruption))
         http_fail(response, CONTACT_UNUSABLE, "-cert %s: %s", server->cert_file, corruption.text);
     else
-        http_fail(response, contact_after(failure), "%s: %s", server->address, t->error);
+        http_fail(response, contact_after(t, failure), "%s: %s", server->address, t->error);
 }
 
 /* ---- the request ---- */
