@@ -273,13 +273,16 @@ static void read_response(const struct transfer *t, const char *address, struct 
         read_error(t, response);
 }
 
-/* A request is sent only after the TLS handshake. */
+/* A request is sent only after the TLS handshake. A wrong answer could apply a write twice, so two
+ * of libcurl's figures must agree. */
 static bool lacks_handshake(const struct transfer *t)
 {
-    curl_off_t us = -1;
+    curl_off_t handshake_us = -1;
+    long sent_bytes = -1;
 
-    curl_easy_getinfo(t->curl, CURLINFO_APPCONNECT_TIME_T, &us);
-    return t->server->tls && us == 0;
+    curl_easy_getinfo(t->curl, CURLINFO_APPCONNECT_TIME_T, &handshake_us);
+    curl_easy_getinfo(t->curl, CURLINFO_REQUEST_SIZE, &sent_bytes);
+    return t->server->tls && handshake_us == 0 && sent_bytes == 0;
 }
 
 static enum contact contact_after(const struct transfer *t, CURLcode failure)
