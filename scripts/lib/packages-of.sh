@@ -14,6 +14,7 @@ install  ^tests/e2e/machine/                     '$packages_to_emulate'
 install  ^tests/(e2e|nemesis)/                   curl openssl python3
 install  ^tests/e2e/console/                     chromium-driver
 install  \<node.-e                               nodejs
+install  ^tests/e2e/server/stop[.]sh             nodejs
 install  ^tests/e2e/api/openapi                  python3-jsonschema openapi-specification
 install  ^tests/e2e/cmd/(package|release)        lintian
 install  build_packages|^tests/e2e/cmd/release   '$packages_to_package' git
@@ -35,6 +36,7 @@ unpack   NEEDprometheus                          prometheus
 unpack   command.-v.promtool                     promtool
 unpack   NEEDpatroni                             patroni postgresql python3-etcd
 unpack   NEEDgo$                                 golang-go golang-etcd-server-dev
+unpack   ^tests/e2e/server/stop[.]sh             golang-go golang-etcd-server-dev
 unpack   need_modules.grpc                       python3-grpcio
 unpack   ^tests/e2e/etcd/.*/migration-short      etcd-server etcd-client python3-grpcio
 unpack   need_modules.etcd$                      python3-etcd
