@@ -529,6 +529,12 @@ const struct welcome *link_welcomed(const struct link *l)
     return &l->welcomed;
 }
 
+int link_check(struct link *l, struct refusal *refusal)
+{
+    (void)l, (void)refusal;
+    return 0;
+}
+
 int link_send_now(struct link *l, enum frame_type type, struct iovec *parts, int count, struct refusal *refusal)
 {
     (void)type;

@@ -59,7 +59,7 @@ const struct welcome *link_welcomed(const struct link *l)
 }
 
 /* Refusals and resets that have arrived meanwhile. */
-static int link_state(struct link *l, struct refusal *refusal)
+int link_check(struct link *l, struct refusal *refusal)
 {
     const struct conn *c = l->conn;
     uint64_t now = sim_world()->now;
@@ -83,7 +83,7 @@ int link_send_now(struct link *l, enum frame_type type, struct iovec *parts, int
 
     CHECK(l->conn != NULL);
     CHECK(count >= 1 && count <= LINK_PARTS_MAX);
-    err = link_state(l, refusal);
+    err = link_check(l, refusal);
     if (err != 0)
         return err;
     net_transmit(w, l->conn, type, parts, count);

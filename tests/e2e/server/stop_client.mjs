@@ -1,4 +1,5 @@
 // For stop.sh: writes and watches with the module.
+// @ts-nocheck
 import {appendFileSync, existsSync} from 'node:fs';
 import process from 'node:process';
 import {setTimeout as sleep} from 'node:timers/promises';
