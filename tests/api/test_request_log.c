@@ -47,6 +47,14 @@ static bool is_denied(struct world *w, const char *method, const char *path, con
     return true;
 }
 
+/* The manual's exceptions. */
+static bool is_polled(const char *path)
+{
+    if (strcmp(path, "/activity") == 0 || strcmp(path, "/users") == 0)
+        return true;
+    return view_starts_with(view_of_text(path), view_of_text("/backups/requests/"));
+}
+
 static void check_request(void *w, const char *method, const char *path)
 {
     (void)is_denied(w, method, path, NULL, "wrong");
@@ -54,7 +62,7 @@ static void check_request(void *w, const char *method, const char *path)
     if (!is_denied(w, method, path, "writer", "w"))
         return;
     ck_assert(!is_denied(w, method, path, "root", "a"));
-    if (strcmp(path, "/activity") != 0 && strcmp(path, "/users") != 0) /* the manual's exceptions */
+    if (!is_polled(path))
         logs_expect_administrator("root", path);
     administrative++;
 }

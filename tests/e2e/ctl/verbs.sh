@@ -184,7 +184,7 @@ offered() (
 
 # The help and the completions read the same tables, the first as C and the second as text. The help
 # of "user" also covers "user add", so each first word is compared with all names that it begins.
-names=$(ctl help | sed -nE 's/^  ([a-z]+( [a-z]+)?) +[A-Z].*\.$/\1/p')
+names=$(ctl help | sed -nE 's/^  ([a-z]+( [a-z][a-z-]*)?) +[A-Z].*\.$/\1/p')
 for first in $(cut -d ' ' -f 1 <<<"$names" | uniq); do
     equals "bash offers the options in the help of $first" \
         "$({ ctl help && ctl help "$first"; } | awk '/^  -/ && $1 != "-version" { print $1 }' | sort -u)" \
