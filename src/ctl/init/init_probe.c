@@ -2,11 +2,13 @@
 
 #include <err.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/param.h>
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "ctl/client/fields.h"
 #include "ctl/client/http.h"
 #include "ctl/init/init_layout.h"
 #include "ctl/io/exit_status.h"
@@ -62,81 +64,138 @@ struct question {
     const struct memory_file *trust, *client;
 };
 
-static struct http_response ask(const struct probe *p, struct question q)
+/* The body of the response replaces *cluster. */
+static struct http_response ask(const struct probe *p, struct question q, struct bytes *cluster)
 {
     char address[ADDRESS_MAX];
     const struct http_server server = {.address = address_format(&q.member->address, address, sizeof address),
+                                       .look_up_ms = MIN(p->timeout_ms, CLIENT_RESPONSE_MS),
                                        .tls = true,
                                        .ca_file = q.trust->path,
                                        .cert_file = q.client->path};
-    const struct http_request get = {.path = "/status", .limit_ms = MIN(p->timeout_ms, CLIENT_RESPONSE_MS)};
-    struct bytes body = {.limit = BYTES_NO_LIMIT};
+    const struct http_request get = {.path = "/cluster", .limit_ms = MIN(p->timeout_ms, CLIENT_RESPONSE_MS)};
     struct http_response response;
 
-    http_perform(&server, &get, &response, &body);
-    bytes_clear(&body);
+    http_perform(&server, &get, &response, cluster);
     return response;
 }
 
-static int check_member(const struct probe *p, const struct credentials *c, const struct machine *m, struct why *why)
+static enum probe_result unmet(struct why *why, const char *text)
 {
-    struct http_response r = ask(p, (struct question){m, &c->both_cas, &c->new_client});
+    why_set(why, 0, "%s", text);
+    return PROBE_UNMET;
+}
+
+static enum probe_result unchecked(struct why *why, const struct http_response *r)
+{
+    why_set(why, 0, "cannot be checked: %s", r->why.text);
+    return r->contact == CONTACT_NOT_SENT || r->contact == CONTACT_LOST ? PROBE_UNREACHABLE : PROBE_UNMET;
+}
+
+static bool has_directory(const struct machines *listed, const json_t *member)
+{
+    char address[ADDRESS_MAX];
+
+    for (const struct machine *m = listed->all; m < listed->all + listed->count; m++) {
+        if (strcmp(address_format(&m->address, address, sizeof address), field_text(member, "client")) == 0)
+            return true;
+        if (strcmp(m->name, field_text(member, "name")) == 0)
+            return true;
+    }
+    return false;
+}
+
+static enum probe_result check_membership(const struct machines *listed, const struct bytes *body, struct why *why)
+{
+    json_auto_t *cluster = fields_parse(body);
+    const json_t *members = json_object_get(cluster, "members");
+
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *member = json_array_get(members, i);
+
+        if (!has_directory(listed, member)) {
+            why_set(why, 0, "is in a cluster with %s, which has no directory", field_text(member, "name"));
+            return PROBE_UNLISTED;
+        }
+    }
+    return PROBE_MET;
+}
+
+struct round {
+    const struct probe *p;
+    const struct machines *members;
+    struct credentials c;
+    struct bytes body;
+};
+
+static enum probe_result check_member(struct round *round, const struct machine *m, struct why *why)
+{
+    const struct probe *p = round->p;
+    const struct credentials *c = &round->c;
+    struct http_response r = ask(p, (struct question){m, &c->both_cas, &c->new_client}, &round->body);
 
     if (r.status == HTTP_UNAUTHORIZED)
-        return why_set(why, ERR_REFUSED, "refuses the user " LAYOUT_ADMIN " with a certificate of the new CA");
+        return unmet(why, "refuses the user " LAYOUT_ADMIN " with a certificate of the new CA: give it its " LAYOUT_CA);
     if (r.status != HTTP_OK)
-        return why_set(why, ERR_REFUSED, "cannot be checked: %s", r.why.text);
+        return unchecked(why, &r);
+    if (check_membership(round->members, &round->body, why) != PROBE_MET)
+        return PROBE_UNLISTED;
     if (p->goal == PROBE_TRUSTS_NEW)
-        return 0;
+        return PROBE_MET;
 
-    r = ask(p, (struct question){m, &c->new_ca, &c->new_client});
+    r = ask(p, (struct question){m, &c->new_ca, &c->new_client}, &round->body);
     if (r.contact == CONTACT_UNUSABLE)
-        return why_set(why, ERR_REFUSED, "still presents a certificate of the old CA");
+        return unmet(why, "still presents a certificate of the old CA");
     if (r.status != HTTP_OK)
-        return why_set(why, ERR_REFUSED, "cannot be checked: %s", r.why.text);
+        return unchecked(why, &r);
     if (p->goal == PROBE_PRESENTS_NEW)
-        return 0;
+        return PROBE_MET;
 
-    r = ask(p, (struct question){m, &c->new_ca, &c->old_client});
+    r = ask(p, (struct question){m, &c->new_ca, &c->old_client}, &round->body);
     if (r.status == HTTP_OK)
-        return why_set(why, ERR_REFUSED, "still accepts certificates of the old CA");
+        return unmet(why, "still accepts certificates of the old CA");
     if (r.status != HTTP_UNAUTHORIZED)
-        return why_set(why, ERR_REFUSED, "cannot be checked: %s", r.why.text);
-    return 0;
+        return unchecked(why, &r);
+    return PROBE_MET;
 }
 
 /* ---- all members ---- */
 
-static bool await_member(const struct probe *p, const struct credentials *c, const struct machine *m, uint64_t until_ms)
+static enum probe_result await_member(struct round *round, const struct machine *m, uint64_t until_ms)
 {
     struct why why;
+    enum probe_result result = check_member(round, m, &why);
 
-    while (check_member(p, c, m, &why) != 0) {
-        if (clock_now_ms() >= until_ms) {
-            warnx("%s %s", m->name, why.text);
-            return false;
-        }
+    while (result != PROBE_MET && clock_now_ms() < until_ms) {
         usleep(INIT_PROBE_PAUSE_US);
+        result = check_member(round, m, &why);
     }
-    return true;
+    if (result != PROBE_MET)
+        warnx("%s %s", m->name, why.text);
+    return result;
 }
 
-bool probe_members(const struct probe *p, const struct machines *members)
+enum probe_result probe_members(const struct probe *p, const struct machines *members)
 {
-    const struct credentials c = {.both_cas = open_trust(p->new_ca, p->old_ca),
-                                  .new_ca = open_trust(p->new_ca, NULL),
-                                  .old_client = open_client(p->old_ca),
-                                  .new_client = open_client(p->new_ca)};
+    struct round round = {.p = p,
+                          .members = members,
+                          .c = {.both_cas = open_trust(p->new_ca, p->old_ca),
+                                .new_ca = open_trust(p->new_ca, NULL),
+                                .old_client = open_client(p->old_ca),
+                                .new_client = open_client(p->new_ca)},
+                          .body.limit = BYTES_NO_LIMIT};
     const uint64_t until_ms = clock_now_ms() + p->timeout_ms;
-    bool have_all_passed = true;
+    enum probe_result worst = PROBE_MET;
 
     for (const struct machine *m = members->all; m < members->all + members->count; m++) {
-        if (!await_member(p, &c, m, until_ms))
-            have_all_passed = false;
+        const enum probe_result result = await_member(&round, m, until_ms);
+
+        worst = MAX(worst, result);
     }
-    close(c.both_cas.fd);
-    close(c.new_ca.fd);
-    close(c.old_client.fd);
-    close(c.new_client.fd);
-    return have_all_passed;
+    bytes_clear(&round.body);
+    close(round.c.both_cas.fd);
+    close(round.c.new_ca.fd);
+    close(round.c.old_client.fd);
+    close(round.c.new_client.fd);
+    return worst;
 }

@@ -22,7 +22,15 @@ struct probe {
     uint64_t timeout_ms; /* for all members together, which need a moment to reload a file */
 };
 
-/* Returns whether every member meets the goal. Prints a message for each one that does not. */
-bool probe_members(const struct probe *p, const struct machines *members);
+/* From the best to the worst. */
+enum probe_result {
+    PROBE_MET,
+    PROBE_UNREACHABLE,
+    PROBE_UNMET,
+    PROBE_UNLISTED /* the cluster has a member without a directory, which nothing can check */
+};
+
+/* Returns the worst of the members' results. Prints a message for each one that is not met. */
+enum probe_result probe_members(const struct probe *p, const struct machines *members);
 
 #endif

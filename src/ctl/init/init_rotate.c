@@ -38,7 +38,7 @@ static void load_saved_ca(const struct setup *s, const char *name, struct ca *ou
     struct why why;
 
     if (ca_load(out, text, text, &why) != 0)
-        errx(EXIT_LOCAL_ERROR, "%s/%s: %s; restore that file, or delete it and begin again", s->dir, name, why.text);
+        errx(EXIT_LOCAL_ERROR, "%s/%s: %s; restore that file", s->dir, name, why.text);
     bytes_clear(&buffer);
 }
 
@@ -61,6 +61,20 @@ static bool is_trusted_in(const struct setup *s, const char *file, const struct 
     return is_listed;
 }
 
+/* Returns whether the file has a CA besides the one that signs. */
+static bool has_other_ca(const struct setup *s, const char *file)
+{
+    static const char mark[] = "-----BEGIN";
+    struct bytes buffer, others = {.limit = BYTES_NO_LIMIT};
+
+    ca_unlist(&s->ca, setup_read_text(s, file, &buffer), &others);
+
+    const bool has_other = others.size > 0 && memmem(others.data, others.size, mark, strlen(mark)) != NULL;
+    bytes_clear(&others);
+    bytes_clear(&buffer);
+    return has_other;
+}
+
 static bool is_certified_by(const struct setup *s, const char *directory, const struct ca *a)
 {
     struct bytes buffer;
@@ -75,10 +89,18 @@ static enum progress_of_files load_progress(struct rotation *r)
 {
     const struct setup *s = r->s;
 
-    if (!draft_finds(s->draft, LAYOUT_OLD_CA) || !draft_finds(s->draft, LAYOUT_NEW_CA))
+    if (!draft_finds(s->draft, LAYOUT_NEW_CA))
         return NOT_BEGUN;
-    load_saved_ca(s, LAYOUT_OLD_CA, &r->old_ca);
     load_saved_ca(s, LAYOUT_NEW_CA, &r->new_ca);
+    if (!draft_finds(s->draft, LAYOUT_OLD_CA)) {
+        if (ca_equal(&s->ca, &r->new_ca) && has_other_ca(s, LAYOUT_CA))
+            errx(EXIT_LOCAL_ERROR,
+                 "%s/" LAYOUT_OLD_CA
+                 " is missing, so the old CA would stay trusted: restore it, or remove that CA from every " LAYOUT_CA,
+                 s->dir);
+        return NOT_BEGUN;
+    }
+    load_saved_ca(s, LAYOUT_OLD_CA, &r->old_ca);
     if (ca_equal(&r->old_ca, &r->new_ca))
         return NOT_BEGUN;
     if (ca_equal(&s->ca, &r->old_ca))
@@ -93,24 +115,28 @@ static _Noreturn void demand_phase(int status, const char *phase)
     errx(status, "nothing was changed: first run raftctl init rotate-ca %s, and the commands that it prints", phase);
 }
 
-static bool members_meet(const struct rotation *r, enum probe_goal goal)
+/* -force passes over a member that is down, but not over one that would be cut off. */
+static void require_of_members(const struct rotation *r, enum probe_goal goal, const char *previous_phase)
 {
     const struct probe p = {
         .old_ca = &r->old_ca, .new_ca = &r->new_ca, .goal = goal, .timeout_ms = r->args->timeout_ms};
 
-    return probe_members(&p, &r->s->machines);
-}
-
-static void require_of_members(const struct rotation *r, enum probe_goal goal, const char *previous_phase)
-{
-    if (members_meet(r, goal))
+    switch (probe_members(&p, &r->s->machines)) {
+    case PROBE_MET:
         return;
-    if (r->args->force) {
+    case PROBE_UNREACHABLE:
+        if (goal == PROBE_REFUSES_OLD)
+            errx(EXIT_NOT_APPLIED, "the rotation is not verified: repeat this when every member is running");
+        if (!r->args->force)
+            errx(EXIT_NOT_APPLIED, "nothing was changed: remove a member that is gone with raftctl members remove and "
+                                   "raftctl init remove, or add -force if it is only down");
         warnx("continuing because of -force");
         return;
+    case PROBE_UNMET:
+        demand_phase(EXIT_NOT_APPLIED, previous_phase);
+    case PROBE_UNLISTED:
+        errx(EXIT_NOT_APPLIED, "that member would keep the old CA: remove it with raftctl members remove");
     }
-    warnx("remove a member that is gone with raftctl init remove, or add -force if it is only down");
-    demand_phase(EXIT_NOT_APPLIED, previous_phase);
 }
 
 /* ---- the files ---- */
@@ -262,8 +288,7 @@ static void reissue(struct rotation *r)
     edit_each_ca_file(r, add_new_ca);
     if (find_old_certificate(r) != NULL)
         replace_old_certificates(r);
-    steps_say(&s->steps, "Phase 2 of 3: the new CA has signed the certificates in %s. The old ones still work.",
-              s->dir);
+    steps_say(&s->steps, "Phase 2 of 3: the new CA has signed the certificates in %s.", s->dir);
     tell_to_send(r, LAYOUT_CERTIFICATE);
     steps_say(&s->steps, "A client without a directory here needs a new one from raftctl init client. When all use\n"
                          "their new certificates, run:");
@@ -298,8 +323,11 @@ static void verify(struct rotation *r)
 
     if (r->progress != HAS_DROPPED)
         demand_phase(EXIT_USAGE, next[r->progress]);
-    if (!members_meet(r, PROBE_REFUSES_OLD))
-        demand_phase(EXIT_NOT_APPLIED, "drop");
+    require_of_members(r, PROBE_REFUSES_OLD, "drop");
+    for (const struct machine *m = r->s->machines.all; m < r->s->machines.all + r->s->machines.count; m++) {
+        if (has_other_ca(r->s, path_of(m->directory, LAYOUT_CA).text))
+            warnx("%s still trusts the other CAs in its " LAYOUT_CA, m->name);
+    }
     steps_say(&r->s->steps,
               "Every member of %s presents a certificate of the new CA, and refuses those of the old one.\n"
               "Update your copies of that directory. Tokens and the cluster secret are unchanged.",

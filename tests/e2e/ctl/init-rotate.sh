@@ -90,7 +90,7 @@ keeps_files 64 'first run raftctl init rotate-ca reissue' drop
 ctl init client late >/dev/null
 equals "a new client trusts both CAs" 2 "$(cas_in late)"
 send ca.pem "${members[@]:0:2}"
-keeps_files 3 "$last refuses the user admin with a certificate of the new CA.*first run .* trust" reissue -timeout 0.5s
+keeps_files 3 "$last refuses the user admin with a certificate of the new CA.*first run .* trust" reissue -timeout 1s -force
 send ca.pem "$last"
 
 # ---- reissue ----
@@ -105,21 +105,31 @@ keeps_files 74 'late has a certificate of the old CA' drop
 gives 0 'Phase 2 of 3' init rotate-ca reissue
 gives 0 Wrote init renew late
 send cert.pem "${members[@]:0:2}"
-keeps_files 3 "$last still presents a certificate of the old CA.*first run .* reissue" drop -timeout 0.5s
+keeps_files 3 "$last still presents a certificate of the old CA.*first run .* reissue" drop -timeout 1s
 keeps_files 64 'first run raftctl init rotate-ca drop' verify
 send cert.pem "$last"
 
 # ---- drop ----
+
+mv raftd-cluster/ca-old.key .
+keeps_files 74 'ca-old.key is missing' trust
+mv ca-old.key raftd-cluster
+cp -a raftd-cluster shrunk
+ctl init remove "$(at 3)" -dir shrunk >/dev/null
+gives 3 "with $last, which has no directory.*members remove" init rotate-ca drop -dir shrunk -timeout 1s -force
 
 gives 0 'Phase 3 of 3.*raftctl init rotate-ca verify$' init rotate-ca drop
 keeps_files 0 '"commands":\["raftctl init rotate-ca verify"\]' drop -json
 equals "the members and the clients have one CA" "1 1 1" "$(cas_in .) $(cas_in "$last") $(cas_in admin)"
 check "but an operator's own CA stays" openssl verify -CAfile raftd-cluster/web/ca.pem own.pem
 send ca.pem "${members[@]:0:2}"
-keeps_files 3 "$last still accepts certificates of the old CA" verify -timeout 0.5s
+keeps_files 3 "$last still accepts certificates of the old CA" verify -timeout 1s
 check "the stolen watch is still open there" kill -0 "$thief"
 send ca.pem "$last"
 keeps_files 0 'refuses those of the old one' verify
+cp -a raftd-cluster wider
+cat own.pem >>"wider/$last/ca.pem"
+gives 0 "$last still trusts the other CAs" init rotate-ca verify -dir wider
 eventually "and then it is closed" 10 is_gone "$thief"
 for n in 1 2 3; do gives 2 '' -servers "$(at $n)" -cert stolen/cert.pem get app/n; done
 
@@ -134,8 +144,9 @@ stop 3
 gives 0 'Phase 1 of 3' init rotate-ca trust
 equals "it has two CAs again" 2 "$(cas_in admin)"
 send ca.pem "${members[@]}"
-keeps_files 3 "$last cannot be checked.*add -force" reissue -timeout 0.5s
-gives 0 'continuing because of -force.*Phase 2 of 3' init rotate-ca reissue -timeout 0.5s -force
+eventually "the running members reload it" 20 says 'add -force' init rotate-ca reissue -timeout 1s
+keeps_files 3 "$last cannot be checked.*add -force" reissue -timeout 1s
+gives 0 'continuing because of -force.*Phase 2 of 3' init rotate-ca reissue -timeout 1s -force
 
 ctl init alpha -dir foreign >/dev/null
 cp own.pem foreign/alpha/cert.pem
