@@ -17,6 +17,7 @@ start_with_clock() { # N OPTION...
 }
 
 # write VALUE: a moment after the response is then moments[VALUE], by the right clock.
+# The pause is needed because -before excludes the millisecond that it names.
 declare -A moments=()
 write() {
     check "the key is set to $1" ctl put key "$1"
@@ -64,8 +65,8 @@ for error in 604800 -600; do
     write "fourth$error"
     agrees {first,second,third,fourth}"$error"
 done
-ctl put key now
-check "a rebuild of the present waits for the archiver" ctl backup -archive "$archive" -before "@${EPOCHREALTIME/,/.}" now.dump
+write now
+check "a rebuild of the present waits for the archiver" ctl backup -archive "$archive" -before "${moments[now]}" now.dump
 equals "and has the last write" now "$(ctl get -from now.dump key)"
 
 set_clock 4 604800
