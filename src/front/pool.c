@@ -23,6 +23,61 @@ void pool_init(struct pool *p, const char *name, unsigned threads, struct notifi
     STAILQ_INIT(&p->worked);
 }
 
+/* ---- the queue, with the lock ---- */
+
+static struct job *first_of_tenant(const struct pool *p, uint64_t tenant)
+{
+    struct job *job = STAILQ_FIRST(&p->jobs);
+
+    while (job != NULL && job->tenant != tenant)
+        job = STAILQ_NEXT(job, link);
+    return job;
+}
+
+static void enqueue(struct pool *p, struct job *job)
+{
+    struct job *first = first_of_tenant(p, job->tenant);
+
+    STAILQ_INIT(&job->later);
+    if (first == NULL)
+        STAILQ_INSERT_TAIL(&p->jobs, job, link);
+    else
+        STAILQ_INSERT_TAIL(&first->later, job, link);
+}
+
+/* The tenant's next job waits for all other tenants. */
+static void dequeue_first(struct pool *p, struct job *first)
+{
+    struct job *next = STAILQ_FIRST(&first->later);
+
+    STAILQ_REMOVE(&p->jobs, first, job, link);
+    if (next == NULL)
+        return;
+    STAILQ_REMOVE_HEAD(&first->later, link);
+    STAILQ_CONCAT(&next->later, &first->later);
+    STAILQ_INSERT_TAIL(&p->jobs, next, link);
+}
+
+/* Returns false if the job is not in the queue. */
+static bool dequeue(struct pool *p, struct job *job)
+{
+    struct job *first = first_of_tenant(p, job->tenant);
+
+    if (first == NULL)
+        return false;
+    if (first == job) {
+        dequeue_first(p, job);
+        return true;
+    }
+    for (const struct job *later = STAILQ_FIRST(&first->later); later != NULL; later = STAILQ_NEXT(later, link)) {
+        if (later == job) {
+            STAILQ_REMOVE(&first->later, job, job, link);
+            return true;
+        }
+    }
+    return false;
+}
+
 /* ---- a thread ---- */
 
 /* With the lock. NULL: the thread is to end. */
@@ -43,7 +98,7 @@ static void *run(void *thread)
 
     pthread_mutex_lock(&p->lock);
     for (struct job *job = await_job(p); job != NULL; job = await_job(p)) {
-        STAILQ_REMOVE_HEAD(&p->jobs, link);
+        dequeue_first(p, job);
         pthread_mutex_unlock(&p->lock);
         job->work(job->owner);
         pthread_mutex_lock(&p->lock);
@@ -79,7 +134,7 @@ void pool_add(struct pool *p, struct job *job)
 {
     p->pending++;
     pthread_mutex_lock(&p->lock);
-    STAILQ_INSERT_TAIL(&p->jobs, job, link);
+    enqueue(p, job);
     start_threads(p);
     pthread_mutex_unlock(&p->lock);
     pthread_cond_signal(&p->wake);
@@ -105,18 +160,12 @@ void pool_serve(struct pool *p)
 
 bool pool_withdraw(struct pool *p, struct job *job)
 {
-    struct job *waiting = NULL;
-
     pthread_mutex_lock(&p->lock);
-    waiting = STAILQ_FIRST(&p->jobs);
-    while (waiting != NULL && waiting != job)
-        waiting = STAILQ_NEXT(waiting, link);
-    if (waiting != NULL) {
-        STAILQ_REMOVE(&p->jobs, waiting, job, link);
-        p->pending--;
-    }
+    const bool was_waiting = dequeue(p, job);
     pthread_mutex_unlock(&p->lock);
-    return waiting != NULL;
+    if (was_waiting)
+        p->pending--;
+    return was_waiting;
 }
 
 void pool_stop(struct pool *p)
@@ -133,6 +182,9 @@ void pool_stop(struct pool *p)
         t->state = POOL_THREAD_NONE;
     }
     pthread_mutex_unlock(&p->lock);
-    STAILQ_CONCAT(&p->worked, &p->jobs);
+    for (struct job *job = STAILQ_FIRST(&p->jobs); job != NULL; job = STAILQ_FIRST(&p->jobs)) {
+        dequeue_first(p, job);
+        STAILQ_INSERT_TAIL(&p->worked, job, link);
+    }
     pool_serve(p);
 }

@@ -3,6 +3,8 @@
  * A thread is started when a job finds no free thread, and exits after it has been idle for a
  * while. If no thread can be started, the job waits, and pool_serve tries again.
  *
+ * Jobs with the same `tenant` run in order, and different tenants take turns.
+ *
  * Only the event loop's thread calls these functions. */
 #ifndef FRONT_POOL_H
 #define FRONT_POOL_H
@@ -16,8 +18,12 @@
 
 struct notifier;
 
+STAILQ_HEAD(job_queue, job);
+
 struct job {
     STAILQ_ENTRY(job) link;
+    struct job_queue later; /* the tenant's other jobs, while this one is in pool.jobs */
+    uint64_t tenant;        /* any number that stands for the job's user */
     void *owner;
     void (*work)(void *owner); /* runs in a pool thread */
     void (*done)(void *owner); /* runs afterwards in the event loop */
@@ -39,7 +45,8 @@ struct pool {
     struct pool_thread threads[POOL_THREADS_MAX];
     bool stopping;
     pthread_cond_t wake;
-    STAILQ_HEAD(job_queue, job) jobs, worked;
+    struct job_queue jobs; /* the first waiting job of each tenant */
+    struct job_queue worked;
 };
 
 void pool_init(struct pool *p, const char *name, unsigned threads, struct notifier *notifier);

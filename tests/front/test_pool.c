@@ -1,6 +1,7 @@
 /* When the threads of a pool start and end. The test's thread stands for the event loop. */
 #include <errno.h>
 #include <stdatomic.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "../suite.h"
@@ -17,6 +18,7 @@ static atomic_uint begun;
 static atomic_bool is_held;
 static unsigned started, done;
 static bool is_refused;
+static char order[16];
 
 typedef int create(pthread_t *t, const pthread_attr_t *attributes, void *(*run)(void *), void *arg);
 create real_create __asm__("__real_pthread_create");
@@ -131,5 +133,35 @@ START_TEST(a_job_waits_until_a_thread_can_be_started)
 }
 END_TEST
 
+static void note_letter(void *letter)
+{
+    order[strlen(order)] = *(char *)letter;
+}
+
+/* A job's tenant is the case of its letter. No thread starts until all jobs are queued. */
+START_TEST(tenants_take_turns)
+{
+    static char letters[] = "abcdeABC";
+    struct job many[sizeof letters - 1];
+
+    begin(3600000);
+    pool.threads_max = 1;
+    is_refused = true;
+    for (size_t i = 0; letters[i] != '\0'; i++) {
+        many[i] =
+            (struct job){.tenant = letters[i] < 'a', .owner = &letters[i], .work = note_letter, .done = count_done};
+        pool_add(&pool, &many[i]);
+    }
+    ck_assert(pool_withdraw(&pool, &many[2]));
+    ck_assert(pool_withdraw(&pool, &many[5]));
+    ck_assert(!pool_withdraw(&pool, &many[2]));
+    is_refused = false;
+    SERVE_UNTIL(done == 6);
+    ck_assert_str_eq(order, "aBbCde");
+    end();
+}
+END_TEST
+
 TEST_MAIN("pool", a_thread_starts_only_for_a_job_that_finds_none_free,
-          an_idle_thread_ends_and_the_next_job_gets_another, a_job_waits_until_a_thread_can_be_started)
+          an_idle_thread_ends_and_the_next_job_gets_another, a_job_waits_until_a_thread_can_be_started,
+          tenants_take_turns)

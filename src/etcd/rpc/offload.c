@@ -10,6 +10,7 @@
 
 #include "base/budget.h"
 #include "base/check.h"
+#include "base/checksum.h"
 #include "base/clock.h"
 #include "etcd/limits.h"
 #include "etcd/rpc/rpc_fail.h"
@@ -155,6 +156,14 @@ static void tick(struct rpc *r)
     take_back(r);
 }
 
+static uint64_t tenant_of(const struct rpc *r)
+{
+    const char *user = users_proven_name(&r->caller.user);
+    const struct view name = view_of_text(user[0] != '\0' ? user : r->caller.ip);
+
+    return checksum(name.data, name.size, 0);
+}
+
 void rpc_offload(struct rpc *r, rpc_callback *callback)
 {
     static const struct rpc_wait for_pool = {.tick = tick};
@@ -166,7 +175,7 @@ void rpc_offload(struct rpc *r, rpc_callback *callback)
     r->execution.wait = &for_pool;
     r->execution.when_sent = NULL;
     r->execution.next = callback;
-    r->execution.job = (struct job){.owner = r, .work = run_callback, .done = take_back};
+    r->execution.job = (struct job){.tenant = tenant_of(r), .owner = r, .work = run_callback, .done = take_back};
     pool_add(&r->etcd->pools[r->execution.pool], &r->execution.job);
 }
 
