@@ -58,6 +58,8 @@ libapi_a_SOURCES = \
 	src/api/monitoring/activity_response.c \
 	src/api/monitoring/activity_rows.c \
 	src/api/monitoring/activity_rows.h \
+	src/api/monitoring/activity_waiting.c \
+	src/api/monitoring/activity_waiting.h \
 	src/api/monitoring/activity_watches.c \
 	src/api/monitoring/activity_watches.h \
 	src/api/monitoring/health_checks.c \

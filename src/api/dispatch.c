@@ -232,7 +232,10 @@ static void admit(struct exchange *x, struct new_request request)
     x->users_version = users_version(x->api->users);
     x->began_without_auth = !users_auth_enabled(x->api->users);
     x->last_permission = (struct requested_permission){.permission = PERMISSION_STATUS};
-    switch (request_begin(x->api, &request, &x->user)) {
+
+    const enum admission admission = request_begin(x->api, &request, &x->user);
+    http_request_set_user(x->request, users_proven_name(&x->user));
+    switch (admission) {
     case ADMITTED:
         if (must_forward(x)) {
             forwarded_begin(x);
@@ -320,7 +323,8 @@ static uint64_t body_max(const struct http_request *request)
 
 static void refuse_busy(struct http_request *request)
 {
-    response_send_error(request, 503, "busy", "no file descriptor is left for this request (ulimit -n)");
+    response_add_cause(request, "connections");
+    response_send_error(request, 503, "busy", "too many connections (ulimit -n), nothing was changed: try again");
 }
 
 static void end_request(struct http_request *request)

@@ -118,7 +118,7 @@ _Static_assert((LAST_USES_MAX + OLD_TOKEN_USES_MAX) * LAST_USE_BYTES < SURVEY_RE
 /* Maximum number of rows in the lists of watches and of slow requests in /activity. */
 #define ACTIVITY_ROWS_MAX 100
 /* Number of top rows that are kept from each ranking of clients, users or prefixes. They are ranked
- * by requests, by bytes and by time. */
+ * by requests, by bytes, by time and by waiting requests. */
 #define ACTIVITY_HEAVIEST_MAX 50
 /* Timeout for a leader to confirm its leadership with a quorum, before it lists its leases for
  * /activity. A leader without a quorum thus still responds to /activity in time, but omits the

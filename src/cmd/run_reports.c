@@ -275,6 +275,32 @@ static void report_memory(struct run *r)
         log_warn(advice("large requests are refused for lack of memory: to-do=\"raise -max-request-memory\""));
 }
 
+static struct why describe_crowding(const struct crowding *c, unsigned limit)
+{
+    struct why holder = {""}, message = {""};
+
+    if (c->connections == 0)
+        return message;
+    if (c->user[0] != '\0')
+        why_set(&holder, 0, "the user %.80s has %u (%u from %s)", users_format_name(c->user).text, c->of_tenant,
+                c->of_ip, c->ip);
+    else
+        why_set(&holder, 0, "the address %s has %u", c->ip, c->of_tenant);
+    why_set(&message, 0,
+            "%u of %u connections are in use, and %.180s, with %u waiting requests, which are ended at the limit; "
+            "look for a leak in that client, or raise ulimit -n",
+            c->connections, limit, holder.text, c->waiting);
+    return message;
+}
+
+static void report_connections(struct run *r)
+{
+    struct http *h = r->apis->http;
+    const struct crowding crowding = http_crowding(h);
+
+    warn_once(r, CONDITION_MANY_CONNECTIONS, describe_crowding(&crowding, h->clients_max).text);
+}
+
 static void report_audit_log(struct run *r)
 {
     const char *remedy = "repair it before the queue in memory is full and lines are lost";
@@ -356,6 +382,7 @@ void run_report_changes(struct run *r)
     report_administrators(r);
     node_set_condition(r->node, CONDITION_USERS_INACTIVE, users_lockout(r->files.users).text);
     report_memory(r);
+    report_connections(r);
     report_audit_log(r);
     report_log_file(r);
     report_resets(r);

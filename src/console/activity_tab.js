@@ -11,7 +11,7 @@ import {age, duration, number, size} from './words.js';
 /**
  * @typedef {import('./dom.js').Child} Child
  * @typedef {{requests: number, failed: number, refused: number, limited: number, bytes_in: number,
- *   bytes_out: number, time_us: number}} Load
+ *   bytes_out: number, time_us: number, waiting?: number}} Load
  * @typedef {{member: string, client: string, user: string}} Origin
  * @typedef {Origin & {api: string, prefix: string, key?: string, end?: string, lag: number}} Watch
  * @typedef {{lease?: string, key?: string, first_key?: string, ttl_ms: number, left_ms: number}} Lease
@@ -30,7 +30,7 @@ const NAMED_SHARE = 0.1; // of a slow request's time
 
 const ORDERS = {
   /** @param {Load} load */
-  Requests: load => load.requests,
+  Requests: load => load.requests + (load.waiting ?? 0),
   /** @param {Load} load */
   Bytes: load => load.bytes_in + load.bytes_out,
   /** @param {Load} load */
@@ -87,6 +87,7 @@ function loadSections(a, order, most) {
     ['Requests/s', row => number(Number(perSecond(a, row.requests).toFixed(2))), 'number'],
     ['Failed', row => el('span', failures(row) > 0 ? 'failed' : 'soft', number(failures(row))), 'number'],
     ['Limited', row => row.limited > 0 && el('span', 'failed', number(row.limited)), 'number'],
+    ['Waiting', row => row.waiting ? number(row.waiting) : '', 'number'],
     ['In/s', row => size(perSecond(a, row.bytes_in)), 'number'],
     ['Out/s', row => size(perSecond(a, row.bytes_out)), 'number'],
     ['Mean latency', meanTime, 'number'],

@@ -29,9 +29,15 @@ libfront_a_SOURCES = \
 	src/front/relay.h \
 	src/front/request.c \
 	src/front/request.h \
+	src/front/shedding.c \
+	src/front/shedding.h \
 	src/front/stream.c \
 	src/front/stream.h \
 	src/front/stream_private.h \
+	src/front/tenants.c \
+	src/front/tenants.h \
+	src/front/worker_queue.c \
+	src/front/worker_queue.h \
 	src/front/workers.c \
 	src/front/workers.h
 libfront_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)

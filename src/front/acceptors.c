@@ -8,6 +8,7 @@
 #include "base/err.h"
 #include "front/client.h"
 #include "front/limits.h"
+#include "front/shedding.h"
 
 struct acceptor {
     struct event_source source;
@@ -59,23 +60,9 @@ void acceptors_free(struct acceptors *all)
     free(all);
 }
 
-/* Frees descriptors, or pauses if no connection is idle. */
 static void make_room(struct acceptors *all)
 {
-    struct client *c = TAILQ_FIRST(&all->loop->clients->all);
-    unsigned closed = 0;
-
-    while (c != NULL && closed < HTTP_VICTIMS_MAX) {
-        struct client *next = TAILQ_NEXT(c, link);
-
-        if (client_is_dispensable(c)) {
-            client_close(c);
-            closed++;
-        }
-        c = next;
-    }
-    atomic_fetch_add(&all->loop->http->cut, closed);
-    all->paused = closed == 0;
+    all->paused = !shedding_make_room(all->loop);
 }
 
 static void accept_one(struct acceptors *all, struct acceptor *a)

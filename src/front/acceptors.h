@@ -1,8 +1,8 @@
 /* acceptors.h -- private to src/front: accepts new connections on the listening sockets.
  *
- * If no descriptor is left for a new connection, the connections that have been idle longest are
- * closed. If none is idle, accepting is paused, and new connections wait in the kernel's queue. The
- * pause ends when the event loop next checks its timeouts. */
+ * If no descriptor is left for a new connection, other connections are ended (shedding.h). If none
+ * may be ended, accepting is paused, and new connections wait in the kernel's queue. The pause ends
+ * when the event loop next checks its timeouts. */
 #ifndef FRONT_ACCEPTORS_H
 #define FRONT_ACCEPTORS_H
 

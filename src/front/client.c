@@ -33,6 +33,7 @@ void clients_close_all(struct clients *all)
 void clients_free(struct clients *all)
 {
     CHECK(TAILQ_EMPTY(&all->all));
+    CHECK(LIST_EMPTY(&all->tenants.all));
     requests_free_spares(all);
     free(all);
 }
@@ -105,6 +106,7 @@ void client_open(struct loop *l, const struct listener *listener, int fd)
     struct client *c = client_new(l, listener, fd);
 
     socket_find_peer(fd, &c->peer);
+    tenants_assign(&l->clients->tenants, c, "");
     if (!loop_poll(l, fd, &c->source))
         client_close(c);
 }
@@ -116,6 +118,7 @@ void http_inject(struct http *h, const struct listener *listener, const char *ip
 
     snprintf(c->peer.ip, sizeof c->peer.ip, "%s", ip);
     snprintf(c->peer.address, sizeof c->peer.address, "%s", ip);
+    tenants_assign(&h->loop->clients->tenants, c, "");
     c->socket.injection = injection;
     c->socket.is_exhausted = true;
     request_acquire(c);
@@ -191,6 +194,7 @@ void client_close(struct client *c)
     unwake(c);
     client_close_socket(c);
     TAILQ_REMOVE(&c->loop->clients->all, c, link);
+    tenants_remove_client(&c->loop->clients->tenants, c);
     atomic_fetch_sub(&c->loop->http->clients, 1);
     client_advance(c);
 }

@@ -26,6 +26,7 @@
 #include "front/http.h"
 #include "front/loop.h"
 #include "front/request.h"
+#include "front/tenants.h"
 #include "net/socket.h"
 
 enum client_state {
@@ -89,9 +90,12 @@ struct client {
 
     struct event_source source;
     struct garbage garbage;
-    TAILQ_ENTRY(client) link;    /* link in the list of all clients */
-    STAILQ_ENTRY(client) queued; /* link in the queue for workers, in CLIENT_QUEUED */
-    LIST_ENTRY(client) woken;    /* link in clients.woken, while `is_woken` is true */
+    TAILQ_ENTRY(client) link;      /* link in the list of all clients */
+    struct tenant *tenant;         /* NULL once the client is closed */
+    TAILQ_ENTRY(client) of_tenant; /* link in tenant->clients */
+    struct tenant *queued_for;     /* the tenant whose worker the request awaits or has */
+    TAILQ_ENTRY(client) queued;    /* link in queued_for->queue, in CLIENT_QUEUED */
+    LIST_ENTRY(client) woken;      /* link in clients.woken, while `is_woken` is true */
     bool is_woken;
     struct socket_peer peer; /* the client's address; never changes, so workers may read it */
     /* The client's certificate, or NULL if it presented none. The field is set before the first
@@ -108,6 +112,7 @@ struct clients {
     TAILQ_HEAD(client_list, client) all;
     /* The clients that client_wake has scheduled for a call of client_advance. */
     LIST_HEAD(woken_list, client) woken;
+    struct tenants tenants;
     uint64_t buffered_bytes;     /* the total buffered output of all clients */
     struct http_request *spares; /* unused request structs, which idle connections share */
     unsigned spare_count;
@@ -155,8 +160,8 @@ void client_close_socket(struct client *c);
 
 /* Checks the timeouts of all clients, and disconnects those that are too slow or idle. */
 void clients_tick(struct clients *all);
-/* Returns whether the client has no request, and has been silent long enough that it may be closed
- * to free its descriptor. */
-bool client_is_dispensable(const struct client *c);
+/* Returns whether the client has no request, and has been silent for `silent_ms`, so that it may be
+ * closed to free its descriptor. */
+bool client_is_dispensable(const struct client *c, unsigned silent_ms);
 
 #endif

@@ -16,13 +16,13 @@ static bool is_silent_for(const struct client *c, unsigned ms)
     return c->loop->now_ms >= c->socket.progress_ms + ms;
 }
 
-bool client_is_dispensable(const struct client *c)
+bool client_is_dispensable(const struct client *c, unsigned silent_ms)
 {
     const bool is_idle_http2 = c->state == CLIENT_HTTP2 && !http2_has_streams(c);
 
     if (c->state != CLIENT_RECEIVING && c->state != CLIENT_LINGERING && !is_idle_http2)
         return false;
-    return is_silent_for(c, c->loop->http->limits.pressed_ms);
+    return is_silent_for(c, silent_ms);
 }
 
 /* The reset frees the unread response, which the kernel would keep after an ordinary close. */
@@ -36,9 +36,11 @@ static void cut(struct client *c)
 }
 
 /* Clients get less time while others wait for a worker. */
-static unsigned stall_ms(const struct loop *l)
+static unsigned stall_ms(const struct client *c)
 {
-    return relays_have_queue(l->relays) ? l->http->limits.pressed_ms : l->http->limits.stall_ms;
+    const struct http_limits *limits = &c->loop->http->limits;
+
+    return relay_is_contended(c) ? limits->pressed_ms : limits->stall_ms;
 }
 
 static bool carries_streams(const struct client *c)
@@ -79,7 +81,7 @@ static bool has_stopped_reading(const struct client *c)
         return false;
     if (carries_streams(c))
         return is_silent_for(c, c->loop->http->limits.stream_stall_ms);
-    return is_silent_for(c, stall_ms(c->loop));
+    return is_silent_for(c, stall_ms(c));
 }
 
 static bool sends_too_slowly(const struct client *c, unsigned pause_ms)
@@ -157,7 +159,7 @@ static void tick_relaying(struct client *c)
 
     if (!relay_awaits_client(c->relay))
         return;
-    if (sends_too_slowly(c, stall_ms(c->loop)) || (needs_body && sender_holds_up_memory(c)))
+    if (sends_too_slowly(c, stall_ms(c)) || (needs_body && sender_holds_up_memory(c)))
         relay_give_up(c->relay);
 }
 

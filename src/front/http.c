@@ -57,6 +57,7 @@ struct http *http_new(const struct http_options *o)
     h->tls = o->tls;
     h->speaks_tls = o->tls != NULL;
     pthread_mutex_init(&h->tls_lock, NULL);
+    pthread_mutex_init(&h->crowding_lock, NULL);
     memory_init(&h->memory, o->limits.memory_bytes);
     h->loop = loop_new(h, o->notifier);
     return h;
@@ -206,5 +207,6 @@ void http_free(struct http *h)
     tls_context_free(h->tls);
     memory_clear(&h->memory);
     pthread_mutex_destroy(&h->tls_lock);
+    pthread_mutex_destroy(&h->crowding_lock);
     free(h);
 }

@@ -17,6 +17,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/address.h"
 #include "base/bytes.h"
 #include "base/err.h"
 #include "base/notifier.h"
@@ -96,6 +97,16 @@ enum http_stage {
     HTTP_STOPPING  /* the protocols reject new requests */
 };
 
+/* Describes the user or address with the most connections, while the limit is nearly reached. */
+struct crowding {
+    unsigned connections; /* of all clients; 0: the limit is not near, and the rest is empty */
+    unsigned of_tenant;   /* the connections of the user, or of the address if `user` is empty */
+    unsigned of_ip;       /* those of them that come from `ip` */
+    unsigned waiting;     /* those of them on which a request waits */
+    char user[CERTIFICATE_NAME_SIZE];
+    char ip[ADDRESS_IP_MAX];
+};
+
 struct http {
     /* These fields do not change after http_start. */
     struct http_limits limits;
@@ -117,6 +128,11 @@ struct http {
     atomic_bool has_closed; /* set in HTTP_CLOSING, once no client is left to wait for */
     /* Number of connections that were closed because the client was slow or idle. */
     _Atomic uint64_t cut;
+    /* Number of connections that the largest holder has lost at the connection limit. */
+    _Atomic uint64_t shed;
+
+    pthread_mutex_t crowding_lock; /* guards `crowding`, which only the event loop changes */
+    struct crowding crowding;
 
     struct memory memory;
 
@@ -147,6 +163,17 @@ int http_reload_revocations(struct http *h, struct why *why);
 /* Returns when the server's certificate expires, in seconds since 1970, or 0 if there is none. Any
  * thread may call this function. */
 int64_t http_tls_expiry(struct http *h);
+
+struct crowding http_crowding(struct http *h); /* any thread may call it */
+
+/* A connection with a long poll, a watch, or a request that waits for a worker. */
+struct waiting_client {
+    const char *user; /* empty if there is none */
+    const char *ip;
+};
+typedef void waiting_visitor(void *context, const struct waiting_client *client);
+/* Calls `visit` for each such connection. Only the event loop may call this function. */
+void http_visit_waiting(struct http *h, waiting_visitor *visit, void *context);
 
 /* Continues to serve requests, but closes each connection after its next response. Blocks until the
  * server is quiet, but at most for timeout_ms. The server is quiet if no request is in flight, and

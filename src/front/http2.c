@@ -67,6 +67,13 @@ const struct certificate *http2_certificate(const struct http2_stream *s)
     return s->connection->client->certificate;
 }
 
+void http2_set_user(struct http2_stream *s, const char *user)
+{
+    struct client *c = s->connection->client;
+
+    tenants_assign(&c->loop->clients->tenants, c, user);
+}
+
 void http2_request_reconnect(struct http2_stream *s)
 {
     http2_go_away(s->connection->client);
@@ -183,6 +190,8 @@ static int on_begin_headers(nghttp2_session *session, const nghttp2_frame *frame
     struct http2_stream *s;
 
     if (frame->headers.cat != NGHTTP2_HCAT_REQUEST) /* trailers */
+        return 0;
+    if (h->is_going_away) /* the GOAWAY refuses this stream, even if it is not sent yet */
         return 0;
     s = xmalloc(sizeof *s); /* calloc bypasses the thread's cache */
     *s = (struct http2_stream){.connection = h, .id = frame->hd.stream_id};
@@ -341,6 +350,15 @@ bool http2_advance(struct client *c)
 bool http2_has_streams(const struct client *c)
 {
     return !LIST_EMPTY(&c->http2->streams);
+}
+
+bool http2_only_waits(const struct client *c)
+{
+    for (const struct http2_stream *s = LIST_FIRST(&c->http2->streams); s != NULL; s = LIST_NEXT(s, link)) {
+        if (!c->http2->protocol->is_waiting(s->state))
+            return false;
+    }
+    return http2_has_streams(c);
 }
 
 bool http2_tick(struct client *c)

@@ -43,6 +43,8 @@ struct http2_protocol {
     enum http2_body (*read)(void *state, uint8_t *buffer, size_t size, size_t *written);
     /* Called four times per second; returns false to disconnect a client that is too slow. */
     bool (*tick)(void *state);
+    /* Returns whether the stream may last for ever, and its client can safely begin it again. */
+    bool (*is_waiting)(const void *state);
     /* Called when the stream is freed, because the protocol has finished or refused it, or the
      * client has disconnected. */
     void (*close)(void *state);
@@ -58,6 +60,8 @@ uint64_t http2_reading_until_ms(const struct http2_stream *s);
 /* Returns the client's certificate, even an invalid one, or NULL if the client presented none. The
  * result is valid as long as the stream. */
 const struct certificate *http2_certificate(const struct http2_stream *s);
+/* Attributes the stream's connection to a user (tenants.h). */
+void http2_set_user(struct http2_stream *s, const char *user);
 /* Tells the client to use a new connection for further streams. Open streams continue. */
 void http2_request_reconnect(struct http2_stream *s);
 

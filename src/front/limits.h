@@ -69,8 +69,17 @@ _Static_assert(HTTP_TICK_MS < HTTP_LINGER_MS && HTTP_TICK_MS < HTTP_PRESSED_MS, 
 /* Minimum number of file descriptors that ulimit -n must leave for clients. With fewer, the member
  * does not start. */
 #define HTTP_CLIENTS_MIN 16
-/* Maximum number of idle connections that are closed at a time when descriptors run out. */
-#define HTTP_VICTIMS_MAX 8
+/* When descriptors run out, one in HTTP_VICTIMS_DIVISOR connections is ended at a time, but at
+ * least HTTP_VICTIMS_MIN. The search for them visits all connections, so it must be rare. */
+#define HTTP_VICTIMS_DIVISOR 256
+#define HTTP_VICTIMS_MIN     8
+/* A tenant loses at most one in so many of its connections at a time, because another tenant may
+ * then have more. */
+#define HTTP_VICTIMS_SHARE_DIVISOR 8
+/* The member reports a condition (raftctl status) from this share of the connection limit on, and
+ * until the connections have fallen below the second share. */
+#define HTTP_CROWDED_PERCENT   80
+#define HTTP_UNCROWDED_PERCENT 75
 
 /* ---- work in one iteration of the event loop, limited so that all clients are served ---- */
 
@@ -195,6 +204,12 @@ _Static_assert(HTTP_PRESSED_MS + HTTP_TICK_MS < MEMORY_WAIT_MS, "a wait outlasts
 
 _Static_assert(PUSHERS_MIN <= POOL_THREADS_MAX, "a pool has space for the pushers");
 
+/* Just under one in so many workers is reserved for tenants that have few (worker_queue.h). A lone
+ * user of slow requests loses that share of its throughput. It still raises the released alert,
+ * which needs more than 90% of the workers to be busy. */
+#define WORKER_RESERVE_DIVISOR 10
+/* Each worker that a tenant has excludes it from one more of so many equal parts of the reserve. */
+#define WORKER_RESERVE_PARTS 3
 /* Civetweb's timeout for one read or write on a worker's connection to the event loop. */
 #define WORKER_SILENT_MS 1000
 /* Maximum bytes that a worker writes in one call to civetweb. */

@@ -13,6 +13,7 @@
 #include "front/acceptors.h"
 #include "front/client.h"
 #include "front/relay.h"
+#include "front/shedding.h"
 #include "front/stream_private.h"
 
 static _Thread_local const struct loop *loop_of_this_thread;
@@ -59,14 +60,23 @@ static void free_garbage(struct loop *l)
 
 /* ---- waiting ---- */
 
+/* A server without clients sleeps through its ticks. */
+static bool needs_ticks(const struct loop *l)
+{
+    if (!TAILQ_EMPTY(&l->clients->all))
+        return true;
+    if (l->http->crowding.connections > 0)
+        return true;
+    return acceptors_are_paused(l->acceptors) || l->stage == HTTP_CLOSING;
+}
+
 static uint64_t due_us(const struct loop *l)
 {
     uint64_t due = LOOP_NEVER;
 
     if (acceptors_have_more(l->acceptors))
         return LOOP_AT_ONCE;
-    /* A server without clients sleeps through its ticks. */
-    if (!TAILQ_EMPTY(&l->clients->all) || acceptors_are_paused(l->acceptors) || l->stage == HTTP_CLOSING)
+    if (needs_ticks(l))
         due = 1000 * l->next_tick_ms;
     if (atomic_load(&l->http->memory.waiting) > 0)
         due = MIN(due, 1000 * l->http->memory.due_ms);
@@ -182,6 +192,7 @@ static void tick(struct loop *l)
         if (l->parts[i].hooks->tick != NULL)
             l->parts[i].hooks->tick(l->parts[i].state);
     clients_tick(l->clients);
+    shedding_tick(l);
     if (has_closed(l))
         atomic_store(&l->http->has_closed, true);
 }

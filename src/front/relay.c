@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/chunks.h"
 #include "front/http1.h"
+#include "front/worker_queue.h"
 #include "front/workers.h"
 
 /* The way of the body from the client to the worker. */
@@ -37,7 +38,7 @@ struct relay {
 struct relays {
     struct loop *loop;
     LIST_HEAD(relay_list, relay) open;
-    STAILQ_HEAD(client_queue, client) queue; /* for a worker */
+    struct worker_queue queue;
 };
 
 static void connect_queued(struct relays *all);
@@ -47,7 +48,7 @@ struct relays *relays_new(struct loop *l)
     struct relays *all = xcalloc(1, sizeof *all);
 
     all->loop = l;
-    STAILQ_INIT(&all->queue);
+    worker_queue_init(&all->queue, l->http->worker_count);
     return all;
 }
 
@@ -57,9 +58,18 @@ void relays_free(struct relays *all)
     free(all);
 }
 
-bool relays_have_queue(const struct relays *all)
+bool relay_is_contended(const struct client *c)
 {
-    return !STAILQ_EMPTY(&all->queue);
+    const struct tenant *t = c->relay != NULL ? c->queued_for : c->tenant;
+
+    return worker_queue_least_share(&c->loop->relays->queue) <= t->workers;
+}
+
+static void return_worker(struct relays *all, struct client *c)
+{
+    worker_queue_done(&all->queue, c->queued_for);
+    tenants_free_if_unused(&all->loop->clients->tenants, c->queued_for);
+    atomic_store(&all->loop->http->busy_workers, all->queue.busy);
 }
 
 /* ---- the body, to the worker ---- */
@@ -187,7 +197,7 @@ static void end_relay(struct relay *r)
         workers_withdraw(all->loop->http->workers, c->request);
         c->request->response.closes = true;
     }
-    atomic_fetch_sub(&all->loop->http->busy_workers, 1);
+    return_worker(all, c);
     bytes_append(&c->request->input, r->next_request.data, r->next_request.size);
     bytes_clear(&r->next_request);
     bytes_clear(&r->upload.piece);
@@ -226,7 +236,7 @@ void relay_advance(struct relay *r)
 void relay_abandon(struct client *c)
 {
     if (c->state == CLIENT_QUEUED)
-        STAILQ_REMOVE(&c->loop->relays->queue, c, client, queued);
+        worker_queue_remove(&c->loop->relays->queue, c);
     else
         atomic_store(&c->request->shared.is_abandoned, true);
 }
@@ -299,18 +309,14 @@ static void give_to_worker(struct relays *all, struct client *c)
     if (!connect_relay(r)) {
         bytes_clear(&r->upload.piece);
         free(r);
+        return_worker(all, c);
         request_run(c, c->request->protocol->refuse_busy);
         return;
     }
-    atomic_fetch_add(&all->loop->http->busy_workers, 1);
+    atomic_store(&all->loop->http->busy_workers, all->queue.busy);
     LIST_INSERT_HEAD(&all->open, r, link);
     c->relay = r;
     c->state = CLIENT_RELAYING;
-}
-
-static bool has_free_worker(const struct relays *all)
-{
-    return atomic_load(&all->loop->http->busy_workers) < all->loop->http->worker_count;
 }
 
 void relay_begin(struct client *c)
@@ -318,21 +324,26 @@ void relay_begin(struct client *c)
     struct relays *all = c->loop->relays;
 
     CHECK(c->state == CLIENT_HANDLING);
-    if (has_free_worker(all)) {
-        give_to_worker(all, c);
-        return;
-    }
     c->state = CLIENT_QUEUED;
-    STAILQ_INSERT_TAIL(&all->queue, c, queued);
+    worker_queue_add(&all->queue, c, c->request->standing);
+    connect_queued(all);
+}
+
+void relay_refuse(struct client *c)
+{
+    CHECK(c->state == CLIENT_QUEUED);
+    worker_queue_remove(&c->loop->relays->queue, c);
+    request_run(c, c->request->protocol->refuse_busy);
 }
 
 static void connect_queued(struct relays *all)
 {
-    while (relays_have_queue(all) && has_free_worker(all) && !atomic_load(&all->loop->stopping)) {
-        struct client *c = STAILQ_FIRST(&all->queue);
+    while (!atomic_load(&all->loop->stopping)) {
+        struct client *c = worker_queue_take(&all->queue);
 
-        STAILQ_REMOVE_HEAD(&all->queue, queued);
+        if (c == NULL)
+            return;
         give_to_worker(all, c);
-        client_advance(c);
+        client_wake(c);
     }
 }

@@ -23,10 +23,13 @@ struct relays *relays_new(struct loop *l);
  * loop and the workers have stopped. */
 void relays_end_all(struct relays *all);
 void relays_free(struct relays *all);
-bool relays_have_queue(const struct relays *all); /* are requests waiting for a worker? */
 
-/* Passes the client's request to a worker as soon as one is free. */
+/* Passes the client's request to a worker when it is its turn (worker_queue.h). */
 void relay_begin(struct client *c);
+/* Rejects a request that is waiting for a worker, with the protocol's `refuse_busy`. */
+void relay_refuse(struct client *c);
+/* Returns whether a tenant is waiting for a worker, and has no more than the client's tenant. */
+bool relay_is_contended(const struct client *c);
 void relay_advance(struct relay *r);
 /* Returns whether the relay is waiting for the client to send more of the body. All earlier bytes
  * have then been passed to the worker. */

@@ -42,6 +42,12 @@ bool http_request_is_in_worker(const struct http_request *r)
     return r->worker != NULL;
 }
 
+void http_request_set_user(struct http_request *r, const char *user)
+{
+    CHECK(loop_is_this_thread(r->client->loop));
+    tenants_assign(&r->client->loop->clients->tenants, r->client, user);
+}
+
 bool http_request_has_client(const struct http_request *r)
 {
     return r->client->state != CLIENT_CLOSED;
@@ -84,11 +90,12 @@ static void check_callback_is_open(const struct http_request *r)
     CHECK(r->worker_callback == NULL);
 }
 
-void http_request_to_worker(struct http_request *r, http_callback *callback)
+void http_request_to_worker(struct http_request *r, enum request_standing standing, http_callback *callback)
 {
     check_callback_is_open(r);
     CHECK(atomic_load(&r->shared.status) == 0);
     r->worker_callback = callback;
+    r->standing = standing;
     stopwatch_switch(&r->stopwatch, TIME_QUEUE, clock_now_us());
 }
 

@@ -51,8 +51,8 @@ struct http_protocol {
     uint64_t (*body_max)(const struct http_request *r);
     /* The first callback. It is also called for a malformed request, which it must reject. */
     http_callback *serve;
-    /* Called to reject a request that cannot be passed to a worker, for lack of a file descriptor.
-     * NULL if the protocol uses no workers. */
+    /* Called to reject a request that is meant for a worker, for lack of file descriptors. NULL if
+     * the protocol uses no workers. */
     http_callback *refuse_busy;
     /* Called when the response is complete, in the thread of the last callback. Not called if the
      * client disconnected while the request was deferred or waiting for a worker. */
@@ -76,6 +76,9 @@ struct http_deferral {
     /* Called four times per second, and may call http_request_resume. Returns false to disconnect a
      * client that is too slow. */
     bool (*tick)(struct http_request *r);
+    /* Called when the server needs the connection's descriptor (shedding.h). It must end the
+     * request with a retryable error. Set it only for a long wait that can safely be repeated. */
+    http_callback *shed;
     /* True if a client that closes its side of the connection counts as disconnected. Set it for a
      * wait that may never end and sends no output. The server would otherwise never notice a
      * disconnect. */
@@ -83,6 +86,13 @@ struct http_deferral {
     /* True if the response is open-ended. The client may then stop reading for longer than usual
      * (limits.stream_stall_ms) before it is disconnected. */
     bool is_stream;
+};
+
+/* A request's claim to the reserve of workers (worker_queue.h). */
+enum request_standing {
+    STANDING_ORDINARY,
+    STANDING_OF_ADMINISTRATOR, /* its user is an administrator */
+    STANDING_ADMINISTRATION    /* only administrators may make such a request */
 };
 
 struct request_head {
@@ -170,6 +180,7 @@ struct http_request {
     struct bytes input;
     const struct http_deferral *deferral; /* NULL unless the request is deferred */
     http_callback *worker_callback;       /* the callback that a worker must run, or NULL */
+    enum request_standing standing;       /* set together with `worker_callback` */
     /* The worker's connection to the event loop; NULL outside a worker. */
     struct mg_connection *worker;
     bool is_gathering; /* true while a deferred request is waiting for its body */
@@ -199,6 +210,8 @@ void http_request_encode(const struct http_request *r, struct bytes *out);
 void http_inject(struct http *h, const struct listener *listener, const char *ip, struct bytes *encoded,
                  struct http_injection *injection);
 
+/* Attributes the connection to a user, or to its address if `user` is empty (tenants.h). */
+void http_request_set_user(struct http_request *r, const char *user);
 /* False after the client has disconnected. */
 bool http_request_has_client(const struct http_request *r);
 /* Returns the number of bytes received for the request so far, including the head. */
@@ -208,10 +221,9 @@ uint64_t http_request_received_bytes(const struct http_request *r);
  * stalled. The estimate is updated four times per second. */
 uint64_t http_request_reading_until_ms(const struct http_request *r);
 
-/* Ends the current callback, and runs `callback` in a worker as soon as one is free. If no
- * descriptor is left for the connection to the worker, the protocol's `refuse_busy` runs
- * instead. */
-void http_request_to_worker(struct http_request *r, http_callback *callback);
+/* Ends the current callback, and runs `callback` in a worker when it is the request's turn. If
+ * descriptors run out before that, the protocol's `refuse_busy` runs instead. */
+void http_request_to_worker(struct http_request *r, enum request_standing standing, http_callback *callback);
 
 /* Ends the current callback. The request waits until http_request_resume is called, or until
  * `advance` reports that the response is complete. */

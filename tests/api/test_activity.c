@@ -51,12 +51,13 @@ START_TEST(responses_are_added_up_by_name)
 {
     fake_survey_set(0, SURVEY_RESPONDED,
                     "{\"window_ms\":5000,\"total\":{\"requests\":7,\"time_us\":70},"
-                    "\"clients\":[{\"client\":\"a\",\"requests\":4,\"bytes_in\":1},{\"client\":\"b\",\"requests\":3}],"
+                    "\"clients\":[{\"client\":\"a\",\"requests\":4,\"bytes_in\":1},{\"client\":\"b\",\"requests\":3,"
+                    "\"waiting\":4}],"
                     "\"prefixes\":[{\"prefix\":\"p/\",\"depth\":1,\"requests\":2}],"
                     "\"watch_count\":500,\"watches\":[{\"lag\":1}],\"slow\":[{\"age_ms\":9}]}");
     fake_survey_set(1, SURVEY_RESPONDED,
                     "{\"window_ms\":60000,\"total\":{\"requests\":5,\"time_us\":50},"
-                    "\"clients\":[{\"client\":\"b\",\"requests\":5,\"bytes_in\":2}],"
+                    "\"clients\":[{\"client\":\"b\",\"requests\":5,\"bytes_in\":2,\"waiting\":3}],"
                     "\"prefixes\":[{\"prefix\":\"p/\",\"depth\":1,\"requests\":1}],"
                     "\"watch_count\":2,\"watches\":[{\"lag\":8},{\"lag\":0}],\"slow\":[{\"age_ms\":3}],"
                     "\"lease_count\":900,\"leases\":[{\"key\":\"k\"}],\"lock_count\":0,\"locks\":[]}");
@@ -66,7 +67,7 @@ START_TEST(responses_are_added_up_by_name)
     ck_assert_uint_eq(row_number(activity, "window_ms"), 60000);
     ck_assert_uint_eq(row_load(json_object_get(activity, "total")).time_us, 120);
     assert_rows(activity, "members", FIELDS("state", "requests", "watches"), "ok 7 500 ok 5 2 unreachable - - ");
-    assert_rows(activity, "clients", FIELDS("client", "requests", "bytes_in"), "b 8 2 a 4 1 ");
+    assert_rows(activity, "clients", FIELDS("client", "requests", "bytes_in", "waiting"), "b 8 2 7 a 4 1 - ");
     assert_rows(activity, "prefixes", FIELDS("prefix", "depth", "requests"), "p/ 1 3 ");
     ck_assert_uint_eq(row_number(activity, "watch_count"), 502);
     assert_rows(activity, "watches", FIELDS("member", "lag"), "two 8 one 1 two 0 ");

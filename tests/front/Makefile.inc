@@ -11,3 +11,5 @@ check_PROGRAMS += tests/front/test_protocol
 tests_front_test_protocol_LDADD = $(api_test_libs)
 check_PROGRAMS += tests/front/test_slow
 tests_front_test_slow_LDADD = $(api_test_libs)
+check_PROGRAMS += tests/front/test_worker_queue
+tests_front_test_worker_queue_LDADD = libfront.a libbase.a $(XXHASH_LIBS) $(CRYPTO_LIBS) $(CHECK_LIBS)

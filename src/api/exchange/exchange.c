@@ -63,6 +63,18 @@ static void enter_worker(struct http_request *request)
     x->worker_callback(x);
 }
 
+/* Without authentication, every client has the permissions of an administrator. */
+static enum request_standing standing_of(const struct exchange *x)
+{
+    if (x->last_permission.permission == PERMISSION_ADMIN)
+        return STANDING_ADMINISTRATION;
+    if (!users_auth_enabled(x->api->users))
+        return STANDING_ORDINARY;
+    if (users_may(x->api->users, &x->user, PERMISSION_ADMIN, NO_KEY))
+        return STANDING_OF_ADMINISTRATOR;
+    return STANDING_ORDINARY;
+}
+
 void exchange_in_worker(struct exchange *x, exchange_callback *callback)
 {
     if (http_request_is_in_worker(x->request)) {
@@ -70,7 +82,7 @@ void exchange_in_worker(struct exchange *x, exchange_callback *callback)
         return;
     }
     x->worker_callback = callback;
-    http_request_to_worker(x->request, enter_worker);
+    http_request_to_worker(x->request, standing_of(x), enter_worker);
 }
 
 /* ---- parameters ---- */

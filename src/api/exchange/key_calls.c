@@ -194,10 +194,16 @@ static bool check_permission(struct http_request *request)
     return true;
 }
 
+static void shed_wait(struct http_request *request)
+{
+    abandon(request);
+    http_request_resume(request, request->protocol->refuse_busy);
+}
+
 void exchange_wait(struct exchange *x, uint64_t revision, unsigned ms, exchange_callback *next)
 {
     static const struct http_deferral for_change = {
-        .abandon = abandon, .tick = check_permission, .ends_with_input = true};
+        .abandon = abandon, .tick = check_permission, .shed = shed_wait, .ends_with_input = true};
     struct service_call *call = prepare_call(x, go_on_after_wait);
 
     x->type = FAMILY_WAIT;

@@ -9,7 +9,7 @@
 #include "server/service/service_survey.h"
 
 struct merged {
-    uint64_t window_ms, watch_count;
+    uint64_t window_ms, watch_count, waiting;
     struct load total;
     json_t *members, *watches, *slow;   /* lists */
     json_t *clients, *users, *prefixes; /* objects, with each row under its name */
@@ -43,6 +43,8 @@ static void add_up_by_name(json_t *sums, const json_t *rows, const char *field)
 
             load_add(&sum, &more);
             row_add_load(earlier, &sum);
+            if (row_number(row, "waiting") > 0)
+                row_add_waiting(earlier, row_number(row, "waiting"));
         } else if (name != NULL) {
             json_object_set(sums, name, row);
         }
@@ -63,6 +65,7 @@ static void merge_response(struct merged *m, json_t *response, const char *membe
     if (row_number(response, "window_ms") > m->window_ms)
         m->window_ms = row_number(response, "window_ms");
     load_add(&m->total, &total);
+    m->waiting += row_number(json_object_get(response, "total"), "waiting");
     add_up_by_name(m->clients, json_object_get(response, "clients"), "client");
     add_up_by_name(m->users, json_object_get(response, "users"), "user");
     add_up_by_name(m->prefixes, json_object_get(response, "prefixes"), "prefix");
@@ -130,6 +133,7 @@ static void add_merged(json_t *response, struct merged *m)
     json_t *total = json_object();
 
     row_add_load(total, &m->total);
+    row_add_waiting(total, m->waiting);
     json_add_number(response, "window_ms", m->window_ms);
     json_object_set_new(response, "total", total);
     json_object_set_new(response, "members", m->members);

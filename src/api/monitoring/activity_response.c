@@ -10,6 +10,7 @@
 #include "api/exchange/json_fields.h"
 #include "api/limits.h"
 #include "api/monitoring/activity_rows.h"
+#include "api/monitoring/activity_waiting.h"
 #include "api/monitoring/activity_watches.h"
 #include "api/users/last_uses.h"
 #include "api_common/counts.h"
@@ -29,6 +30,7 @@ struct activity_responder {
     json_t *response;
     struct activity_sums *sums;
     struct slow_requests *slow;
+    struct waiting_counts waiting;
 };
 
 /* ---- loads ---- */
@@ -72,17 +74,21 @@ static json_t *rows_of_users(const struct activity_sums *sums)
     return rows;
 }
 
-static void add_loads(json_t *response, const struct activity_sums *sums)
+static void add_loads(json_t *response, const struct activity_sums *sums, const struct waiting_counts *waiting)
 {
     json_t *total = json_object(), *prefixes = json_array();
+    json_t *clients = rows_of_names(&sums->by[BY_CLIENT], "client"), *users = rows_of_users(sums);
 
     row_add_load(total, &sums->total);
+    row_add_waiting(total, waiting->total);
+    waiting_add_to_rows(waiting->by_client, clients, "client");
+    waiting_add_to_rows(waiting->by_user, users, "user");
     append_prefixes(prefixes, &sums->by[BY_FIRST_PREFIX], 1);
     append_prefixes(prefixes, &sums->by[BY_SECOND_PREFIX], 2);
     json_add_number(response, "window_ms", sums->window_ms);
     json_object_set_new(response, "total", total);
-    json_object_set_new(response, "clients", rows_keep_heaviest(rows_of_names(&sums->by[BY_CLIENT], "client")));
-    json_object_set_new(response, "users", rows_keep_heaviest(rows_of_users(sums)));
+    json_object_set_new(response, "clients", rows_keep_heaviest(clients));
+    json_object_set_new(response, "users", rows_keep_heaviest(users));
     json_object_set_new(response, "prefixes", rows_keep_heaviest(prefixes));
 }
 
@@ -205,7 +211,7 @@ static void complete_and_send(void *responder)
     struct activity_responder *r = responder;
     char *text = NULL;
 
-    add_loads(r->response, r->sums);
+    add_loads(r->response, r->sums, &r->waiting);
     if (leads_with_published_store(r->api->node))
         add_leases_and_locks(r->response, r->api->node);
     add_slow(r->response, r->slow);
@@ -224,6 +230,7 @@ static void end_job(void *responder)
     json_decref(r->response);
     free(r->sums);
     free(r->slow);
+    waiting_counts_clear(&r->waiting);
     r->response = NULL;
     r->sums = NULL;
     r->slow = NULL;
@@ -236,6 +243,7 @@ static void begin_job(struct activity_responder *r)
     activity_sum_up(r->api->counts->last_minute, clock_now_us(), r->sums);
     r->slow = xmalloc(sizeof *r->slow);
     *r->slow = r->api->counts->last_slow;
+    waiting_counts_init(&r->waiting, r->api->http);
     activity_add_watches(r->response, &r->api->watches.feed);
     pool_add(&r->pool, &r->job);
 }

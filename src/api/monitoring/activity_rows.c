@@ -55,6 +55,11 @@ void row_add_load(json_t *row, const struct load *load)
     json_add_number(row, "time_us", load->time_us);
 }
 
+void row_add_waiting(json_t *row, uint64_t count)
+{
+    json_add_number(row, "waiting", row_number(row, "waiting") + count);
+}
+
 uint64_t row_number(const json_t *row, const char *field)
 {
     const json_int_t number = json_integer_value(json_object_get(row, field));
@@ -128,12 +133,17 @@ static int64_t by_time(const json_t *row)
     return (int64_t)row_number(row, "time_us");
 }
 
+static int64_t by_waiting(const json_t *row)
+{
+    return (int64_t)row_number(row, "waiting");
+}
+
 static void mark_heaviest(const json_t *rows, row_rank *rank, bool *is_heavy)
 {
     struct ranked_row *ranked = rank_rows(rows, rank);
 
     for (size_t i = 0; i < MIN(json_array_size(rows), ACTIVITY_HEAVIEST_MAX); i++)
-        is_heavy[ranked[i].index] = true;
+        is_heavy[ranked[i].index] |= ranked[i].rank > 0;
     free(ranked);
 }
 
@@ -145,6 +155,7 @@ json_t *rows_keep_heaviest(json_t *rows)
     mark_heaviest(rows, by_requests, is_heavy);
     mark_heaviest(rows, by_bytes, is_heavy);
     mark_heaviest(rows, by_time, is_heavy);
+    mark_heaviest(rows, by_waiting, is_heavy);
     for (size_t i = 0; i < json_array_size(rows); i++)
         if (is_heavy[i])
             json_array_append(kept, json_array_get(rows, i));

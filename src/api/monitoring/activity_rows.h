@@ -19,6 +19,8 @@ json_t *rows_of_response(const struct service_response *response);
 void row_add_key(json_t *row, const char *field, struct view key);
 void row_add_name(json_t *row, const char *field, struct view name);
 void row_add_load(json_t *row, const struct load *load);
+/* Increases the row's count of waiting requests. */
+void row_add_waiting(json_t *row, uint64_t count);
 
 uint64_t row_number(const json_t *row, const char *field); /* returns 0 if the field is missing */
 struct load row_load(const json_t *row);
@@ -28,8 +30,8 @@ typedef int64_t row_rank(const json_t *row);
 /* Sorts the rows by `rank`, and returns a list of at most `max` of them. Rows of equal rank keep
  * their order. Consumes the reference to `rows`. */
 json_t *rows_keep_first(json_t *rows, row_rank *rank, size_t max);
-/* Returns the top rows by requests, by bytes and by time, as one list in descending order of
- * requests. Consumes the reference to `rows`. */
+/* Returns the top rows by requests, by bytes, by time and by waiting requests, as one list in
+ * descending order of requests. Consumes the reference to `rows`. */
 json_t *rows_keep_heaviest(json_t *rows);
 
 #endif

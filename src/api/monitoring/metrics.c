@@ -339,10 +339,13 @@ static void append_connections(struct bytes *out, struct api_context *api)
     metric_gauge(out, "raftd_http_connections", atomic_load(&h->busy_workers),
                  "Client connections that occupy a thread.");
     metric_gauge(out, "raftd_http_clients", atomic_load(&h->clients), "Client connections.");
+    metric_gauge(out, "raftd_http_clients_limit", h->clients_max, "The most client connections that ulimit -n allows.");
     metric_gauge(out, "raftd_watches", atomic_load(&api->watches.count), "Open watches.");
     metric_gauge(out, "etcd_debugging_mvcc_watcher_total", atomic_load(&api->watches.count), "Open watches.");
     metric_counter(out, "raftd_http_connections_cut_total", atomic_load(&h->cut),
                    "Connections closed because they were too slow, or idle while file descriptors were scarce.");
+    metric_counter(out, "raftd_http_connections_shed_total", atomic_load(&h->shed),
+                   "Connections that the user or address with the most has lost at the connection limit.");
     metric_gauge(out, "raftd_request_memory_bytes", atomic_load(&h->memory.used_bytes),
                  "Memory reserved by large requests and responses.");
     metric_gauge(out, "raftd_request_memory_limit_bytes", h->memory.limit_bytes,

@@ -126,6 +126,11 @@ void cell_count(struct bytes *out, struct cell c)
         bytes_append_text(out, MISSING);
 }
 
+void cell_count_or_zero(struct bytes *out, struct cell c)
+{
+    bytes_printf(out, "%ld", field_number(c.row, c.field));
+}
+
 long load_failures(const json_t *load)
 {
     return field_number(load, "failed") + field_number(load, "refused");

@@ -15,7 +15,7 @@ struct cell {
 typedef void cell_writer(struct bytes *out, struct cell c);
 
 /* These writers format the cell's `field`, or write "-" if it is missing or empty. */
-cell_writer cell_name, cell_key, cell_count, cell_rate, cell_bytes, cell_time_us, cell_time_ms;
+cell_writer cell_name, cell_key, cell_count, cell_count_or_zero, cell_rate, cell_bytes, cell_time_us, cell_time_ms;
 /* These writers choose their own fields from the row. */
 cell_writer cell_member, cell_member_note, cell_mean_time, cell_keys, cell_leased_key, cell_holder, cell_longest_wait;
 cell_writer cell_failures;

@@ -31,7 +31,7 @@ struct table {
     const char *if_empty;    /* the line in the place of a table without rows */
     bool has_order;          /* of the view; the others keep that of the response */
     bool needs_leader;
-    struct column columns[GRID_COLUMNS_MAX];
+    struct column columns[GRID_COLUMNS_MAX + 1];
 };
 
 /* clang-format off */
@@ -44,15 +44,16 @@ struct table {
     {"FAILED", cell_failures, NULL, NUMBER(6)}, \
     {"IN", cell_bytes, "bytes_in", NUMBER(9)}, {"OUT", cell_bytes, "bytes_out", NUMBER(9)}, \
     {"TIME", cell_time_us, "time_us", NUMBER(7)}, {"MEAN", cell_mean_time, NULL, NUMBER(7), .needs_wide_screen = true}
+#define WAITING_COLUMN {"WAITING", cell_count_or_zero, "waiting", NUMBER(0), .needs_total = true}
 
 static const struct table tables[TOP_TABLES] = {
     [TOP_MEMBERS] = {"members", .if_empty = "No member has responded.", .columns = {
         {"MEMBER", cell_member, NULL, NAME}, LOAD_COLUMNS}},
     [TOP_CLIENTS] = {"clients", .if_empty = "No clients.", .has_order = true, .columns = {
-        {"CLIENT", cell_name, "client", NAME}, LOAD_COLUMNS}},
+        {"CLIENT", cell_name, "client", NAME}, LOAD_COLUMNS, WAITING_COLUMN}},
     [TOP_USERS] = {"users", .if_empty = "No users.", .has_order = true, .columns = {
         {"USER", cell_name, "user", NAME}, LOAD_COLUMNS,
-        {"LIMITED", cell_count, "limited", NUMBER(0), .needs_total = true}}},
+        {"LIMITED", cell_count, "limited", NUMBER(0), .needs_total = true}, WAITING_COLUMN}},
     [TOP_PREFIXES] = {"prefixes", .if_empty = "No requests for keys.", .has_order = true, .columns = {
         {"PREFIX", cell_key, "prefix", NAME}, LOAD_COLUMNS}},
     [TOP_WATCHES] = {"watches", "watch_count", "No watches.", .columns = {
@@ -150,7 +151,7 @@ static double weight_of(const json_t *row, enum top_order order)
     case TOP_BY_REQUESTS:
         break;
     }
-    return (double)field_number(row, "requests");
+    return (double)field_number(row, "requests") + (double)field_number(row, "waiting");
 }
 
 /* Rows of one weight keep the order of the response. */

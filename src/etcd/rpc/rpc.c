@@ -652,12 +652,17 @@ static bool reader_holds_up_memory(struct rpc *r)
     return rpc_has_output(r) && memory_is_overdue(&h->memory, &r->execution.claim, allowed_ms, now_ms(r));
 }
 
-/* A stream or a wait for a lock has no end of its own that a stopping server could wait for. */
+bool rpc_is_endless(const struct rpc *r)
+{
+    if (r->method == NULL)
+        return false;
+    return rpc_takes_many_requests(r) || r->method->may_wait_for_ever;
+}
+
+/* A stopping server cannot wait for an endless RPC. */
 static bool must_yield_to_stop(const struct rpc *r)
 {
-    const bool is_endless = rpc_takes_many_requests(r) || r->method->may_wait_for_ever;
-
-    return is_endless && rpc_has_client(r) && server_stage(r) != HTTP_SERVING;
+    return rpc_is_endless(r) && rpc_has_client(r) && server_stage(r) != HTTP_SERVING;
 }
 
 /* A write is left to its own deadline, because "no leader" would say that it was not applied. */

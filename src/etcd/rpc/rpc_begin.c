@@ -113,6 +113,8 @@ static void begin(struct rpc *r, struct new_request request)
     request.deadline_us = r->caller.deadline_us;
     request.needs_leader = needs_leader_at_once(r);
     admission = request_begin(r->api, &request, &r->caller.user);
+    if (r->caller.transport->set_user != NULL)
+        r->caller.transport->set_user(r, users_proven_name(&r->caller.user));
     if (r->status == GRPC_OK)
         take_verdict(r, &request, admission);
 }

@@ -64,6 +64,8 @@ struct rpc_transport {
     /* Called when the RPC has handled all complete requests in its input. The transport then lets
      * the client send more. NULL if all input arrives at once. */
     rpc_callback *request_input;
+    /* Called when the RPC's user is known, to attribute the connection to it. May be NULL. */
+    void (*set_user)(struct rpc *r, const char *user);
     bool has_json; /* true if the client reads JSON instead of protobuf */
 };
 
@@ -130,6 +132,8 @@ bool rpc_has_output(const struct rpc *r);
 
 /* ---- timeouts and closing ---- */
 
+/* Returns whether the RPC has no end of its own, such as a stream or a wait for a lock. */
+bool rpc_is_endless(const struct rpc *r);
 /* Checks the RPC's timeouts. Returns false if the client sends or reads too slowly. The RPC may
  * have been closed when this function returns. */
 bool rpc_tick(struct rpc *r);

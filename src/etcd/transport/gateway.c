@@ -353,13 +353,29 @@ static void begin(const struct http_request *request, struct rpc *r)
     rpc_begin(r, credentials_of(request), http_request_certificate(request));
 }
 
+static void set_user(struct rpc *r, const char *user)
+{
+    http_request_set_user(r->caller.connection, user);
+}
+
+/* An RPC that a pool thread is using cannot fail now, so it ends with its connection. */
+static void shed(struct http_request *request)
+{
+    struct rpc *r = request->state;
+
+    if (rpc_is_offloaded(r) || rpc_has_ended(r))
+        return;
+    rpc_fail(r, GRPC_UNAVAILABLE, "too many connections");
+    rpc_advance(r);
+}
+
 static void start_rpc(struct http_request *request, struct view method_path)
 {
     static const struct rpc_transport transport = {
-        .encode = encode, .wake = wake, .request_input = request_input, .has_json = true};
+        .encode = encode, .wake = wake, .request_input = request_input, .set_user = set_user, .has_json = true};
     static const struct http_deferral for_rpc = {.advance = advance, .tick = tick, .is_stream = true};
     static const struct http_deferral for_waiting = {
-        .advance = advance, .tick = tick, .is_stream = true, .ends_with_input = true};
+        .advance = advance, .tick = tick, .shed = shed, .is_stream = true, .ends_with_input = true};
     struct rpc *r = rpc_new(request->context, &transport, request);
     bool may_wait_for_ever;
 

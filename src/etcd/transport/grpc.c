@@ -182,9 +182,19 @@ static bool accepts(void *etcd)
     return !e->is_outside_cluster;
 }
 
+/* etcd's clients send some calls without their token, such as Authenticate. */
+static void set_user(struct rpc *r, const char *user)
+{
+    const struct grpc_stream *s = r->caller.connection;
+
+    if (user[0] != '\0')
+        http2_set_user(s->stream, user);
+}
+
 static void *on_open(void *etcd, struct http2_stream *stream)
 {
-    static const struct rpc_transport transport = {.encode = encode, .wake = wake, .request_input = request_input};
+    static const struct rpc_transport transport = {
+        .encode = encode, .wake = wake, .request_input = request_input, .set_user = set_user};
     struct grpc_stream *s = xmalloc(sizeof *s);
 
     *s = (struct grpc_stream){.stream = stream};
@@ -267,6 +277,13 @@ static bool on_tick(void *state)
     return rpc_tick(s->rpc);
 }
 
+static bool is_waiting(const void *state)
+{
+    const struct grpc_stream *s = state;
+
+    return rpc_is_endless(s->rpc);
+}
+
 static void on_close(void *state)
 {
     struct grpc_stream *s = state;
@@ -284,6 +301,7 @@ const struct http2_protocol etcd_grpc_protocol = {
     .received = on_received,
     .read = on_read,
     .tick = on_tick,
+    .is_waiting = is_waiting,
     .close = on_close,
 };
 

@@ -35,6 +35,10 @@ const struct condition_kind condition_kinds[CONDITIONS] = {
     [CONDITION_CLOCK_DIFFERS] = {.code = "clock_differs"},
     [CONDITION_DNS_FAILS] = {.code = "dns_fails"},
     [CONDITION_REQUEST_MEMORY_EXHAUSTED] = {.code = "request_memory_exhausted"},
+    [CONDITION_MANY_CONNECTIONS] =
+        {.code = "many_connections",
+         .public_message =
+             "the connection limit is nearly reached; an administrator can see who holds the connections"},
     [CONDITION_LOG_FILE_UNWRITABLE] = {.code = "log_file_unwritable",
                                        .public_message =
                                            "a log file cannot be written; an administrator can see the cause"},

@@ -1,0 +1,141 @@
+"""The cases of sharing.sh. The user greedy misbehaves, and the user modest must not notice."""
+import contextlib
+import hashlib
+import json
+import os
+import re
+import subprocess
+
+from cases import PORTS, case, connect, plain, run, same, until
+from client import Gateway, Grpc, failure, fresh
+
+PORT, LIMIT, UNAVAILABLE = PORTS[0], 60, 14
+
+
+def token(name):
+    return hashlib.sha256(name.encode()).hexdigest()
+
+
+def bearer(name):
+    return {"Authorization": "Bearer " + token(name)}
+
+
+def metric(name):
+    metrics = plain(PORT, "GET", "/metrics", headers=bearer("admin")).body.decode()
+    return int(re.search(rf"\nraftd_http_{name} (\d+)", metrics)[1])
+
+
+def crowding(user):
+    conditions = json.loads(plain(PORT, "GET", "/status", headers=bearer(user)).body)["conditions"]
+    return "".join(one["message"] for one in conditions if one["code"] == "many_connections")
+
+
+def top():
+    settings = {"RAFTCTL_TOKEN_FILE": os.environ["ADMIN_TOKEN_FILE"], "RAFTCTL_SERVERS": f"127.0.0.1:{PORT}"}
+    return subprocess.run([os.environ["RAFTCTL"], "top"], env={**os.environ, **settings}, check=True, text=True,
+                          stdout=subprocess.PIPE).stdout
+
+
+@contextlib.contextmanager
+def holding():
+    """Closes all that was pushed, and waits until the member has noticed."""
+    with contextlib.ExitStack() as held:
+        yield held
+    until(lambda: metric("clients") < 5)
+
+
+def send(held, user, method, path, **headers):
+    connection = held.enter_context(contextlib.closing(connect(PORT)))
+    connection.request(method, path, headers={**bearer(user), **headers})
+    return connection
+
+
+def poll(held, user, key="missing"):
+    return send(held, user, "GET", f"/db/{key}?wait=10m", **{"If-None-Match": '"0"'})
+
+
+def upload(held, user):
+    """Occupies a worker, which waits for the body."""
+    return send(held, user, "POST", "/db/", **{"Content-Type": "application/x-ndjson", "Content-Length": "100000",
+                                               "Expect": "100-continue"})
+
+
+def assert_refused(connection):
+    answer = connection.getresponse()
+    same((answer.status, answer.getheader("Retry-After"), answer.getheader("Raftd-Cause")), (503, "1", "connections"))
+
+
+# Each of these opens a connection that waits, and returns a check that the wait has been ended.
+
+def long_polls(held):
+    connection = poll(held, "greedy")
+    return lambda: assert_refused(connection)
+
+
+def watches(held):
+    answer = send(held, "greedy", "GET", "/db/?watch&prefix=none").getresponse()
+    held.callback(answer.close)
+    same(answer.status, 200)
+    return lambda: list(answer)
+
+
+def etcd_watches(held, client):
+    stream = held.enter_context(client.watch(key=b"none"))
+    return lambda: same(failure(next, stream)[0], UNAVAILABLE)
+
+
+def grpc_watches(held):
+    client = Grpc(PORT, token=token("greedy"))
+    held.callback(client.channel.close)
+    return etcd_watches(held, client)
+
+
+def gateway_watches(held):
+    return etcd_watches(held, Gateway(PORT, token("greedy")))
+
+
+@case(long_polls, watches, grpc_watches, gateway_watches)
+def only_the_largest_holder_loses(leak):
+    key, shed = fresh().decode() + "key", metric("connections_shed_total")
+    with holding() as held:
+        oldest = poll(held, "modest", key)
+        assert_ended, *_ = [leak(held) for _ in range(LIMIT + 20)]
+        assert_ended()
+        assert metric("connections_shed_total") > shed
+        same(plain(PORT, "GET", "/livez").status, 200)
+        same(plain(PORT, "PUT", f"/db/{key}", b"new", bearer("modest")).status, 201)
+        same(oldest.getresponse().read(), b"new")
+
+
+@case()
+def the_holder_is_named_before_the_limit():
+    same(metric("clients_limit"), LIMIT)
+    until(lambda: crowding("admin") == "")
+    shed = metric("connections_shed_total")
+    with holding() as held:
+        poll(held, "modest")
+        for _ in range(50):
+            poll(held, "greedy")
+        until(lambda: "the user greedy has 50 (50 from 127.0.0.1), with 50 waiting requests" in crowding("admin"))
+        assert "an administrator can see" in crowding("modest")
+        tables = top()
+        for row in r"USER .* WAITING", r"greedy .* 50", r"modest .* 1", r"127\.0\.0\.1 .* 51":
+            assert re.search(f"^{row}$", tables, re.M), tables
+        same(metric("connections_shed_total"), shed)
+    until(lambda: crowding("admin") == "")
+
+
+@case()
+def a_listing_passes_another_users_queue_which_is_shed_at_the_limit():
+    with holding() as held:
+        for _ in range(10):
+            upload(held, "greedy")
+        until(lambda: metric("connections") == 10)
+        queued = send(held, "greedy", "GET", "/db/?prefix=none")
+        same(plain(PORT, "GET", "/db/?prefix=none", headers=bearer("modest")).status, 200)
+        for _ in range(LIMIT):
+            poll(held, "greedy")
+        assert_refused(queued)
+
+
+run()
