@@ -16,7 +16,7 @@
  *   The whole body is checked before anything is changed; 400 names the position of an error. 200
  *   with {"keys":N,"index":N} when it is done.
  *
- * /backups lists those that were made by schedule, and /backups/NAME sends one in the same way.
+ * /backups lists the scheduled backups, and /backups/NAME sends one in the same way.
  * POST /backups requests one, and /backups/requests/ID reports its progress. */
 #include <inttypes.h>
 #include <jansson.h>

@@ -14,7 +14,7 @@
 #include "base/bytes.h"
 #include "ctl/init/init_machines.h"
 
-/* Where the machines upload to. */
+/* The kind of destination for the machines' uploads. */
 enum upload_kind {
     UPLOADS_NONE,
     UPLOADS_TO_REMOTE,
