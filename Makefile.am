@@ -91,6 +91,7 @@ EXTRA_DIST += \
 	scripts/bench/etcd.sh \
 	scripts/bench/http.sh \
 	scripts/bench/install.sh \
+	scripts/bench/quotas.sh \
 	scripts/bench/scale.sh \
 	scripts/bench/start.sh \
 	scripts/bench/users.sh \

@@ -66,6 +66,12 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations: {summary: "{{ $labels.instance }} uses more than 80% of -max-db-size"}
+      # Only the leader measures, so the alert omits the instance to outlast an election.
+      - alert: RaftdPrefixNearlyFull
+        expr: max by (job, prefix) (raftd_prefix_used_bytes / raftd_prefix_max_bytes) >= 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations: {summary: "the prefix {{ $labels.prefix }} uses {{ $value | humanizePercentage }} of its quota (-max-prefix-size)"}
       - alert: RaftdDiskNearlyFull
         expr: raftd_disk_free_bytes / raftd_disk_size_bytes < 0.1
         for: 5m

@@ -126,6 +126,19 @@ tests:
             exp_annotations: {summary: "a uses more than 80% of -max-db-size"}
   - interval: 1m
     input_series:
+      - {series: 'raftd_prefix_used_bytes{job="raftd",instance="a",prefix="app/"}', values: 79x20 80x16 stale}
+      - {series: 'raftd_prefix_used_bytes{job="raftd",instance="b",prefix="app/"}', values: _x38 80x3}
+      - {series: 'raftd_prefix_max_bytes{job="raftd",instance="a",prefix="app/"}', values: 100x41}
+      - {series: 'raftd_prefix_max_bytes{job="raftd",instance="b",prefix="app/"}', values: 100x41}
+    alert_rule_test:
+      - {alertname: RaftdPrefixNearlyFull, eval_time: 20m, exp_alerts: []}
+      - alertname: RaftdPrefixNearlyFull
+        eval_time: 40m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: raftd, prefix: app/}
+            exp_annotations: {summary: "the prefix app/ uses 80% of its quota (-max-prefix-size)"}
+  - interval: 1m
+    input_series:
       - {series: 'raftd_log_sync_duration_seconds_bucket{job="raftd",instance="a",le="0.1"}', values: 0+100x20 2090+90x20}
       - {series: 'raftd_log_sync_duration_seconds_bucket{job="raftd",instance="a",le="0.25"}', values: 0+100x41}
       - {series: 'raftd_log_sync_duration_seconds_bucket{job="raftd",instance="a",le="+Inf"}', values: 0+100x41}

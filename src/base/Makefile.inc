@@ -54,6 +54,8 @@ libbase_a_SOURCES = \
 	src/base/prefix_table.h \
 	src/base/profile.c \
 	src/base/profile.h \
+	src/base/quota.c \
+	src/base/quota.h \
 	src/base/sd_notify.c \
 	src/base/sd_notify.h \
 	src/base/search_tree.h \

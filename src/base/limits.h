@@ -26,6 +26,10 @@
 /* Maximum number of client and metrics URLs of a server that is started as etcd. More are a usage
  * error. */
 #define OPTIONS_ENDPOINTS_MAX 16
+/* Maximum number of prefixes in -max-prefix-size, and maximum size of each, in bytes. The leader
+ * compares each written key with all of them. More is a usage error. */
+#define QUOTAS_MAX       32u
+#define QUOTA_PREFIX_MAX 128u
 
 _Static_assert(OPTIONS_VALUE_SIZE_DEFAULT <= OPTIONS_VALUE_SIZE_MAX, "the default is a valid -max-value-size");
 

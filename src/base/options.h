@@ -7,6 +7,7 @@
 #include "base/limits.h"
 #include "base/logger.h"
 #include "base/profile.h"
+#include "base/quota.h"
 #include "base/text.h"
 
 /* An address to listen on. The host "" means every address. */
@@ -109,6 +110,8 @@ struct options {
     uint64_t max_value_size, max_txn_ops, max_request_memory, max_db_size;
     /* If not 0, this replaces max_db_size in a cluster whose data came from etcd. */
     uint64_t imported_max_db_size;
+    const char *max_prefix_size; /* PREFIX=BYTES[,...]; NULL: none */
+    struct quota_list quotas;    /* `max_prefix_size`, parsed */
     uint64_t history_ms, history_size;
     uint64_t log_max_entries, log_max_size;
     const char *record; /* the file that records the Raft core's inputs; NULL: none */

@@ -62,6 +62,7 @@ raftd_SOURCES = \
 	src/cmd/options/options.h \
 	src/cmd/options/options_complete.c \
 	src/cmd/options/options_help.c \
+	src/cmd/options/options_quotas.c \
 	src/cmd/options/options_table.c \
 	src/cmd/options/options_table.h \
 	src/cmd/preflight/members.c \

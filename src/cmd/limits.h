@@ -17,6 +17,8 @@
 /* Upper bound of the default heartbeat interval, which is otherwise a third of the election
  * timeout. Heartbeats are nearly all the work of idle members. */
 #define HEARTBEAT_DEFAULT_MAX_MS 100
+/* Maximum size in -max-prefix-size, in bytes. It equals the maximum of -max-db-size. */
+#define QUOTA_BYTES_MAX (UINT64_C(1) << 44)
 /* Maximum of the default -history-size, which is derived from -max-db-size. */
 #define HISTORY_DEFAULT_MAX_BYTES ((uint64_t)1 << 30)
 /* Minimum ratio of -max-db-size to -history-size. */

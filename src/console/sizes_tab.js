@@ -15,8 +15,9 @@ import {count, number, size} from './words.js';
  * @typedef {import('./dom.js').Child} Child
  * @typedef {{keys: number, bytes: number}} Total
  * @typedef {Total & {largest_key?: string, largest_bytes?: number}} Direct
+ * @typedef {{prefix: string, max_bytes: number, bytes?: number}} Quota
  * @typedef {Total & {partial: boolean, direct: Direct, directories: (Total & {prefix: string})[],
- *   omitted: number}} Sizes
+ *   omitted: number, quotas?: Quota[]}} Sizes
  * @typedef {Total & {label: Child[]}} Row
  */
 
@@ -52,9 +53,19 @@ const barTable = (rows, whole) => table([
   ['Keys', row => number(row.keys), 'number'],
 ], rows);
 
+/** @type {(quotas: Quota[]) => HTMLElement} A shorter prefix than the measured one has no size. */
+const quotaTable = quotas => table([
+  ['Prefix with a quota', ({prefix}) =>
+    el('a', {class: 'mono', href: link('sizes', {prefix: decode(prefix)})}, shown(decode(prefix)))],
+  ['Size', ({bytes}) => bytes === undefined ? '' : size(bytes), 'number'],
+  ['Used', ({bytes, max_bytes: max}) => bytes === undefined ? '' : `${(100 * bytes / max).toFixed(1)}%`, 'number'],
+  ['Quota', quota => size(quota.max_bytes), 'number'],
+], quotas);
+
 /** @type {(prefix: Bytes, sizes: Sizes) => Child[]} */
 function report(prefix, sizes) {
-  if (sizes.keys === 0) return [emptyState(prefix ? 'No keys in this directory' : 'No keys yet')];
+  const quotas = sizes.quotas !== undefined && el('div', {id: 'quotas'}, quotaTable(sizes.quotas));
+  if (sizes.keys === 0) return [emptyState(prefix ? 'No keys in this directory' : 'No keys yet'), quotas];
   return [
     el('h2', '', `${size(sizes.bytes)} in ${count(sizes.keys, 'key')}`),
     el('p', 'soft', 'Sizes count keys and current values, without the history or the store’s overhead.'),
@@ -62,6 +73,7 @@ function report(prefix, sizes) {
     barTable(rowsOf(prefix, sizes), sizes),
     sizes.omitted > 0 &&
       el('p', 'soft', `Not shown: ${count(sizes.omitted, 'smaller directory', 'smaller directories')}.`),
+    quotas,
   ];
 }
 

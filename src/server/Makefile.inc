@@ -50,6 +50,7 @@ libserver_a_SOURCES = \
 	src/server/service/service_locks.c \
 	src/server/service/service_members.c \
 	src/server/service/service_private.h \
+	src/server/service/service_quotas.c \
 	src/server/service/service_range.c \
 	src/server/service/service_range.h \
 	src/server/service/service_reads.c \
@@ -101,6 +102,8 @@ libserver_a_SOURCES = \
 	src/server/state/peers.h \
 	src/server/state/priority.c \
 	src/server/state/priority.h \
+	src/server/state/quotas.c \
+	src/server/state/quotas.h \
 	src/server/state/reconfig.c \
 	src/server/state/reconfig.h \
 	src/server/state/rejoin.c \
@@ -152,6 +155,7 @@ libserver_a_SOURCES = \
 	src/server/tasks/housekeeping.c \
 	src/server/tasks/housekeeping.h \
 	src/server/tasks/limits.h \
+	src/server/tasks/meter.c \
 	src/server/tasks/recorder.c \
 	src/server/tasks/recorder.h \
 	src/server/tasks/retainer.c \

@@ -43,6 +43,11 @@ static bool has_backup_dir(const struct options *o)
     return o->backup_dir != NULL;
 }
 
+static bool has_quotas(const struct options *o)
+{
+    return o->quotas.count > 0;
+}
+
 static bool has_seeds(const struct options *o)
 {
     return seeds_of_options(o).list != NULL;
@@ -64,6 +69,7 @@ static const struct {
     {.ops = &retainer_ops},
     {.ops = &recorder_ops, .is_wanted = has_recording},
     {.ops = &backup_task_ops, .is_wanted = has_backup_dir},
+    {.ops = &meter_ops, .is_wanted = has_quotas},
     {.ops = &seeker_ops, .is_wanted = has_seeds},
 };
 #define SINGLE_TASKS (sizeof single_tasks / sizeof single_tasks[0])

@@ -218,6 +218,7 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
         .options = {[ABOUT_HISTORY_MS] = o->history_ms,
                     [ABOUT_HISTORY_SIZE] = o->history_size,
                     [ABOUT_MAX_DB_SIZE] = o->max_db_size},
+        .quotas = quota_list_checksum(&o->quotas),
     };
     if (o->full_name != NULL && !member_name_valid(o->full_name)) /* may be too long */
         (void)text_copy(s->self.about.full_name, sizeof s->self.about.full_name, view_of_text(o->full_name));
@@ -244,6 +245,7 @@ int shared_recover(struct shared *s, const struct options *o, const struct ident
     s->log.max_bytes = o->log_max_size;
     space_init(s, o->max_value_size + COMMAND_KEY_MAX);
     retention_init(s, o->history_ms, o->history_size);
+    s->quotas.list = o->quotas;
     s->snapshot.response_ms = 2 * o->election_ms;
     s->snapshot.chunk_size = SNAPSHOT_CHUNK_BYTES_MAX;
     s->rejoin_after_ms = o->rejoin_after_ms;

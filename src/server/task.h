@@ -79,6 +79,8 @@ extern const struct task_ops timer_ops, writer_ops, checkpointer_ops, applier_op
     retainer_ops, snapshotter_ops, scrubber_ops;
 /* This task writes the Raft core's inputs to a file (recorder.h). It runs only with -record. */
 extern const struct task_ops recorder_ops;
+/* This task measures the prefixes that have a quota. It runs only with -max-prefix-size. */
+extern const struct task_ops meter_ops;
 /* This task makes the scheduled backups. It runs only with -backup-dir. */
 extern const struct task_ops backup_task_ops;
 /* This task sends messages to one peer. It has one instance for each element of shared.peers, and

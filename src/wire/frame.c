@@ -135,6 +135,9 @@ static void walk_about(struct codec *c, struct about *a)
     codec_u64(c, &a->resigned_term);
     for (size_t i = 0; i < RAFT_MEMBERS_MAX; i++)
         codec_u64(c, &a->unreachable[i]);
+    if (c->decoding && c->in.size == 0)
+        return;
+    codec_u64(c, &a->quotas);
     c->in.size = 0; /* fields of later versions */
 }
 CODEC_DEFINE(about, walk_about)

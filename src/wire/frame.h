@@ -140,6 +140,9 @@ struct about {
     raft_term resigned_term;
     /* The voters to which the sender cannot connect. Any item may be 0, for none. */
     raft_id unreachable[RAFT_MEMBERS_MAX];
+
+    /* Release 0.8.0 ends here. Such a member enforces no prefix quotas. */
+    uint64_t quotas; /* quota_list_checksum of -max-prefix-size */
 };
 void about_encode(const struct about *in, struct bytes *out);
 int about_decode(struct view in, struct about *out);

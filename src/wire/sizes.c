@@ -23,6 +23,11 @@ struct directory {
     struct total total;
 };
 
+struct quota_total {
+    const struct quota *quota;
+    uint64_t bytes;
+};
+
 struct sizes {
     struct sizes_query query;
     struct total all;
@@ -39,6 +44,9 @@ struct sizes {
     size_t kept_count;
     uint64_t min_bytes; /* a smaller directory cannot be among the largest */
     uint64_t directory_count;
+
+    struct quota_total quotas[QUOTAS_MAX];
+    size_t quota_count;
 };
 
 struct sizes *sizes_new(struct sizes_query query)
@@ -64,6 +72,16 @@ void sizes_free(struct sizes *s)
     bytes_clear(&s->largest_key);
     bytes_clear(&s->previous_key);
     free(s);
+}
+
+void sizes_add_quota(struct sizes *s, const struct quota *q)
+{
+    const bool is_inside = view_starts_with(quota_prefix(q), s->query.prefix);
+    const bool is_around = view_starts_with(s->query.prefix, quota_prefix(q));
+
+    CHECK(s->quota_count < QUOTAS_MAX);
+    if (is_inside || is_around)
+        s->quotas[s->quota_count++].quota = q;
 }
 
 /* ---- the largest directories ---- */
@@ -149,6 +167,9 @@ void sizes_add(struct sizes *s, struct view key, uint64_t value_size)
     open_directories_of(s, key);
     if (s->open_count == 0)
         add_direct_key(s, key, bytes);
+    for (struct quota_total *t = s->quotas; t < s->quotas + s->quota_count; t++)
+        if (view_starts_with(key, quota_prefix(t->quota)))
+            t->bytes += bytes;
     s->all.keys++;
     s->all.bytes += bytes;
     set_bytes(&s->previous_key, key);
@@ -187,6 +208,24 @@ static void append_direct(const struct sizes *s, struct bytes *out)
     bytes_append_char(out, '}');
 }
 
+static void append_quotas(const struct sizes *s, struct bytes *out)
+{
+    if (s->quota_count == 0)
+        return;
+    bytes_append_text(out, ",\"quotas\":[");
+    for (const struct quota_total *t = s->quotas; t < s->quotas + s->quota_count; t++) {
+        if (t > s->quotas)
+            bytes_append_char(out, ',');
+        bytes_append_text(out, "{\"prefix\":\"");
+        key_encode(out, quota_prefix(t->quota));
+        bytes_printf(out, "\",\"max_bytes\":%" PRIu64, t->quota->max_bytes);
+        if (view_starts_with(quota_prefix(t->quota), s->query.prefix))
+            bytes_printf(out, ",\"bytes\":%" PRIu64, t->bytes);
+        bytes_append_char(out, '}');
+    }
+    bytes_append_char(out, ']');
+}
+
 void sizes_append_json(struct sizes *s, enum sizes_scope scope, struct bytes *out)
 {
     while (s->open_count > 0)
@@ -196,6 +235,7 @@ void sizes_append_json(struct sizes *s, enum sizes_scope scope, struct bytes *ou
     begin_directory(out, s->query.prefix, s->all);
     bytes_printf(out, ",\"partial\":%s", scope == SIZES_OF_PERMITTED_KEYS ? "true" : "false");
     append_direct(s, out);
+    append_quotas(s, out);
     bytes_append_text(out, ",\"directories\":[");
     for (size_t i = 0; i < s->kept_count; i++) {
         if (i > 0)

@@ -8,6 +8,7 @@
 #define WIRE_SIZES_H
 
 #include "base/bytes.h"
+#include "base/quota.h"
 
 struct sizes_query {
     struct view prefix; /* must stay valid until sizes_free */
@@ -20,6 +21,10 @@ enum sizes_scope { SIZES_OF_ALL_KEYS, SIZES_OF_PERMITTED_KEYS };
 
 struct sizes;
 struct sizes *sizes_new(struct sizes_query query);
+/* Adds a prefix quota to the result, unless it shares no key with the query. The result also has
+ * its size, if all its keys belong to the query. Call it before sizes_add, which must then get all
+ * keys that the quota and the query share. *q must stay valid until sizes_free. */
+void sizes_add_quota(struct sizes *s, const struct quota *q);
 /* The key must begin with the prefix, and be greater than the previous one. */
 void sizes_add(struct sizes *s, struct view key, uint64_t value_size);
 uint64_t sizes_keys(const struct sizes *s);

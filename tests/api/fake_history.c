@@ -98,6 +98,13 @@ void service_undo_plan_clear(struct service_undo_plan *plan)
     (void)plan;
 }
 
+bool service_undo_is_within_quotas(struct node *n, const struct service_undo_plan *plan, struct service_result *r)
+{
+    (void)n;
+    (void)r;
+    return plan->quotas == 0;
+}
+
 enum service_undo_space service_undo_space(struct node *n, const struct service_undo_plan *plan)
 {
     (void)n, (void)plan;

@@ -1041,6 +1041,14 @@ void service_conditions(struct node *n, struct conditions *out)
 }
 
 /* The fake keeps no reports: tests/e2e/archive/status.sh has those. */
+const struct quota_list *service_quota_list(const struct node *n)
+{
+    static const struct quota_list none;
+
+    (void)n;
+    return &none;
+}
+
 void service_archives(struct node *n, struct service_archives *out)
 {
     (void)n;

@@ -158,6 +158,41 @@ START_TEST(numbers_have_limits)
 }
 END_TEST
 
+START_TEST(prefix_quotas_are_a_sorted_list)
+{
+    static const struct {
+        const char *value, *said;
+    } wrong[] = {
+        {"app/", "PREFIX=BYTES"},           {"app/=", "PREFIX=BYTES"},        {"app/=0", "from 1 to 16T"},
+        {"app/=17T", "from 1 to 16T"},      {"app/=-1", "PREFIX=BYTES"},      {"app/:1G", "not \"app/:1G\""},
+        {"a=1G b=1G", "PREFIX=BYTES"},      {"a=1G,,b=1G", "PREFIX=BYTES"},   {"=1G", "-max-db-size limits all keys"},
+        {"app/*=1G", "without wildcards"},  {"'app/'=1G", "quotation marks"}, {"100%=1G", "write %25"},
+        {"a=1,%61=2", "lists \"a\" twice"},
+    };
+    char text[400] = "";
+
+    ck_assert_int_eq(PARSE("-max-prefix-size", "b%2C%3D=2K, /a/ = 1G,", "dir"), 0);
+    ck_assert_uint_eq(o.quotas.count, 2);
+    ck_assert(view_equal(quota_prefix(&o.quotas.items[1]), view_of_text("b,=")));
+    ck_assert_uint_eq(o.quotas.items[0].max_bytes, 1 << 30);
+    const uint64_t sum = quota_list_checksum(&o.quotas);
+    ck_assert_int_eq(PARSE("-max-prefix-size", "/a/=1024M,b%2c%3d=2048", "dir"), 0);
+    ck_assert_uint_eq(quota_list_checksum(&o.quotas), sum);
+    ck_assert_int_eq(PARSE("-max-prefix-size", "/a/=2K,b%2c%3d=1G", "dir"), 0);
+    ck_assert_uint_ne(quota_list_checksum(&o.quotas), sum);
+
+    for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++)
+        ck_assert_wrong(wrong[i].said, "-max-prefix-size", wrong[i].value, "dir");
+    for (unsigned i = 0; i < QUOTAS_MAX; i++)
+        snprintf(text + strlen(text), sizeof text - strlen(text), "%u=1,", i);
+    ck_assert_int_eq(PARSE("-max-prefix-size", text, "dir"), 0);
+    snprintf(text + strlen(text), sizeof text - strlen(text), "more=1");
+    ck_assert_wrong("up to 32 prefixes", "-max-prefix-size", text, "dir");
+    snprintf(text, sizeof text, "%0129d=1", 0);
+    ck_assert_wrong("up to 128 bytes", "-max-prefix-size", text, "dir");
+}
+END_TEST
+
 START_TEST(the_history_takes_a_quarter_of_the_store_at_most)
 {
     ck_assert_int_eq(PARSE("dir"), 0);
@@ -722,8 +757,8 @@ TEST_MAIN("options", a_file_of_variables_is_read_as_by_systemd, a_line_that_syst
           heartbeats_are_scaled_with_the_election_timeout, options_come_in_four_forms,
           flags_need_no_value_but_may_have_one, help_and_version_need_nothing_else, a_directory_is_required,
           unknown_options_are_refused, numbers_have_limits, the_history_takes_a_quarter_of_the_store_at_most,
-          sizes_have_units, times_have_units, contradictory_options_are_refused, texts_are_validated,
-          each_target_of_join_is_an_address, a_target_without_a_port_has_the_default_one,
+          prefix_quotas_are_a_sorted_list, sizes_have_units, times_have_units, contradictory_options_are_refused,
+          texts_are_validated, each_target_of_join_is_an_address, a_target_without_a_port_has_the_default_one,
           a_list_may_have_blanks_and_a_last_comma, a_list_of_targets_has_a_limit, a_host_is_one_that_others_can_reach,
           a_list_names_this_member_and_is_sorted, a_list_may_name_ports_that_speak_tls,
           client_certificates_need_tls_and_a_secret, a_host_of_another_profile_is_one_that_others_can_reach,

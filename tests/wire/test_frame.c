@@ -195,15 +195,21 @@ END_TEST
 
 START_TEST(an_about_comes_back_and_may_have_more_fields)
 {
-    struct about a = {.version = "1.2\n", .store_format = 3, .tls = true, .users = {[31] = 9}};
+    struct about a = {.version = "1.2\n", .store_format = 3, .tls = true, .users = {[31] = 9}, .quotas = 5};
     struct about back = {.version = ""};
     struct bytes b;
 
     bytes_init(&b, FRAME_GREETING_MAX);
     about_encode(&a, &b);
-    const size_t size_in_0_7 = b.size - 18 - sizeof a.unreachable;
-    for (size_t size = 0; size < b.size; size++)
-        ck_assert_int_eq(about_decode(view_of(b.data, size), &back), size == size_in_0_7 ? 0 : ERR_MALFORMED);
+    const size_t size_in_0_8 = b.size - sizeof a.quotas;
+    const size_t size_in_0_7 = size_in_0_8 - 18 - sizeof a.unreachable;
+    for (size_t size = 0; size < b.size; size++) {
+        const bool is_released = size == size_in_0_7 || size == size_in_0_8;
+
+        ck_assert_int_eq(about_decode(view_of(b.data, size), &back), is_released ? 0 : ERR_MALFORMED);
+    }
+    ck_assert_uint_eq(back.quotas, 0);
+    ck_assert_int_eq(about_decode(view_of(b.data, size_in_0_7), &back), 0);
     ck_assert_uint_eq(back.leader_priority, 50);
     ck_assert(back.wants_to_lead);
     bytes_append(&b, "of a later version", 18);
@@ -222,6 +228,7 @@ START_TEST(an_about_comes_back_and_may_have_more_fields)
     ck_assert_int_eq(about_decode(bytes_view(&b), &back), 0);
     ck_assert_mem_eq(back.options, a.options, sizeof a.options);
     ck_assert(back.keeps_peer);
+    ck_assert_uint_eq(back.quotas, 5);
     ck_assert_str_eq(back.full_name, "a/b");
     bytes_clear(&b);
 }

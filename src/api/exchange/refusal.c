@@ -54,6 +54,7 @@ static const struct refusal {
                       PREFIX "too many concurrent requests, nothing was changed: try again"},
     [SERVICE_NO_SPACE] = {507, "no_space", FINAL, PREFIX "no space left on the disk of this member",
                           PREFIX "no space left on the disk or within -max-db-size: nothing was changed"},
+    [SERVICE_PREFIX_FULL] = {507, "prefix_full", FINAL, NULL, NULL},
     [SERVICE_STOPPING] = {503, "stopping", MAY_RETRY, PREFIX "this server is stopping",
                           PREFIX "this server is stopping: nothing was changed"},
     [SERVICE_INVALID] = {400, "invalid", FINAL, NULL, NULL},
@@ -303,6 +304,7 @@ static void add_details(struct exchange *x, enum operation operation, struct dra
     case SERVICE_OK:
     case SERVICE_BUSY:
     case SERVICE_NO_SPACE:
+    case SERVICE_PREFIX_FULL:
     case SERVICE_INVALID:
     case SERVICE_RESTORED_APART:
     case SERVICE_FENCED:

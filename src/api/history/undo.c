@@ -177,6 +177,10 @@ static bool make_plan(struct undo_request *u)
         refuse_changed(u);
         return false;
     }
+    if (!service_undo_is_within_quotas(x->api->node, &u->plan, &x->scratch->result)) {
+        refuse_result(x, OPERATION_WRITE);
+        return false;
+    }
     return true;
 }
 

@@ -84,14 +84,25 @@ static void send_result(struct exchange *x, struct sizes *sizes, enum sizes_scop
     bytes_clear(&body);
 }
 
+/* A user learns of a quota only if that user may read all keys that it shares with the query. */
+static void add_quotas(struct exchange *x, enum sizes_scope scope, struct sizes *sizes)
+{
+    const struct quota_list *list = service_quota_list(x->api->node);
+
+    for (const struct quota *q = list->items; q < list->items + list->count; q++)
+        if (scope == SIZES_OF_ALL_KEYS || users_may(x->api->users, &x->user, PERMISSION_READ, quota_prefix(q)))
+            sizes_add_quota(sizes, q);
+}
+
 /* The permissions are read after the range was opened, since its barrier may bring a revocation. */
 static void measure(struct exchange *x, struct service_range *range, struct sizes_query query)
 {
     const bool may_read_all = users_may(x->api->users, &x->user, PERMISSION_READ, query.prefix);
     const enum sizes_scope scope = may_read_all ? SIZES_OF_ALL_KEYS : SIZES_OF_PERMITTED_KEYS;
     struct sizes *sizes = sizes_new(query);
-    const bool has_ended = add_keys(x, range, scope, sizes);
 
+    add_quotas(x, scope, sizes);
+    const bool has_ended = add_keys(x, range, scope, sizes);
     service_range_close(range); /* a slow client must not keep the transaction open */
     access_record_read(x, query.prefix);
     if (!has_ended && x->scratch->result.code == SERVICE_TOO_LONG)

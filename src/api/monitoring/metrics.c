@@ -157,6 +157,30 @@ static void append_history(struct bytes *out, const struct service_status *s)
     metric_gauge(out, "raftd_history_bytes", s->history_bytes, "Size of the history, as -history-size counts it.");
 }
 
+static void append_quota_sample(struct bytes *out, const char *name, const struct quota *q, uint64_t value)
+{
+    bytes_printf(out, "%s{prefix=\"%s\"} %" PRIu64 "\n", name, quota_name(q).text, value);
+}
+
+static void append_quotas(struct bytes *out, const struct quota_list *list, const struct quota_status *status)
+{
+    if (list->count == 0)
+        return;
+    metric_family(out, "raftd_prefix_max_bytes", "gauge", "The quota of the prefix.");
+    for (unsigned i = 0; i < list->count; i++)
+        append_quota_sample(out, "raftd_prefix_max_bytes", &list->items[i], list->items[i].max_bytes);
+    metric_family(out, "raftd_prefix_used_bytes", "gauge", "Size of its keys and values; measured only by the leader.");
+    for (unsigned i = 0; i < list->count; i++)
+        if (status[i].is_measured)
+            append_quota_sample(out, "raftd_prefix_used_bytes", &list->items[i], status[i].bytes);
+    metric_family(out, "raftd_prefix_scans_total", "counter", "Measurements of the prefix.");
+    for (unsigned i = 0; i < list->count; i++)
+        append_quota_sample(out, "raftd_prefix_scans_total", &list->items[i], status[i].scans);
+    metric_family(out, "raftd_prefix_rejections_total", "counter", "Requests rejected because the prefix was full.");
+    for (unsigned i = 0; i < list->count; i++)
+        append_quota_sample(out, "raftd_prefix_rejections_total", &list->items[i], status[i].rejections);
+}
+
 static void append_backups(struct bytes *out, const struct service_backups *b)
 {
     if (b->every_ms == 0)
@@ -429,6 +453,7 @@ void api_metrics_get(struct exchange *x)
     append_keys(out, &status);
     append_integrity(out, &status);
     append_history(out, &status);
+    append_quotas(out, service_quota_list(x->api->node), status.quotas);
     append_backups(out, &status.backups);
     append_archives(out, x->api->node);
     append_conditions(out, x->api->node);

@@ -32,5 +32,7 @@ bool options_append_variable(struct view name, struct bytes *out);
  * range. */
 void options_set_nearest(struct options *out, const char *name, uint64_t value);
 int options_parse_boolean(bool *out, const char *from, const char *value, struct why *why);
+/* Parses the value of -max-prefix-size. Returns 0 or ERR_INVALID. */
+int options_parse_quotas(const char *text, struct quota_list *out, struct why *why);
 
 #endif

@@ -548,6 +548,8 @@ int options_complete(struct options *o, struct why *why)
         return ERR_INVALID;
     if (o->bootstrap != NULL && take_bootstrap(o, why) != 0)
         return ERR_INVALID;
+    if (o->max_prefix_size != NULL && options_parse_quotas(o->max_prefix_size, &o->quotas, why) != 0)
+        return ERR_INVALID;
     if (take_backups(o, why) != 0)
         return ERR_INVALID;
     if (take_audit(o, why) != 0)

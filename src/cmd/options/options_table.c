@@ -93,6 +93,8 @@ static const struct option options[] = {
      .text = "total memory limit for large requests and responses"},
     {ALL, KIND_SIZE, "max-db-size", AT(max_db_size), "BYTES", 16 * MIB, 16384 * GIB, 64 * GIB,
      .text = "space quota of the store; disk usage can be higher"},
+    {ALL, KIND_TEXT, "max-prefix-size", AT(max_prefix_size), "PREFIX=BYTES[,...]",
+     .text = "reject puts under a prefix whose keys and values have reached this size"},
     {ALL, KIND_LONG_TIME, "history-time", AT(history_ms), "TIME", MINUTE_MS, 3650 * DAY_MS, DAY_MS,
      .text = "history retention: keep key changes for this long", .default_text = "24h"},
     {ALL, KIND_SIZE, "history-size", AT(history_size), "BYTES", MIB / 16, 4096 * GIB,

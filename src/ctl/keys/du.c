@@ -101,6 +101,28 @@ static void print_table(const json_t *result)
     puts("(total)");
 }
 
+/* A quota of a shorter prefix also covers keys that were not measured. */
+static void print_quota(const json_t *quota)
+{
+    const long bytes = field_number(quota, "bytes"), max = field_number(quota, "max_bytes");
+
+    if (field_exists(quota, "bytes"))
+        printf("%10s  %5.1f%%", output_size((uint64_t)bytes).text, 100.0 * (double)bytes / (double)MAX(max, 1));
+    else
+        printf("%10s  %6s", "-", "-");
+    printf("  %9s  ", output_size((uint64_t)max).text);
+    visible_print(field_view(quota, "prefix"));
+    putchar('\n');
+}
+
+static void print_quotas(const json_t *quotas)
+{
+    if (json_array_size(quotas) > 0)
+        printf("\n%10s  %6s  %9s  PREFIX\n", "SIZE", "USED", "QUOTA");
+    for (size_t i = 0; i < json_array_size(quotas); i++)
+        print_quota(json_array_get(quotas, i));
+}
+
 static void warn_of_omissions(const json_t *result)
 {
     const long omitted = field_number(result, "omitted");
@@ -131,6 +153,7 @@ int run_du(struct ctl *ctl)
         output_write(&text);
     } else {
         print_table(result);
+        print_quotas(json_object_get(result, "quotas"));
         warn_of_omissions(result);
     }
     bytes_clear(&text);

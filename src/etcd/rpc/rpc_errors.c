@@ -43,6 +43,8 @@ bool rpc_check_result(struct rpc *r)
         forward_request(r, r->result->stamp.leader_id);
     else if (code == SERVICE_NOT_READY)
         rpc_fail(r, GRPC_UNAVAILABLE, r->result->text);
+    else if (code == SERVICE_PREFIX_FULL)
+        rpc_fail(r, GRPC_EXHAUSTED, r->result->text);
     else if (code == SERVICE_QUARANTINED && service_needs_salvage(r->api->node, &why))
         rpc_fail(r, GRPC_UNAVAILABLE, why.text);
     else if (errors[code].text != NULL)

@@ -245,6 +245,7 @@ static void respond_with_result(struct response *a, const struct service_result 
     case SERVICE_NO_QUORUM:
     case SERVICE_BUSY:
     case SERVICE_NO_SPACE:
+    case SERVICE_PREFIX_FULL:
     case SERVICE_STOPPING:
     case SERVICE_NOT_READY:
         respond_not_possible(a);

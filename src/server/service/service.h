@@ -18,6 +18,7 @@
 #include "base/budget.h"
 #include "base/bytes.h"
 #include "base/profile.h"
+#include "base/quota.h"
 #include "base/stopwatch.h"
 #include "base/text.h"
 #include "server/service/condition.h"
@@ -495,9 +496,12 @@ struct service_status {
      * verified, its complete passes, and the corrupt records that it has found. */
     uint64_t records_scrubbed, scrub_passes, records_corrupt;
     struct service_backups backups;
+    struct quota_status quotas[QUOTAS_MAX]; /* in the order of service_quota_list */
     struct counters counters;
 };
 void service_status(struct node *n, struct service_status *out); /* does not block */
+/* Returns this member's -max-prefix-size, which never changes. */
+const struct quota_list *service_quota_list(const struct node *n);
 void service_conditions(struct node *n, struct conditions *out); /* does not block */
 
 struct service_archives {

@@ -34,6 +34,8 @@ struct service_bulk {
     struct bytes gathered, sorted; /* the next batch */
     uint64_t count, max;           /* pairs in it, and their limit */
     struct bytes places;           /* a struct place for each of them */
+    quota_set quotas;              /* towards which they count */
+    quota_set full_quotas;         /* those that have rejected a batch */
     struct batch batches[BULK_BATCHES];
     unsigned first, under_way; /* in `batches`, a ring */
     uint64_t last_line;        /* of the next batch */
@@ -48,6 +50,7 @@ static void begin_batch(struct service_bulk *b)
 {
     b->max = kv_store_space(b->node->kv).sets;
     b->count = 0;
+    b->quotas = 0;
     bytes_reset(&b->places);
     bytes_reset(&b->gathered);
 }
@@ -114,6 +117,9 @@ static enum service_code propose(struct service_bulk *b, struct batch *batch, st
 {
     unsigned tries = SERVICE_SPACE_TRIES;
 
+    b->full_quotas = service_quotas_reject(b->node, b->quotas);
+    if (b->full_quotas != 0)
+        return SERVICE_PREFIX_FULL;
     for (;;) {
         enum service_code code = service_propose(b->node, e, &batch->request, &b->stamp);
         bool may_pass = code == SERVICE_BUSY || (code == SERVICE_NO_SPACE && tries > 0);
@@ -210,6 +216,7 @@ bool service_bulk_set(struct service_bulk *b, const struct record *pair, uint64_
     place.size = (uint32_t)b->gathered.size - place.at;
     bytes_append(&b->places, &place, sizeof place);
     b->count++;
+    b->quotas |= quota_list_match(&b->node->options.quotas, pair->key);
     b->last_line = line;
     return true;
 }
@@ -227,6 +234,8 @@ void service_bulk_close(struct service_bulk *b, uint64_t *written, struct servic
     s->lifecycle.bulks--;
     node_unlock(b->node, &s);
     *r = (struct service_result){.code = b->code, .stamp = b->stamp};
+    if (b->code == SERVICE_PREFIX_FULL)
+        service_quotas_explain(b->node, b->full_quotas, r);
     *written = b->written;
     bytes_clear(&b->gathered);
     bytes_clear(&b->sorted);

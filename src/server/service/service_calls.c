@@ -59,6 +59,8 @@ struct service_call {
 
     struct entry *entry;            /* CALL_WRITE: until the call has ended */
     uint64_t making_us;             /* that the last try took to make it again */
+    quota_set quotas;               /* CALL_WRITE: towards which it sets keys ... */
+    quota_set full_quotas;          /* ... and those that have rejected it */
     bool restricts_users;           /* so the reserve for deletes takes it */
     bool changes_users;             /* CALL_WRITE: a COMMAND_AUTH ... */
     enum auth_outcome auth_refusal; /* ... or no entry, for this reason */
@@ -197,6 +199,7 @@ void service_call_write(struct node *n, struct service_call *c, const struct ser
                               .value = w->value,
                               .envelope.origin = w->origin};
 
+    c->quotas = service_quotas_of(n, w);
     switch (w->op) {
     case SERVICE_SET:
         command.op = w->ttl_ms != 0 ? COMMAND_SET_TTL : COMMAND_SET;
@@ -322,6 +325,9 @@ static enum service_code begin_write(struct shared *s, struct service_call *c)
         code = may_change_users(s, c);
     if (code != SERVICE_OK)
         return code;
+    c->full_quotas = quotas_reject(s, c->quotas);
+    if (c->full_quotas != 0)
+        return SERVICE_PREFIX_FULL;
     if (!space_allows(s, c->entry->cost))
         return SERVICE_NO_SPACE;
     request_begin_batched_write(s, &c->request, entry_ref(c->entry));
@@ -860,6 +866,8 @@ bool service_call_ended(struct node *n, struct service_call *c, struct bytes *va
         if (begin_pause(n, c))
             return false;
     }
+    if (c->code == SERVICE_PREFIX_FULL)
+        service_quotas_explain(n, c->full_quotas, r);
     if (c->auth_refusal != AUTH_DONE)
         refuse_auth(c->auth_refusal, r);
     if (c->code == SERVICE_OK && !complete(n, c, value, r))

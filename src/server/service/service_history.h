@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "base/bytes.h"
+#include "base/quota.h"
 #include "server/service/service.h"
 #include "server/service/service_range.h"
 #include "wire/command.h"
@@ -95,6 +96,7 @@ struct service_undo_plan {
     struct undo_plan effect;
     /* The bytes of existing LMDB pages that applying the undo will copy (wire/cost.h). */
     uint64_t copied;
+    quota_set quotas; /* the prefix quotas towards which it restores keys */
     /* The encoded list of the history rows to undo. command.runs points into this buffer. */
     struct bytes runs;
 };
@@ -112,6 +114,9 @@ enum service_undo_space {
     UNDO_MAY_FILL,
     UNDO_LACKS_SPACE
 };
+/* Returns false, and sets the error in *r, if the undo would restore a key of a full prefix. Call
+ * it before service_undo, and also for a dry run. */
+bool service_undo_is_within_quotas(struct node *n, const struct service_undo_plan *plan, struct service_result *r);
 /* Returns whether the planned undo fits into the store, for a dry run. */
 enum service_undo_space service_undo_space(struct node *n, const struct service_undo_plan *plan);
 /* Executes a plan. With OK, r->applied has the numbers of affected keys. CONDITION_FAILED means

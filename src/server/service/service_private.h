@@ -67,6 +67,13 @@ enum service_code service_await_entry(struct node *n, struct request *q, raft_ti
 /* Returns the code that corresponds to the request's state. */
 enum service_code service_request_code(const struct request *q);
 
+/* Returns the prefix quotas (state/quotas.h) towards which the write would set keys. */
+quota_set service_quotas_of(const struct node *n, const struct service_write *w);
+/* Works like quotas_reject, for a caller that does not hold the mutex. */
+quota_set service_quotas_reject(struct node *n, quota_set wanted);
+/* Sets the code SERVICE_PREFIX_FULL in *r, and a message that names one of the `full` prefixes. */
+void service_quotas_explain(const struct node *n, quota_set full, struct service_result *r);
+
 /* Sets the code and the message in *r for `err`, an error on the temporary file of a backup or a
  * restore. */
 void service_backup_file_failed(struct service_result *r, int err);

@@ -68,6 +68,8 @@ void service_status(struct node *n, struct service_status *out)
     out->scrub_passes = s->integrity.passes;
     out->records_corrupt = s->integrity.corrupt;
     out->counters = s->counters;
+    for (unsigned i = 0; i < s->quotas.list.count; i++)
+        out->quotas[i] = quotas_status(s, i);
     out->backups = backup_schedule_status(&s->backups, clock_now_ms());
     node_unlock(n, &s);
     out->disk_free = available != UINT64_MAX ? available : 0;

@@ -34,13 +34,14 @@ enum service_code {
     SERVICE_NO_LEADER,
     /* Another leader's entry has replaced the write's entry, so the write was not applied. */
     SERVICE_LOST,
-    SERVICE_UNKNOWN,   /* timed out; the write may be applied, now or later */
-    SERVICE_NO_QUORUM, /* no quorum for a linearizable read; a stale read may succeed */
-    SERVICE_BUSY,      /* too many pending requests; not applied, so try again */
-    SERVICE_NO_SPACE,  /* the disk or the store is full; not applied */
-    SERVICE_STOPPING,  /* this server is stopping; not applied */
-    SERVICE_INVALID,   /* an argument is invalid; `text` says which */
-    SERVICE_CONFLICT,  /* the current state forbids the request; see `text` */
+    SERVICE_UNKNOWN,     /* timed out; the write may be applied, now or later */
+    SERVICE_NO_QUORUM,   /* no quorum for a linearizable read; a stale read may succeed */
+    SERVICE_BUSY,        /* too many pending requests; not applied, so try again */
+    SERVICE_NO_SPACE,    /* the disk or the store is full; not applied */
+    SERVICE_PREFIX_FULL, /* a prefix has reached its quota; not applied; see `text` */
+    SERVICE_STOPPING,    /* this server is stopping; not applied */
+    SERVICE_INVALID,     /* an argument is invalid; `text` says which */
+    SERVICE_CONFLICT,    /* the current state forbids the request; see `text` */
     /* This member's store is corrupt or has diverged, and is not in use; `text` says why. */
     SERVICE_QUARANTINED,
     /* This member was restored from a backup, but has found that the old cluster is still running.
@@ -229,6 +230,13 @@ struct peer_counters {
     uint64_t links_accepted; /* connections from the member; each replaces the previous one */
     /* The round-trip times to the member, with the buckets of histogram_network_scale. */
     struct histogram round_trips;
+};
+
+/* The state of one prefix of -max-prefix-size (state/quotas.h). */
+struct quota_status {
+    bool is_measured;           /* only a leader measures */
+    uint64_t bytes;             /* valid if `is_measured` */
+    uint64_t scans, rejections; /* since the member started */
 };
 
 /* The results of -backup-command. */

@@ -87,14 +87,18 @@ static bool open_for_prefix(struct long_read *l, struct node *n, const struct se
 
 struct visit {
     struct kv_copies *copies;
+    const struct quota_list *quota_list;
+    quota_set quotas;
     undo_visitor *of_caller; /* may be NULL */
     void *context;
 };
 
 static void count_and_visit(void *context, enum undo_action action, const struct undone_key *key)
 {
-    const struct visit *v = context;
+    struct visit *v = context;
 
+    if (action == UNDO_RESTORE)
+        v->quotas |= quota_list_match(v->quota_list, key->key);
     if (action == UNDO_RESTORE)
         kv_copies_add_put(v->copies, key->key);
     else if (action == UNDO_DELETE)
@@ -106,7 +110,7 @@ static void count_and_visit(void *context, enum undo_action action, const struct
 static bool find_rows(struct long_read *l, undo_visitor *visit, void *context, struct service_undo_plan *plan,
                       struct service_result *r)
 {
-    struct visit v = {.of_caller = visit, .context = context};
+    struct visit v = {.quota_list = &l->node->options.quotas, .of_caller = visit, .context = context};
     int err = 0;
 
     if (plan->command.revision > r->store_revision) /* later entries have changed no key */
@@ -114,6 +118,7 @@ static bool find_rows(struct long_read *l, undo_visitor *visit, void *context, s
     v.copies = kv_copies_new(l->txn);
     err = kv_history_plan_undo(l->txn, l->budget, &plan->command, count_and_visit, &v, &plan->runs, &plan->effect);
     plan->copied = kv_copies_finish(v.copies);
+    plan->quotas = v.quotas;
     if (!long_read_check(l, err, view_of(NULL, 0), r))
         return false;
     if (plan->runs.overflow) {
@@ -192,6 +197,15 @@ static enum service_undo_space await_room(struct node *n, const struct service_u
         room = poll_for_space(n, plan, bound);
     }
     return room;
+}
+
+bool service_undo_is_within_quotas(struct node *n, const struct service_undo_plan *plan, struct service_result *r)
+{
+    const quota_set full = service_quotas_reject(n, plan->quotas);
+
+    if (full != 0)
+        service_quotas_explain(n, full, r);
+    return full == 0;
 }
 
 enum service_undo_space service_undo_space(struct node *n, const struct service_undo_plan *plan)

@@ -47,13 +47,13 @@ bool conditions_clear(struct conditions *all, enum condition c)
 /* ---- those that follow from the state ---- */
 
 /* NULL: `m` is this member, or its options are unknown. */
-static const uint64_t *options_of(const struct shared *s, const struct member *m)
+static const struct about *about_of(const struct shared *s, const struct member *m)
 {
     const struct peer *p = peer_find(s, m->id);
 
     if (p == NULL || p->about.store_format == 0)
         return NULL;
-    return p->about.options;
+    return &p->about;
 }
 
 const char *conditions_quota_remedy(const struct shared *s)
@@ -61,9 +61,9 @@ const char *conditions_quota_remedy(const struct shared *s)
     const struct members *all = &s->membership.latest;
 
     for (const struct member *m = all->list; m < all->list + all->count; m++) {
-        const uint64_t *theirs = options_of(s, m);
+        const struct about *theirs = about_of(s, m);
 
-        if (theirs != NULL && theirs[ABOUT_MAX_DB_SIZE] > s->self.about.options[ABOUT_MAX_DB_SIZE])
+        if (theirs != NULL && theirs->options[ABOUT_MAX_DB_SIZE] > s->self.about.options[ABOUT_MAX_DB_SIZE])
             return advice("raise this member's -max-db-size, which is lower than another member's");
     }
     return advice("delete keys, or raise -max-db-size; raftctl du shows the largest directories");
@@ -160,7 +160,7 @@ static void append_value(struct bytes *out, enum about_option option, uint64_t v
     bytes_printf(out, "%llu%s", (unsigned long long)(value / unit->size), unit->suffix);
 }
 
-static void append_differences(struct bytes *out, const uint64_t *theirs, const struct about *own)
+static void append_differences(struct bytes *out, const struct about *theirs, const struct about *own)
 {
     static const char *const names[ABOUT_OPTIONS] = {
         [ABOUT_HISTORY_MS] = "-history-time",
@@ -169,14 +169,17 @@ static void append_differences(struct bytes *out, const uint64_t *theirs, const 
     };
 
     for (enum about_option i = 0; i < ABOUT_OPTIONS; i++) {
-        if (theirs[i] == own->options[i])
+        if (theirs->options[i] == own->options[i])
             continue;
         bytes_printf(out, "%s%s ", out->size > 0 ? ", " : "", advice(names[i]));
-        append_value(out, i, theirs[i]);
+        append_value(out, i, theirs->options[i]);
         bytes_append_text(out, " (this leader: ");
         append_value(out, i, own->options[i]);
         bytes_append_char(out, ')');
     }
+    if (theirs->quotas != own->quotas)
+        bytes_printf(out, "%s%s %s", out->size > 0 ? ", " : "", theirs->quotas == 0 ? "no" : "a different",
+                     advice("-max-prefix-size"));
 }
 
 /* Only a leader hears from all members. Of several that differ, one is named. */
@@ -185,7 +188,7 @@ static void add_differing_options(const struct shared *s, struct conditions *out
     const struct members *all = &s->membership.latest;
 
     for (const struct member *m = all->list; m < all->list + all->count; m++) {
-        const uint64_t *theirs = options_of(s, m);
+        const struct about *theirs = about_of(s, m);
         struct bytes list = {.limit = BYTES_NO_LIMIT};
 
         if (theirs != NULL)
@@ -266,6 +269,7 @@ void conditions_now(const struct shared *s, struct conditions *out)
         add_leader_space(s, out);
         add_snapshot_failure(s, out);
         add_differing_options(s, out);
+        quotas_add_condition(s, out);
     } else {
         add_follower_space(s, out);
     }

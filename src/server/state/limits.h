@@ -176,6 +176,26 @@ _Static_assert(SPACE_SETS_RESERVED >= 2, "the history is gone before a member is
  * -history-time. */
 #define RETENTION_FAR_SHORTER_PART 10u
 
+/* ---- prefix quotas (quotas.h) ---- */
+
+/* Percentage of its quota from which a prefix is reported as nearly full. */
+#define QUOTA_WARNING_PERCENT 80u
+/* Minimum interval between routine measurements. They only keep the metrics and the condition up to
+ * date, and each needs a commit of the store. */
+#define QUOTA_ROUTINE_MS 10000u
+/* The pause for a round is QUOTA_PAUSE_MS for its commit, plus this multiple of its scan time. A
+ * prefix that stays at its quota thus costs at most a twentieth of one processor. */
+#define QUOTA_PAUSE_MS     250u
+#define QUOTA_PAUSE_FACTOR 20u
+/* Maximum of the pauses that are owed, so that a slow scan of a cold disk does not suspend the
+ * quotas for long. */
+#define QUOTA_PAUSE_MAX_MS 30000u
+/* An urgent round begins although pauses of up to this length are still owed. */
+#define QUOTA_CREDIT_MS 5000u
+/* Maximum size, in bytes, of a change list whose keys are compared with the prefixes. A larger list
+ * would hold the mutex too long, so all prefixes are measured instead. */
+#define QUOTA_CHANGES_BYTES_MAX REQUEST_WAKE_BYTES_MAX
+
 /* ---- wall clocks ---- */
 
 /* Tolerance for the leader's wall clock. That clock is used as the cluster's time unless it is

@@ -33,6 +33,7 @@
 #include "server/state/join_policy.h"
 #include "server/state/membership.h"
 #include "server/state/peers.h"
+#include "server/state/quotas.h"
 #include "server/state/request.h"
 #include "server/state/retention.h"
 #include "server/state/revision_bump.h"
@@ -287,6 +288,7 @@ struct shared {
     struct countdowns countdowns;
     struct change_lists change_lists;
     struct space space;
+    struct quotas quotas;
     struct retention retention;
     struct backup_schedule backups;
     struct archives archives;

@@ -400,6 +400,7 @@ static void announce(struct shared *s, raft_time now, const struct applier_job *
     bytes_clear(&j->changes->outputs);
     requests_changed(s, j->changes);
     countdowns_record_changes(s, now, j->changes);
+    quotas_record_changes(s, j->changes);
     change_lists_add(s, j->changes);
 }
 

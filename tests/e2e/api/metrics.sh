@@ -36,10 +36,11 @@ kill9 2
 eventually "its last contact ages" 10 has 1 'last_contact_seconds.*"two"' 'v > 0.5'
 cp "$dir/body" "$dir/metrics-with-peer"
 
-# Some metrics exist only with -tls-cert, -users and -backup-dir.
+# Some metrics exist only with -tls-cert, -users, -backup-dir and -max-prefix-size.
 (umask 077 && openssl req -x509 -newkey ed25519 -nodes -subj /CN=localhost -keyout "$dir/key" -out "$dir/cert" 2>/dev/null)
 echo "prometheus - sha256:$(printf token | sha256sum | cut -c -64)" >"$dir/users"
-start 3 -tls-cert "$dir/cert" -tls-key "$dir/key" -users "$dir/users" -backup-dir "$dir/backups"
+start 3 -tls-cert "$dir/cert" -tls-key "$dir/key" -users "$dir/users" -backup-dir "$dir/backups" \
+    -max-prefix-size 'app%22/=1M'
 exports() {
     curl -s -m $((2 * slow)) --cacert "$dir/cert" -u :token "https://localhost:$(port 3)/metrics" >"$dir/metrics"
     grep -q "^$1[ {]" "$dir/metrics"

@@ -13,6 +13,7 @@ with browser():
     members.put("readme", bytes(200000))
     click("Refresh")
     shows("#sizes tbody", r"^big/\s+879 KiB\s+81.7%\s+2\s+Keys in no sub.*readme.*many/\s+1.8 KiB\s+0.2%\s+150")
+    shows("#quotas tbody", r"^big/\s+879 KiB\s+85.8%\s+1(.0)? MiB")
     fits("sizes")
 
     click("big/", "#sizes")

@@ -4,7 +4,7 @@
 begin 10
 . "$top/tests/e2e/console/lib.sh"
 
-start 1 -name a
+start 1 -name a -max-prefix-size big/=1M
 eventually "a is ready" 10 ready 1
 in_browser "the console shows the sizes of directories" sizes.py
 finish
