@@ -2,6 +2,7 @@
 import asyncio
 import contextlib
 import enum
+import http.client
 import http.server
 import io
 import json
@@ -183,12 +184,14 @@ def fair():
 
 
 class OneResponse(http.server.BaseHTTPRequestHandler):
-    """Keeps the connection after a response, but closes it when the next request arrives."""
+    """Keeps the connection after a response, but closes it at the next request that is no check."""
     protocol_version = "HTTP/1.1"
 
     def do_GET(self):
         self.wfile.write(b"HTTP/1.1 204 No Content\r\n\r\n")
-        self.rfile.readline()
+        if self.rfile.readline().startswith(b"GET /livez "):
+            http.client.parse_headers(self.rfile)
+            return self.do_GET()
         self.close_connection = True
 
     do_DELETE = do_GET
@@ -256,7 +259,7 @@ def types():
                  lambda: client.transaction([{"key": "k"}]), lambda: client.transaction([raftd.Step("k", delete="no")]),
                  lambda: client.increment("k", 0.5), lambda: client.increment("k", ttl=0),
                  lambda: client.request("PUT", "/db/k", body={"a": 1}),
-                 lambda: raftd.Lock(client, "k", "30"), lambda: raftd.Lock(client, "k", timeout=float("nan")),
+                 lambda: raftd.Lock(client, "k", "30"), lambda: raftd.Lock(client, "k", timeout="soon"),
                  lambda: raftd.Client(MEMBERS[0]), lambda: raftd.Client(MEMBERS, 1),
                  lambda: raftd.Client(["http://localhost:port"]), lambda: raftd.Client(MEMBERS, key=CA)):
         with raises((TypeError, ValueError)):

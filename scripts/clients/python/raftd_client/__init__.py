@@ -29,8 +29,9 @@ MARKER_SECONDS = 600  # how long the marker of an interrupted increment remains
 SILENCE_SECONDS = 15  # an idle watch receives a line every 10 seconds
 POLL_SECONDS = 5  # the duration of one long poll; less than REQUEST_SECONDS
 CLEAN_UP_SECONDS = 2  # for each request of a waiter that removes its keys; they also expire
-WRITE_IDLE_SECONDS = 4  # some proxies close an idle connection after 5 seconds
-READ_IDLE_SECONDS = 60  # raftd closes it after 75 seconds, and a read can be repeated
+WRITE_IDLE_SECONDS = 0.05  # then a write checks the connection; a stopping member allows 0.1
+CHECK_SECONDS = 1  # for that check, after which a new connection is the better choice
+READ_IDLE_SECONDS = 60  # then the connection is dropped; raftd closes it after 75 seconds
 MAX_IDLE_CONNECTIONS = 16  # for each address; further ones are closed after use
 MIN_CONFLICT_SECONDS = 0.01  # the back-off of an increment doubles from here
 MAX_CONFLICT_SECONDS = 0.2  # a low limit, so that a client that has lost often does not starve
@@ -113,6 +114,14 @@ def back_off(error: Exception) -> None:
     time.sleep(random.uniform(0.1, 0.5))
 
 
+class _ThreadState(threading.local):
+    """Context that must pass through the methods of a subclass, whose signatures are fixed."""
+    read_key = ""  # the argument of the last Client.get
+
+
+_this_thread = _ThreadState()
+
+
 class _PerProcess(Generic[_T]):
     """State that the child of a fork must not inherit, such as connections and queues of threads."""
 
@@ -157,13 +166,16 @@ class _Pool:
 
     def __init__(self) -> None:
         self._idle: deque[tuple[http.client.HTTPConnection, float]] = deque()
+        self._pid = os.getpid()
 
-    def take(self, max_idle_seconds: float) -> http.client.HTTPConnection | None:
+    def take(self) -> tuple[http.client.HTTPConnection | None, float]:
+        """Returns the connection that was used last, and for how many seconds it has been idle."""
         for link, since in self._drain():
-            if time.monotonic() - since < max_idle_seconds and _is_quiet(link):
-                return link
+            idle_seconds = time.monotonic() - since
+            if idle_seconds < READ_IDLE_SECONDS and _is_quiet(link):
+                return link, idle_seconds
             link.close()
-        return None
+        return None, 0
 
     @contextlib.contextmanager
     def recycling(self, exchange: _Exchange) -> Iterator[http.client.HTTPResponse]:
@@ -181,7 +193,9 @@ class _Pool:
 
     def close(self) -> None:
         for link, _ in self._drain():
-            link.close()  # this sends no TLS alert, so a parent process can go on using it
+            if os.getpid() != self._pid:
+                link.sock.detach()  # a daemon may have closed the descriptor, and reused its number
+            link.close()
 
     __del__ = close
 
@@ -211,6 +225,22 @@ def _send(link: http.client.HTTPConnection, request: _Request) -> _Exchange:
     except BaseException:
         link.close()
         raise
+
+
+def _survives_check(link: http.client.HTTPConnection, request: _Request) -> bool:
+    """Returns whether the connection is still open after a response, which may have any status.
+
+    "Expect: 100-continue" would cost the same round trip, but cannot hold back a DELETE.
+    """
+    timeout = min(request.timeout, CHECK_SECONDS)
+    check = request._replace(method="GET", path="/livez", headers={}, body=None, timeout=timeout)
+    with contextlib.closing(_send(link, check).response) as got:
+        try:
+            got.read()
+        except BaseException:
+            link.close()
+            raise
+    return link.sock is not None
 
 
 class _ConnectError(NotApplied):
@@ -265,7 +295,7 @@ class Client:
     """
 
     def __init__(self, members: builtins.list[str], token: str | None = None, ca: str | None = None,
-                 timeout: float = 30, *, cert: str | None = None, key: str | None = None,
+                 timeout: float | None = 30, *, cert: str | None = None, key: str | None = None,
                  retry_proxy_errors: bool = True) -> None:
         self.members = [_url_of(member) for member in members]
         if not self.members:
@@ -274,10 +304,9 @@ class Client:
             raise TypeError("token must be a string")
         if key and not cert:
             raise ValueError("key needs cert")
-        _check_seconds("timeout", timeout)
+        self.timeout = _timeout_of(timeout)
         self.headers = {"Authorization": "Bearer " + token.strip()} if token else {}
         self.tls = _tls_context_of(ca, cert, key)
-        self.timeout = timeout
         self.retry_proxy_errors = retry_proxy_errors
         self._leader: SplitResult | None = None  # where the last redirect has led
         self._unreachable = ""  # a leader for which the followers must forward
@@ -300,6 +329,7 @@ class Client:
 
     def get(self, key: str) -> Entry | None:
         got = self._retry("GET", _path_of(key))
+        _this_thread.read_key = key
         return None if got.status == 404 else Entry(key, got.body, _revision_of(got))
 
     def list(self, prefix: str = "", *, after: str = "", limit: int | None = None) -> builtins.list[Entry]:
@@ -361,14 +391,15 @@ class Client:
                     call.outcome = type(error)(str(error))
             raise
         with contextlib.suppress(Unavailable, Rejected):  # the marker also expires
-            self._retry("DELETE", _path_of(marker), retried=Unavailable)
+            self._repeat([Step(marker, delete=True)])
 
     def _try_increments(self, key: str, queue: builtins.list["_Increment"], marker: str) -> bool:
         """Applies all queued calls in one swap. Returns False if another client was faster."""
         old, ttl = self._read_counter(key)
         number = int(old.value)
         results: dict[_Increment, int] = {}
-        for call in queue.copy():
+        # A subclass may give the key a different meaning in each thread.
+        for call in queue[:1] if self._is_customized() else queue.copy():
             number += call.by
             results[call] = number
             ttl = ttl or call.ttl
@@ -386,11 +417,20 @@ class Client:
             raise
         return True
 
+    def _is_customized(self) -> bool:
+        """Returns whether a subclass or the program has replaced a method that counters use."""
+        return any(getattr(method, "__func__", None) is not own
+                   for method, own in zip((self.get, self.transaction), self._own_methods))
+
+    _own_methods = (get, transaction)
+
     def _read_counter(self, key: str) -> tuple[Entry, int | None]:
         """Returns the counter and its remaining seconds. Only a listing shows both value and TTL."""
         missing = Entry(key, b"0", 0)
-        if not self._may_list_counters:
-            return self.get(key) or missing, self._seconds_left(key)
+        if self._is_customized() or not self._may_list_counters:
+            _this_thread.read_key = key
+            entry = self.get(key)
+            return (entry, self._seconds_left(_this_thread.read_key)) if entry else (missing, None)
         try:
             lines = _lines_of(self._retry("GET", f"/db/?prefix={quote(key)}&limit=1", _JSON_LINES))
         except Rejected as error:
@@ -422,8 +462,7 @@ class Client:
             back_off(error)
         try:
             # Once a repetition has a response, the first attempt can no longer be applied.
-            with contextlib.suppress(Conflict):
-                self._retry("POST", "/txn", body="\n".join(map(_line_of, steps)).encode(), retried=Unavailable)
+            self._repeat(steps)
             is_applied = self.get(marker) is not None
         except (Unavailable, Rejected) as error:
             raise UnknownOutcome(str(error)) from error
@@ -431,13 +470,26 @@ class Client:
             raise UnknownOutcome(f"{marker} may have expired")
         return is_applied
 
+    def _repeat(self, steps: builtins.list[Step]) -> None:
+        """Sends an idempotent transaction until it is applied or has a conflict."""
+        deadline = time.monotonic() + self.timeout
+        while True:
+            try:
+                with contextlib.suppress(Conflict):
+                    self.transaction(steps)
+                return
+            except UnknownOutcome as error:
+                if time.monotonic() >= deadline:
+                    raise
+                back_off(error)
+
     # ---- requests ----
 
-    def _retry(self, method: str, path: str, headers: dict[str, str] | None = None, body: bytes | None = None,
-               retried: type[Unavailable] = NotApplied) -> Response:
+    def _retry(self, method: str, path: str, headers: dict[str, str] | None = None,
+               body: bytes | None = None) -> Response:
         doubts: builtins.list[Unavailable] = []  # repeated attempts that may have been applied
         try:
-            got = self._attempt_until_answered(lambda: self.request(method, path, headers, body), retried, doubts)
+            got = self._attempt_until_answered(lambda: self.request(method, path, headers, body), doubts)
         except (NotApplied, Rejected) as error:
             if doubts:
                 raise doubts[0] from error
@@ -448,15 +500,14 @@ class Client:
             raise doubts[0]
         raise Conflict("a key does not have the expected ETag")
 
-    def _attempt_until_answered(self, attempt: Callable[[], Response], retried: type[Unavailable],
-                                doubts: builtins.list[Unavailable]) -> Response:
+    def _attempt_until_answered(self, attempt: Callable[[], Response], doubts: builtins.list[Unavailable]) -> Response:
         deadline = time.monotonic() + self.timeout
         unusable: dict[SplitResult, NotApplied] = {}
         while True:
             try:
                 return attempt()
             except Unavailable as error:
-                if not isinstance(error, retried):
+                if not isinstance(error, NotApplied):
                     if not (self.retry_proxy_errors and _is_proxy_refusal(error)):
                         raise
                     doubts.append(error)
@@ -481,8 +532,8 @@ class Client:
         pools, address = self._pools.get(), (url.scheme, url.netloc)
         return pools.get(address) or pools.setdefault(address, _Pool())
 
-    def _connect(self, url: SplitResult, timeout: float) -> http.client.HTTPConnection:
-        seconds = min(timeout, CONNECT_SECONDS)
+    def _connect(self, url: SplitResult, request: _Request) -> http.client.HTTPConnection:
+        seconds = min(request.timeout, CONNECT_SECONDS)
         link = (http.client.HTTPSConnection(url.netloc, timeout=seconds, context=self.tls)
                 if url.scheme == "https" else http.client.HTTPConnection(url.netloc, timeout=seconds))
         try:
@@ -493,16 +544,29 @@ class Client:
 
     def _exchange(self, url: SplitResult, request: _Request) -> _Exchange:
         """Sends the request on a kept connection, or else on a new one."""
-        link = self._pool_of(url).take(READ_IDLE_SECONDS if request.is_read else WRITE_IDLE_SECONDS)
+        if not request.is_read:
+            return _send(self._link_for_write(url, request), request)
+        link, _ = self._pool_of(url).take()
         if link is not None:
             try:
                 return _send(link, request)
             except TimeoutError:
                 raise  # the member is silent, so another one is the better choice
             except (OSError, http.client.HTTPException):
-                if not request.is_read:
-                    raise
-        return _send(self._connect(url, request.timeout), request)
+                pass
+        return _send(self._connect(url, request), request)
+
+    def _link_for_write(self, url: SplitResult, request: _Request) -> http.client.HTTPConnection:
+        """A write cannot be repeated, so it needs a connection that has just proved to work."""
+        link, idle_seconds = self._pool_of(url).take()
+        if link is None:
+            return self._connect(url, request)
+        if idle_seconds < WRITE_IDLE_SECONDS:
+            return link
+        with contextlib.suppress(OSError, http.client.HTTPException):
+            if _survives_check(link, request):
+                return link
+        return self._connect(url, request)
 
     def _exchange_with_leader(self, url: SplitResult, request: _Request) -> _Exchange | None:
         """Returns None if only the members reach a leader."""
@@ -700,6 +764,17 @@ def _check_seconds(name: str, seconds: object) -> None:
         raise TypeError(f"{name} must be a number of seconds, not {seconds!r}")
     if math.isnan(seconds):
         raise ValueError(f"{name} is NaN")
+
+
+def _timeout_of(seconds: float | None) -> float:
+    """None, NaN and empty text, as from a setting that is missing, mean no limit."""
+    if seconds is None or f"{seconds}" == "":
+        return math.inf
+    try:
+        number = float(seconds)
+    except (TypeError, ValueError):
+        raise TypeError(f"timeout must be a number of seconds, not {seconds!r}") from None
+    return math.inf if math.isnan(number) else number
 
 
 def _integer(name: str, value: object) -> int | None:
@@ -931,16 +1006,15 @@ class Lock:
     older tickets go first. KEY alone decides who holds the lock.
     """
 
-    def __init__(self, client: Client, key: str, ttl: int = 30, timeout: float = math.inf, *,
+    def __init__(self, client: Client, key: str, ttl: int = 30, timeout: float | None = math.inf, *,
                  fair: bool = False) -> None:
         _path_of(key)
         _check_seconds("ttl", ttl)
-        _check_seconds("timeout", timeout)
-        if fair not in (True, False):
+        if fair and fair != 1:
             raise TypeError(f"fair must be True or False, not {fair!r}")
         self.key = key
         self.fence = 0  # the fencing token, which increases with each holder
-        self._client, self._ttl, self._timeout = client, ttl, timeout
+        self._client, self._ttl, self._timeout = client, ttl, _timeout_of(timeout)
         self._ticket_prefix = key + ".waiting-" if fair else ""
         self._claim: _Claim | None = None  # that of the current or last holder
         self._holder: _Context | None = None
