@@ -1,10 +1,12 @@
 """A client for raftd, for Python 3.10 or later. See raftd-recipes(7)."""
 import base64
 import builtins
+import concurrent.futures
 import contextlib
 import contextvars
 import dataclasses
 import http.client
+import inspect
 import json
 import logging
 import math
@@ -14,12 +16,16 @@ import os
 import random
 import re
 import select
+import socket
 import ssl
 import threading
 import time
 import uuid
+import weakref
 from collections import deque
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Generator, Iterable, Iterator
+from queue import Empty, SimpleQueue
+from types import FrameType
 from typing import IO, Any, Generic, NamedTuple, TypeVar
 from urllib.parse import SplitResult, quote, unquote, unquote_to_bytes, urlsplit
 
@@ -39,6 +45,8 @@ MAX_TTL_SECONDS = 9_000_000_000  # raftd's limit
 log = logging.getLogger("raftd")
 
 _JSON_LINES = {"Accept": "application/x-ndjson"}
+_CLAIM_VALUE = re.compile(rb"(?:(.*)\n)?[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}", re.DOTALL)
+_WAITING_QUERY = re.compile(r"[?&](wait=|watch\b)")
 _T = TypeVar("_T")
 _Body = str | bytes | bytearray | memoryview | IO[bytes] | Iterable[bytes] | None
 
@@ -78,10 +86,23 @@ class LockUnavailable(LockTimeout, Unavailable):
     """The lock may be free, but the cluster did not respond in time."""
 
 
+class Cancelled(Exception):
+    """Client.close or Lock.cancel has ended a long poll or the wait for a lock."""
+
+
 class Entry(NamedTuple):
     key: str
     value: bytes
     etag: int  # the revision of the key's last change
+
+    @property
+    def text(self) -> str:
+        return self.value.decode()
+
+
+class Holder(NamedTuple):
+    value: bytes  # the `value` of the holder's lock
+    fence: int
 
     @property
     def text(self) -> str:
@@ -111,15 +132,7 @@ class Update(NamedTuple):
 
 def back_off(error: Exception) -> None:
     log.warning("raftd: %s; retrying", error)
-    time.sleep(random.uniform(0.1, 0.5))
-
-
-class _ThreadState(threading.local):
-    """Context that must pass through the methods of a subclass, whose signatures are fixed."""
-    read_key = ""  # the argument of the last Client.get
-
-
-_this_thread = _ThreadState()
+    _sleep(random.uniform(0.1, 0.5))
 
 
 class _PerProcess(Generic[_T]):
@@ -137,6 +150,171 @@ class _PerProcess(Generic[_T]):
         return self._by_pid[pid]
 
 
+# ---- cancellation ----
+
+class _Wait:
+    """Lets another thread or a signal handler end a call that blocks.
+
+    It interrupts pauses, connecting and reads, but never a write that has been sent: only the
+    response tells whether there is something to undo.
+    """
+
+    def __init__(self) -> None:
+        self.is_cancelled = False
+        self._wakeups: SimpleQueue[None] = SimpleQueue()  # unlike an Event, safe in a signal handler
+        self._sockets: list[tuple[int, socket.socket]] = []  # each with the process that reads it
+        self._mutex = threading.RLock()  # a socket must not be shut down once it is back in its pool
+
+    def cancel(self) -> None:
+        self.is_cancelled = True
+        self.wake()
+        if _this_thread.wait is self:  # the further calls of a signal handler must work
+            _this_thread.wait = None
+        for entry in self._sockets.copy():
+            if entry[0] == os.getpid():
+                self._shut_down(entry)
+
+    def wake(self) -> None:
+        self._wakeups.put(None)
+
+    def check(self) -> None:
+        if self.is_cancelled:
+            raise Cancelled("the wait was cancelled")
+
+    def until(self, condition: Callable[[], bool], deadline: float) -> bool:
+        """Returns False at the deadline. Whoever fulfils the condition must call wake()."""
+        while True:
+            self.check()
+            if condition():
+                return True
+            seconds = deadline - time.monotonic()
+            if seconds <= 0:
+                return False
+            with contextlib.suppress(Empty):
+                self._wakeups.get(timeout=min(seconds, threading.TIMEOUT_MAX / 2))
+
+    def connect(self, link: http.client.HTTPConnection) -> None:
+        """Name resolution cannot be interrupted, so it runs in a thread that can be left behind."""
+        job = _in_thread(link.connect, daemon=True)
+        job.add_done_callback(lambda _: self.wake())
+        try:
+            self.until(job.done, math.inf)
+        except BaseException:
+            job.add_done_callback(lambda _: link.close())
+            raise
+        job.result()
+
+    @contextlib.contextmanager
+    def reading(self, sock: socket.socket) -> Iterator[None]:
+        entry = os.getpid(), sock
+        with sock.makefile("rb", buffering=0):  # keeps the descriptor's number from being reused
+            self._sockets.append(entry)
+            try:
+                self.check()
+                yield
+            finally:
+                with self._mutex:
+                    self._sockets.remove(entry)
+        self.check()  # the response may be truncated
+
+    def _shut_down(self, entry: tuple[int, socket.socket]) -> None:
+        with self._mutex, contextlib.suppress(OSError):
+            if entry in self._sockets:
+                socket.socket.shutdown(entry[1], socket.SHUT_RDWR)  # that of SSLSocket turns TLS off
+
+
+class _Waits:
+    """The waits that one handle can cancel. A wait leaves the set when its call drops it."""
+
+    def __init__(self) -> None:
+        self._references: set[weakref.ref[_Wait]] = set()  # a WeakSet has no atomic copy
+
+    def add(self, wait: _Wait) -> _Wait:
+        self._references.add(weakref.ref(wait, self._references.discard))
+        return wait
+
+    def cancel(self) -> None:
+        waits = [wait for reference in self._references.copy() if (wait := reference())]
+        for wait in waits:
+            wait.is_cancelled = True  # first all of them, or a waiter could succeed one that leaves
+        for wait in waits:
+            wait.cancel()
+
+
+class _ThreadState(threading.local):
+    """Context that must pass through the methods of a subclass, whose signatures are fixed."""
+    wait: _Wait | None = None
+    read_key = ""  # the argument of the last Client.get
+
+
+_this_thread = _ThreadState()
+
+
+@contextlib.contextmanager
+def _cancellable_by(wait: _Wait | None) -> Iterator[None]:
+    """Applies to this thread's requests and pauses. None protects a clean-up."""
+    outer, _this_thread.wait = _this_thread.wait, wait
+    try:
+        yield
+    finally:
+        _this_thread.wait = outer
+
+
+def _sleep(seconds: float) -> None:
+    if wait := _this_thread.wait:
+        wait.until(lambda: False, time.monotonic() + seconds)
+    else:
+        time.sleep(seconds)
+
+
+def _in_thread(action: Callable[[], _T], *, daemon: bool) -> concurrent.futures.Future[_T]:
+    job: concurrent.futures.Future[_T] = concurrent.futures.Future()
+
+    def run() -> None:
+        try:
+            job.set_result(action())
+        except BaseException as error:
+            job.set_exception(error)
+    threading.Thread(target=contextvars.copy_context().run, args=[run], name="raftd", daemon=daemon).start()
+    return job
+
+
+class Watch(Generator[_T, None, None]):
+    """An iterator that ends at close(), which any thread or a signal handler may call."""
+
+    def __init__(self, items: Generator[_T, None, None], wait: _Wait) -> None:
+        self._items, self._wait = items, wait
+        self._running = threading.RLock()
+
+    def send(self, value: None) -> _T:
+        with self._running, _cancellable_by(self._wait):
+            try:
+                self._wait.check()
+                return self._items.send(value)
+            except Cancelled:
+                self._items.close()
+        raise StopIteration
+
+    def throw(self, *error: Any) -> _T:  # type: ignore[override]
+        return self._items.throw(*error)
+
+    def close(self) -> None:
+        self._wait.cancel()
+        if not self._running.acquire(blocking=False):
+            return  # the iterating thread cleans up
+        try:
+            if inspect.getgeneratorstate(self._items) != inspect.GEN_RUNNING:  # as under a signal handler
+                self._items.close()
+        finally:
+            self._running.release()
+
+    def __enter__(self) -> "Watch[_T]":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+
 # ---- connections ----
 
 class _Request(NamedTuple):
@@ -145,16 +323,25 @@ class _Request(NamedTuple):
     headers: dict[str, str]
     body: bytes | None
     timeout: float
+    wait: _Wait | None
 
     @property
     def is_read(self) -> bool:
         return self.method == "GET"
+
+    def check_cancelled(self) -> None:
+        if self.wait:
+            self.wait.check()
+
+    def interruptible(self, sock: socket.socket) -> contextlib.AbstractContextManager[None]:
+        return self.wait.reading(sock) if self.wait and self.is_read else contextlib.nullcontext()
 
 
 class _Exchange(NamedTuple):
     """A connection, and a response on it whose body has not been read."""
     link: http.client.HTTPConnection
     response: http.client.HTTPResponse
+    sock: socket.socket  # the link forgets it if the response is the connection's last
 
     def close(self) -> None:
         self.response.close()
@@ -217,11 +404,14 @@ def _is_quiet(link: http.client.HTTPConnection) -> bool:
 
 
 def _send(link: http.client.HTTPConnection, request: _Request) -> _Exchange:
+    sock = link.sock
     try:
-        if link.sock.gettimeout() != request.timeout:
-            link.sock.settimeout(request.timeout)
-        link.request(request.method, request.path, request.body, request.headers)
-        return _Exchange(link, link.getresponse())
+        request.check_cancelled()
+        if sock.gettimeout() != request.timeout:
+            sock.settimeout(request.timeout)
+        with request.interruptible(sock):
+            link.request(request.method, request.path, request.body, request.headers)
+            return _Exchange(link, link.getresponse(), sock)
     except BaseException:
         link.close()
         raise
@@ -234,12 +424,13 @@ def _survives_check(link: http.client.HTTPConnection, request: _Request) -> bool
     """
     timeout = min(request.timeout, CHECK_SECONDS)
     check = request._replace(method="GET", path="/livez", headers={}, body=None, timeout=timeout)
-    with contextlib.closing(_send(link, check).response) as got:
-        try:
-            got.read()
-        except BaseException:
-            link.close()
-            raise
+    exchange = _send(link, check)
+    try:
+        with check.interruptible(exchange.sock):
+            exchange.response.read()
+    except BaseException:
+        exchange.close()
+        raise
     return link.sock is not None
 
 
@@ -313,9 +504,15 @@ class Client:
         self._pools: _PerProcess[dict[tuple[str, str], _Pool]] = _PerProcess(dict)
         self._increments = _PerProcess(_IncrementQueues)
         self._may_list_counters = True
+        self._waits = _Waits()
+        self._contenders = _PerProcess(_Turns)
 
     def close(self) -> None:
-        """Closes the idle connections. A later call opens a new one."""
+        """Ends watches, long polls and lock waiters, and closes the idle connections.
+
+        Held locks and other calls are not affected, and a later call opens a new connection.
+        """
+        self._waits.cancel()
         for pool in self._pools.get().copy().values():
             pool.close()
 
@@ -383,14 +580,14 @@ class Client:
             while not self._try_increments(key, queue, marker):
                 if time.monotonic() >= queue[0].deadline:
                     raise NotApplied(f"other clients keep changing {key}")
-                time.sleep(random.uniform(0, pause))
+                _sleep(random.uniform(0, pause))
                 pause = min(2 * pause, MAX_CONFLICT_SECONDS)
         except NotApplied as error:
             for call in queue.copy():
                 if isinstance(error, Untrusted) or time.monotonic() >= call.deadline:
                     call.outcome = type(error)(str(error))
             raise
-        with contextlib.suppress(Unavailable, Rejected):  # the marker also expires
+        with _cancellable_by(None), contextlib.suppress(Unavailable, Rejected):  # the marker also expires
             self._repeat([Step(marker, delete=True)])
 
     def _try_increments(self, key: str, queue: builtins.list["_Increment"], marker: str) -> bool:
@@ -409,7 +606,7 @@ class Client:
                 return False
             for call, result in results.items():
                 call.outcome = result
-        except (NotApplied, Rejected):
+        except (NotApplied, Rejected, Cancelled):
             raise
         except BaseException as error:  # even after KeyboardInterrupt, no call may be repeated
             for call in results:
@@ -459,11 +656,13 @@ class Client:
         except Conflict:
             return False
         except UnknownOutcome as error:
-            back_off(error)
+            doubt = error
         try:
-            # Once a repetition has a response, the first attempt can no longer be applied.
-            self._repeat(steps)
-            is_applied = self.get(marker) is not None
+            with _cancellable_by(None):  # other calls may depend on the outcome
+                back_off(doubt)
+                # Once a repetition has a response, the first attempt can no longer be applied.
+                self._repeat(steps)
+                is_applied = self.get(marker) is not None
         except (Unavailable, Rejected) as error:
             raise UnknownOutcome(str(error)) from error
         if time.monotonic() >= expiry:
@@ -490,7 +689,7 @@ class Client:
         doubts: builtins.list[Unavailable] = []  # repeated attempts that may have been applied
         try:
             got = self._attempt_until_answered(lambda: self.request(method, path, headers, body), doubts)
-        except (NotApplied, Rejected) as error:
+        except (NotApplied, Rejected, Cancelled) as error:
             if doubts:
                 raise doubts[0] from error
             raise
@@ -537,7 +736,10 @@ class Client:
         link = (http.client.HTTPSConnection(url.netloc, timeout=seconds, context=self.tls)
                 if url.scheme == "https" else http.client.HTTPConnection(url.netloc, timeout=seconds))
         try:
-            link.connect()
+            if request.wait:
+                request.wait.connect(link)
+            else:
+                link.connect()
         except OSError as error:
             raise _ConnectError(str(error)) from error
         return link
@@ -581,8 +783,9 @@ class Client:
 
     @contextlib.contextmanager
     def _open(self, method: str, path: str, headers: dict[str, str], body: bytes | None,
-              timeout: float) -> Iterator[http.client.HTTPResponse]:
-        request = _Request(method, path, self.headers | headers, body, timeout)
+              timeout: float, wait: _Wait | None) -> Iterator[http.client.HTTPResponse]:
+        request = _Request(method, path, self.headers | headers, body, timeout, wait)
+        request.check_cancelled()
         first = self.members[0]
         url = first if request.is_read else self._leader or first
         try:
@@ -591,7 +794,7 @@ class Client:
                 if exchange is None:
                     url = first
                     continue
-                with self._pool_of(url).recycling(exchange) as got:
+                with self._pool_of(url).recycling(exchange) as got, request.interruptible(exchange.sock):
                     if got.status != 307 and got.getheader("Raftd-Cause") != "loopback_leader":
                         _check_status(got)
                         yield got
@@ -606,6 +809,8 @@ class Client:
                     self._leader = url = leader
             raise NotApplied("too many redirects")
         except (OSError, http.client.HTTPException, Unavailable) as error:
+            if request.is_read:
+                request.check_cancelled()  # then the member is not at fault
             self.members = [member for member in self.members if member != first] + [first]
             self._leader = None
             self._pool_of(url).close()
@@ -614,17 +819,26 @@ class Client:
     def request(self, method: str, path: str, headers: dict[str, str] | None = None, body: _Body = None,
                 timeout: float = REQUEST_SECONDS) -> Response:
         """Makes one attempt. After Unavailable, the next request goes to another member."""
-        with self._open(method, path, headers or {}, _content_of(body), timeout) as got:
+        wait = _this_thread.wait
+        if _is_long_poll(method, path):
+            wait = self._waits.add(wait or _Wait())
+        with self._open(method, path, headers or {}, _content_of(body), timeout, wait) as got:
             return Response(got.status, got.getheader("ETag", '"0"'), got.read())
 
-    def watch(self, prefix: str, since: int | None = None) -> Iterator[Update]:
+    # ---- watches ----
+
+    def watch(self, prefix: str, since: int | None = None) -> Watch[Update]:
         """Yields all keys, unless `since` is given, and then each revision exactly once."""
+        wait = self._waits.add(_Wait())
+        return Watch(self._updates(prefix, since, wait), wait)
+
+    def _updates(self, prefix: str, since: int | None, wait: _Wait) -> Generator[Update, None, None]:
         since = _integer("since", since)
         while True:
             path = f"/db/?watch&prefix={_quoted('prefix', prefix)}" + ("" if since is None else f"&since={since}")
             changes: dict[str, bytes | None] = {}  # an incomplete revision is sent again
             try:
-                with self._open("GET", path, {}, None, SILENCE_SECONDS) as got:
+                with self._open("GET", path, {}, None, SILENCE_SECONDS, wait) as got:
                     if got.status == 410:
                         since = None
                     while got.status == 200 and (text := got.readline()).endswith(b"\n"):
@@ -640,6 +854,35 @@ class Client:
                     raise Unavailable(f"the watch ended (status {got.status})")
             except Unavailable as error:
                 back_off(error)
+
+    def holder(self, key: str) -> Holder | None:
+        """Returns who holds the lock with that key."""
+        return _holder_of(self._retry("GET", _path_of(key)))
+
+    def watch_holder(self, key: str) -> Watch[Holder | None]:
+        """Yields the holder now and after each change. It can skip a state that is already over."""
+        wait = self._waits.add(_Wait())
+        return Watch(self._holders(key, wait), wait)
+
+    def _holders(self, key: str, wait: _Wait) -> Generator[Holder | None, None, None]:
+        """Uses long polls, because a watch needs permission for a prefix, and would see tickets."""
+        path, fence = _path_of(key), None
+        while True:
+            wait.check()
+            try:
+                if fence is None:
+                    got = self.request("GET", path)
+                else:
+                    got = self.request("GET", f"{path}?wait={1000 * POLL_SECONDS}ms", {"If-None-Match": f'"{fence}"'})
+            except Unavailable as error:
+                back_off(error)
+                continue
+            if got.status == 304:
+                continue
+            holder = _holder_of(got)
+            previous, fence = fence, holder.fence if holder else 0
+            if fence != previous:
+                yield holder
 
 
 @dataclasses.dataclass(eq=False)
@@ -711,6 +954,13 @@ def _body_of(got: Response) -> bytes:
 
 def _revision_of(got: Response) -> int:
     return int(got.etag.strip('W/"'))
+
+
+def _holder_of(got: Response) -> Holder | None:
+    if got.status == 404:
+        return None
+    claim = _CLAIM_VALUE.fullmatch(_body_of(got))
+    return Holder((claim[1] or b"") if claim else got.body, _revision_of(got))
 
 
 def _lines_of(got: Response) -> list[dict[str, Any]]:
@@ -799,6 +1049,10 @@ def _path_of(key: str) -> str:
     return "/db/" + _quoted("key", key).replace("/", "%2F")
 
 
+def _is_long_poll(method: str, path: str) -> bool:
+    return method == "GET" and _WAITING_QUERY.search(path) is not None
+
+
 def _bytes_of(value: str | bytes) -> bytes:
     if isinstance(value, str):
         return value.encode()
@@ -883,7 +1137,9 @@ class _Claim:
 
     def release(self) -> None:
         """Deletes a key that was held, and retries until it expires anyway."""
-        self._stop_renewing()
+        self._done.set()
+        if self._renewer.is_alive():
+            self._renewer.join()
         while time.monotonic() < self._deadline():
             try:
                 self._if_mine("DELETE")
@@ -896,9 +1152,9 @@ class _Claim:
 
     def abandon(self) -> None:
         """Makes a brief effort to delete a key that may have been created."""
-        self._stop_renewing()
+        self._done.set()
         if self._may_exist:
-            with contextlib.suppress(Unavailable, Rejected):
+            with _cancellable_by(None), contextlib.suppress(Unavailable, Rejected):
                 _fail_over(self._client, time.monotonic(), self._delete_by_value)
 
     def _deadline(self) -> float:
@@ -909,7 +1165,7 @@ class _Claim:
         may_have_existed, self._may_exist = self._may_exist, True
         try:
             got = self._client.request("PUT", f"{self._path}?ttl={self._ttl}", {"If-None-Match": "*"}, self._value)
-        except (NotApplied, Rejected):
+        except (NotApplied, Rejected, Cancelled):
             self._may_exist = may_have_existed
             raise
         if got.status == 412:
@@ -949,45 +1205,55 @@ class _Claim:
                 log.error("raftd: %s", error)
                 self._renewed = -math.inf
 
-    def _stop_renewing(self) -> None:
-        self._done.set()
-        if self._renewer.is_alive():
-            self._renewer.join()
-
 
 class _Turns:
-    """Admits the threads that share a Lock one at a time, in the order of arrival."""
+    """Admits the waits for each key one at a time, in the order of arrival."""
 
     def __init__(self) -> None:
-        self.threads: deque[threading.Thread] = deque()  # it is the turn of the first
-        self._changed = threading.Condition()
+        self._mutex = threading.RLock()
+        self._queues: dict[str, deque[_Wait]] = {}  # it is the turn of the first
 
-    def wait(self, thread: threading.Thread, seconds: float) -> bool:
-        """Returns whether the turn has come. In either case, leave() must follow."""
-        with self._changed:
-            self.threads.append(thread)
-            timeout = None if seconds > threading.TIMEOUT_MAX else seconds
-            return self._changed.wait_for(lambda: self.threads[0] is thread, timeout)
+    def take(self, key: str, wait: _Wait, until: float) -> bool:
+        """Returns whether the turn has come. However this ends, leave() must follow."""
+        with self._mutex:
+            queue = self._queues.setdefault(key, deque())
+            queue.append(wait)
+        return wait.until(lambda: queue[0] is wait, until)
 
-    def __contains__(self, thread: threading.Thread) -> bool:
-        with self._changed:
-            return thread in self.threads
+    def leave(self, key: str, wait: _Wait) -> None:
+        with self._mutex:
+            queue = self._queues.get(key, deque())
+            if wait not in queue:
+                return
+            queue.remove(wait)
+            if queue:
+                queue[0].wake()
+            else:
+                del self._queues[key]
 
-    def leave(self, thread: threading.Thread) -> None:
-        with self._changed:
-            if thread in self.threads:
-                self.threads.remove(thread)
-            self._changed.notify_all()
+
+def _executor_job() -> FrameType | None:
+    """Identifies the job that a ThreadPoolExecutor is running in this thread."""
+    frame = inspect.currentframe()
+    while frame and frame.f_globals.get("__name__") != "concurrent.futures.thread":
+        frame = frame.f_back
+    return frame
 
 
 class _Context:
-    """Identifies its creator's context. Each thread, task and asyncio.to_thread call has its own."""
+    """Identifies its creator's context. Each thread, task and asyncio.to_thread call has its own.
+
+    The jobs of run_in_executor share the context of their thread, so the job is compared too.
+    """
     _variable: contextvars.ContextVar[None] = contextvars.ContextVar("raftd")
 
     def __init__(self) -> None:
         self._token = self._variable.set(None)
+        self._job = _executor_job()
 
     def is_current(self) -> bool:
+        if _executor_job() is not self._job:
+            return False
         try:
             self._variable.reset(self._token)
         except ValueError:  # the token belongs to another context
@@ -996,18 +1262,18 @@ class _Context:
         return True
 
 
-class Lock:
-    """Held for the duration of one `with` statement. The TTL and the timeout are in seconds.
+class _Hold(NamedTuple):
+    """One `with` statement of a lock's holder."""
+    owner: object  # the thread or the task
+    claim: _Claim
+    wait: _Wait  # that of the outermost statement keeps the turn
 
-    Threads that share a Lock take turns, and the holder may enter it again. Another asyncio task
-    of the holder's thread gets a RuntimeError, because waiting would block the holder too.
 
-    With `fair`, each waiter creates a ticket, the key KEY.waiting-ID, and lets the waiters with
-    older tickets go first. KEY alone decides who holds the lock.
-    """
+class _BaseLock:
+    """The protocol of Lock and AsyncLock."""
 
     def __init__(self, client: Client, key: str, ttl: int = 30, timeout: float | None = math.inf, *,
-                 fair: bool = False) -> None:
+                 fair: bool = False, value: str | bytes | None = None) -> None:
         _path_of(key)
         _check_seconds("ttl", ttl)
         if fair and fair != 1:
@@ -1015,74 +1281,105 @@ class Lock:
         self.key = key
         self.fence = 0  # the fencing token, which increases with each holder
         self._client, self._ttl, self._timeout = client, ttl, _timeout_of(timeout)
+        self._label = b"" if value is None else _bytes_of(value) + b"\n"
         self._ticket_prefix = key + ".waiting-" if fair else ""
         self._claim: _Claim | None = None  # that of the current or last holder
-        self._holder: _Context | None = None
-        self._depth = 0  # the holder's nested `with` statements
+        self._holds: _PerProcess[list[_Hold]] = _PerProcess(list)  # the outermost is first
         self._turns = _PerProcess(_Turns)
+        self._waits = _Waits()
+        self._is_cancelled = False
 
     def held(self) -> bool:
         """Check this before each step of the work. It does not block."""
         return self._claim is not None and self._claim.held()
 
-    def __enter__(self) -> "Lock":
-        until = time.monotonic() + self._timeout
-        turns, thread = self._turns.get(), threading.current_thread()
-        if thread in turns:
-            return self._reenter()
-        value = str(uuid.uuid4()).encode()
-        claim = _Claim(self._client, self.key, self._ttl, value)
-        with contextlib.ExitStack() as on_failure:
-            on_failure.callback(turns.leave, thread)
-            on_failure.callback(claim.abandon)
-            if not turns.wait(thread, self._timeout):
-                raise LockTimeout(f"timed out waiting for {self.key}")
-            self._acquire(claim, value, until)
-            self.fence, self._claim = claim.etag, claim
-            self._holder, self._depth = _Context(), 1
-            on_failure.pop_all()
-        return self
+    def cancel(self) -> None:
+        """Makes all present and future waiters raise Cancelled. A holder keeps the lock."""
+        self._is_cancelled = True
+        self._waits.cancel()
 
-    def _reenter(self) -> "Lock":
-        if self._holder is None or not self._holder.is_current():
-            raise RuntimeError(f"another task of this thread is using {self.key}: "
-                               "run the whole with statement in one thread, such as by asyncio.to_thread")
-        self._depth += 1
-        return self
+    def _new_wait(self) -> _Wait:
+        wait = self._waits.add(self._client._waits.add(_Wait()))
+        if self._is_cancelled:
+            wait.cancel()
+        return wait
 
-    def __exit__(self, *_: object) -> None:
-        turns = self._turns.get()
-        if not turns.threads:  # in the child of a fork, the lock is still the parent's
-            return
-        assert self._claim is not None
-        self._depth -= 1
-        if self._depth > 0:
-            return
-        self._holder = None
+    def _claim_of(self, owner: object) -> _Claim | None:
+        """Returns the claim of the owner's enclosing `with` statement."""
+        return next((hold.claim for hold in self._holds.get()[-1:] if hold.owner is owner), None)
+
+    def _push(self, hold: _Hold) -> None:
+        self._holds.get().append(hold)
+        self.fence, self._claim = hold.claim.etag, hold.claim
+
+    def _pop(self) -> _Hold | None:
+        """Ends the innermost statement. Returns it if _release must follow."""
+        holds = self._holds.get()
+        if not holds:  # in the child of a fork, the lock is still the parent's
+            return None
+        hold = holds.pop()
+        if holds:
+            self.fence, self._claim = holds[-1].claim.etag, holds[-1].claim
+            if self._claim is hold.claim:
+                return None
+        return hold
+
+    def _release(self, hold: _Hold) -> None:
         try:
-            self._claim.release()
+            with _cancellable_by(None):
+                hold.claim.release()
         finally:
-            turns.leave(turns.threads[0])
+            self._turns.get().leave(self.key, hold.wait)
 
-    def _acquire(self, claim: _Claim, value: bytes, until: float) -> None:
-        ticket = None
-        if self._ticket_prefix:
-            ticket = _Claim(self._client, self._ticket_prefix + os.urandom(8).hex(), self._ttl, value)
+    def _abandon(self, claim: _Claim, wait: _Wait) -> None:
         try:
-            _fail_over(self._client, until, lambda: self._contend(claim, ticket, until))
+            claim.abandon()
+        finally:
+            self._turns.get().leave(self.key, wait)
+
+    def _obtain(self, wait: _Wait, lost: _Claim | None) -> _Claim:
+        """Blocks until the lock is held. The owner of a lost claim already has its turn."""
+        until = time.monotonic() + self._timeout
+        identity = str(uuid.uuid4()).encode()
+        claim = _Claim(self._client, self.key, self._ttl, self._label + identity)
+        try:
+            if lost:
+                lost.abandon()
+            elif not self._turns.get().take(self.key, wait, until):
+                raise LockTimeout(f"timed out waiting for {self.key}")
+            with _cancellable_by(wait):
+                self._acquire(claim, identity, wait, until)
+            wait.check()
+        except BaseException:
+            self._abandon(claim, wait)
+            raise
+        return claim
+
+    def _acquire(self, claim: _Claim, identity: bytes, wait: _Wait, until: float) -> None:
+        ticket, contenders = None, self._client._contenders.get()
+        try:
+            if self._ticket_prefix:
+                ticket = _Claim(self._client, self._ticket_prefix + os.urandom(8).hex(), self._ttl, identity)
+            else:
+                # One waiter of a client contends at a time, or each release would cost three
+                # requests for each of them. A waiter whose time is up still has its own attempt.
+                contenders.take(self.key, wait, until)
+            _fail_over(self._client, until, lambda: self._contend(claim, ticket, wait, until))
         except Unavailable as error:
             raise LockUnavailable(f"{self.key} was not acquired: the cluster is unavailable: {error}") from error
         finally:
+            contenders.leave(self.key, wait)
             if ticket:
                 ticket.abandon()
 
-    def _contend(self, claim: _Claim, ticket: _Claim | None, until: float) -> None:
+    def _contend(self, claim: _Claim, ticket: _Claim | None, wait: _Wait, until: float) -> None:
         while not claim.held():
+            wait.check()
             blocker = self._predecessor_of(ticket) if ticket else None
             if blocker is None:
                 blocker = claim.take()
             if blocker is not None:
-                self._wait_for_change(blocker, ticket, until)
+                self._wait_for_change(blocker, ticket, wait, until)
 
     def _predecessor_of(self, ticket: _Claim) -> Entry | None:
         """Returns the nearest older ticket, after creating this one if it is missing."""
@@ -1106,9 +1403,10 @@ class Lock:
         form = re.escape(self._ticket_prefix) + "[0-9a-f]{16}"
         return {entry.key: entry for entry in entries if re.fullmatch(form, entry.key)}
 
-    def _wait_for_change(self, blocker: Entry, ticket: _Claim | None, until: float) -> None:
+    def _wait_for_change(self, blocker: Entry, ticket: _Claim | None, wait: _Wait, until: float) -> None:
         """Also returns if the waiter's ticket is lost."""
         while True:
+            wait.check()
             wait_ms = math.ceil(1000 * min(POLL_SECONDS, until - time.monotonic()))
             if wait_ms <= 0:
                 raise LockTimeout(f"timed out waiting for {self.key}")
@@ -1117,3 +1415,38 @@ class Lock:
                 return
             if ticket and not ticket.held():
                 return
+
+
+class Lock(_BaseLock):
+    """Held for the duration of one `with` statement. The TTL and the timeout are in seconds.
+
+    Threads that share a Lock take turns. The holder may enter it again, and then waits only if it
+    has lost the lock. Another asyncio task or executor job in the holder's thread gets a
+    RuntimeError, because waiting would block the holder too.
+
+    With `fair`, each waiter creates a ticket, the key KEY.waiting-ID, and lets the waiters with
+    older tickets go first. KEY alone decides who holds the lock.
+
+    Client.holder shows the `value` to others, for example the address of an elected leader.
+    """
+    _context: _Context | None = None  # that of the holder
+
+    def __enter__(self) -> "Lock":
+        thread, wait = threading.current_thread(), self._new_wait()
+        claim = outer = self._claim_of(thread)
+        if outer and not (self._context and self._context.is_current()):
+            raise RuntimeError(f"another task of this thread is using {self.key}: use AsyncLock, "
+                               "or run the whole with statement in one thread")
+        if claim is None or not claim.held():
+            claim = self._obtain(wait, outer)
+        if outer is None:
+            self._context = _Context()
+        self._push(_Hold(thread, claim, wait))
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        hold = self._pop()
+        if not self._holds.get():
+            self._context = None
+        if hold:
+            self._release(hold)
