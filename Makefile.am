@@ -41,7 +41,8 @@ dist_man_MANS = man/raftd.8 man/raftd-console.7 man/raftd-containers.7 man/raftd
 dist_doc_DATA = README LICENSE
 dist_pkgdata_DATA = scripts/alerts/raftd.rules.yml scripts/alerts/raftd.dashboard.json
 examplesdir = $(pkgdatadir)/examples
-dist_examples_DATA = scripts/examples/raftd_client.mjs scripts/examples/raftd_client.py
+dist_examples_DATA = scripts/examples/raftd_client.mjs scripts/examples/raftd_client.py \
+	scripts/examples/raftd_client_aio.py
 
 # The walk-throughs of other systems call raftd by these names (raftd-profiles(7)).
 profilenames = raftexample raft
@@ -113,6 +114,7 @@ EXTRA_DIST += \
 	scripts/clients/python/job_queue.py \
 	scripts/clients/python/pyproject.toml \
 	scripts/clients/python/raftd_client/__init__.py \
+	scripts/clients/python/raftd_client/aio.py \
 	scripts/clients/python/raftd_client/job_queue.py \
 	scripts/clients/python/raftd_client/py.typed \
 	scripts/cluster.sh \

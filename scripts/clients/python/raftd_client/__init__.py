@@ -1,4 +1,5 @@
 """A client for raftd, for Python 3.10 or later. See raftd-recipes(7)."""
+# mypy: no-warn-unused-ignores
 import base64
 import builtins
 import concurrent.futures
@@ -6,6 +7,7 @@ import contextlib
 import contextvars
 import dataclasses
 import http.client
+import importlib
 import inspect
 import json
 import logging
@@ -26,7 +28,7 @@ from collections import deque
 from collections.abc import Callable, Generator, Iterable, Iterator
 from queue import Empty, SimpleQueue
 from types import FrameType
-from typing import IO, Any, Generic, NamedTuple, TypeVar
+from typing import IO, TYPE_CHECKING, Any, Generic, NamedTuple, TypeVar
 from urllib.parse import SplitResult, quote, unquote, unquote_to_bytes, urlsplit
 
 CONNECT_SECONDS = 3
@@ -1450,3 +1452,16 @@ class Lock(_BaseLock):
             self._context = None
         if hold:
             self._release(hold)
+
+
+# ---- asyncio ----
+
+if TYPE_CHECKING:
+    from raftd_client.aio import AsyncClient as AsyncClient  # type: ignore[import]  # noqa: F401
+    from raftd_client.aio import AsyncLock as AsyncLock, AsyncWatch as AsyncWatch  # noqa: F401
+else:
+    def __getattr__(name):
+        """Imports the second file on demand, so that a copy of this one works alone."""
+        if name not in ("AsyncClient", "AsyncLock", "AsyncWatch"):
+            raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+        return getattr(importlib.import_module(__name__ + (".aio" if "__path__" in globals() else "_aio")), name)

@@ -1,0 +1,1 @@
+../clients/python/raftd_client/aio.py
