@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The modules in scripts/clients, on a cluster from raftctl init: the scenarios of clients_calls.*,
 # the job queue, and counters through kill -9 of the leader. examples.sh covers watches and locks
-# while members fail.
+# while members fail. The "language" aio is Python's asyncio interface (clients_bridge.py).
 # shellcheck disable=SC2016,SC2317 # commands for another shell; functions that `check` calls
 . "$(dirname "$0")/../lib.sh"
 begin 27
@@ -10,13 +10,15 @@ raftd=$(realpath "$raftd")
 PATH=${raftd%/*}:$PATH
 cd "$dir" || exit 1
 
-declare -A interpreters=([py]=/usr/bin/python3 [mjs]=node)
+declare -A interpreters=([py]=/usr/bin/python3 [aio]=/usr/bin/python3 [mjs]=node)
 languages=(py mjs)
 if ! node -e 'process.exit(parseInt(process.versions.node) >= 18 ? 0 : 1)' 2>/dev/null; then
     skip_part "the JavaScript client needs Node.js 18"
     languages=(py)
 fi
-cp "$top"/scripts/examples/raftd_client.* "$top"/scripts/clients/*/job_queue.* "$top"/tests/e2e/api/clients_* .
+interfaces=("${languages[@]}" aio)
+cp "$top"/scripts/examples/raftd_client* "$top"/scripts/clients/*/job_queue.* "$top"/tests/e2e/api/clients_* .
+sed -E 's,\bpy(/|%2F),aio\1,g; s/^import raftd_client as/import clients_bridge as/' clients_calls.py >clients_calls.aio
 run() { timeout $((3 * patience)) "${interpreters[${1##*.}]}" "$@"; }
 url() { echo "https://localhost:$(port "$1")"; }
 plain_url() { echo "http://127.0.0.1:$(port "$1")"; }
@@ -61,7 +63,11 @@ done
 # ---- scenarios ----
 
 named_example keys-python >manual.py
-equals "the manual's program runs" "tea 1" "$(run manual.py)"
+mkdir alone && cp manual.py raftd_client.py alone
+equals "the manual's program runs with the single file" "tea 1" "$(run alone/manual.py)"
+mkdir packaged && cp -rL "$top/scripts/clients/python/raftd_client" packaged
+named_example asyncio-python >packaged/manual.py
+equals "its program for asyncio runs with the package" "{'jobs/count': b'3'}" "$(run packaged/manual.py | tail -n 1)"
 scenario() { check "$l: $2" run "clients_calls.$l" "$1"; }
 independent_scenarios() {
     MEMBERS=$(plain_url 5) scenario lost "lost responses"
@@ -74,20 +80,54 @@ independent_scenarios() {
     scenario counter_ttl "a counter keeps its TTL"
     scenario types "wrong types are refused"
     scenario tls "certificates are used, and wrong ones are named"
+    scenario idle "a write checks an idle connection"
+    scenario arguments "the arguments and subclasses of 0.7.0 work"
+    scenario cancel "whatever waits can be cancelled"
+    scenario election "the holder of a lock can be read and watched"
     scenario own "the cases that are specific to the language"
     [ "$not_oks" -eq 0 ]
 }
 # Most of these wait, so they run in the background until leaders are killed.
 declare -A runners=()
-for l in "${languages[@]}"; do
+for l in "${interfaces[@]}"; do
     independent_scenarios &
     runners[$l]=$!
 done
-# Both languages use the key "..".
-for l in "${languages[@]}"; do
+# All of them use the key "..".
+for l in "${interfaces[@]}"; do
     scenario keys "keys, transactions and lock timeouts"
     MEMBERS=$(plain_url 4) scenario keys "keys, transactions and lock timeouts through one follower"
 done
+
+# ---- the manual's election ----
+
+named_example election-python >election.py
+named_example leader-python >leader.py
+declare -A candidates=()
+stand() { # NAME
+    /usr/bin/python3 election.py "$1" >"$1.out" 2>>election.err &
+    candidates[$1]=$!
+    helpers+=($!)
+}
+leader_is() { [ "$(tail -n 1 leaders)" = "$1" ]; }
+/usr/bin/python3 leader.py >leaders 2>>election.err &
+observer=$!
+helpers+=($!)
+eventually "nobody leads at first" 10 leader_is nobody
+stand alpha
+eventually "the first candidate leads" 10 grep -q leading alpha.out
+eventually "and is seen with its fencing token" 10 leader_is "alpha $(awk '{ print $NF; exit }' alpha.out)"
+for name in beta gamma; do stand $name; done
+has_two_tickets() { [ "$(at 1 '/db/?prefix=service/leader.waiting-' | wc -l)" = 2 ]; }
+eventually "two candidates wait" 10 has_two_tickets
+for name in gamma alpha; do
+    kill "${candidates[$name]}"
+    check "candidate $name exits at SIGTERM" wait "${candidates[$name]}"
+done
+eventually "the remaining one is seen to lead" 10 grep -q ^beta leaders
+kill "${candidates[beta]}" "$observer"
+check "and exits too" wait "${candidates[beta]}"
+prints_nothing "no candidate has left a key" at 1 '/db/?prefix=service/'
 
 # ---- workers die, and jobs fail ----
 
@@ -119,11 +159,11 @@ done
 
 # ---- leaders die ----
 
-for l in "${languages[@]}"; do check "$l: the scenarios in the background pass" wait "${runners[$l]}"; done
+for l in "${interfaces[@]}"; do check "$l: the scenarios in the background pass" wait "${runners[$l]}"; done
 workers=()
 : >numbers
 for n in {1..8}; do
-    run "clients_calls.${languages[n % ${#languages[@]}]}" count >>numbers &
+    run "clients_calls.${interfaces[n % ${#interfaces[@]}]}" count >>numbers &
     workers+=($!)
 done
 counts_on() { eventually "counting continues $1" 20 has_lines numbers $(($(wc -l <numbers) + 50)); }

@@ -1,13 +1,19 @@
-"""For clients.sh: scenarios for the Python module. The argument names one."""
+"""For clients.sh: scenarios for the Python module. The argument names one.
+
+They also run with clients_bridge in place of raftd_client, and with another prefix for their keys.
+"""
 import asyncio
 import contextlib
 import enum
 import http.client
 import http.server
+import importlib
 import io
+import itertools
 import json
 import os
 import signal
+import socket
 import ssl
 import sys
 import threading
@@ -20,6 +26,7 @@ MEMBERS = os.environ["MEMBERS"].split()
 TOKEN, CA, CLOSED = os.environ["API_TOKEN"], os.environ["CA"], os.environ["CLOSED"]
 client = raftd.Client(MEMBERS, TOKEN, CA, timeout=300)
 threads = ThreadPoolExecutor(100)
+IS_ASYNC = raftd.__name__ == "clients_bridge"
 
 
 @contextlib.contextmanager
@@ -291,6 +298,232 @@ def tls():
     assert raftd.Client([serve(OneResponse, untrusted), *MEMBERS], TOKEN, CA).get("py/tls").text == "1"
 
 
+class Mock(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+
+    def do_GET(self):
+        self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        self.respond()
+
+    do_POST = do_PUT = do_PATCH = do_DELETE = do_GET
+
+    def send(self, status, body=b'{"revision":1}\n', etag=1):
+        self.wfile.write(b'HTTP/1.1 %d X\r\nRaftd-Term: 1\r\nETag: "%d"\r\nContent-Length: %d\r\n\r\n%s'
+                         % (status, etag, len(body), body))
+
+
+def idle():
+    """A connection fails unnoticed after its first response, or ends with its second."""
+    module = sys.modules["raftd_client"]
+    requests = []
+
+    class Failing(Mock):
+        is_used = False
+
+        def respond(self):
+            if not self.is_used or fault is None:
+                requests.append(self.command)
+                self.send(200)
+            elif fault == "stopping":
+                self.wfile.write(b"HTTP/1.1 503 X\r\nConnection: close\r\nContent-Length: 0\r\n\r\n")
+            self.close_connection = self.is_used and fault in ("closed", "stopping")
+            self.is_used = True
+
+    url = serve(Failing)
+    for fault in ("silent", "closed", "stopping"):
+        requests.clear()
+        with raftd.Client([url], timeout=0) as mocked:
+            mocked.put("key", "1")
+            time.sleep(2 * module.WRITE_IDLE_SECONDS)
+            mocked.delete("key")
+        assert requests == ["POST", "DELETE"], requests
+
+    fault, module.CHECK_SECONDS = None, 60
+    opened = record("http.client.connect")
+    with raftd.Client([url]) as mocked:
+        requests.clear()
+        for module.WRITE_IDLE_SECONDS in (0, 0, 60, 60):
+            mocked.put("key", "1")
+    assert requests == ["POST", "GET", "POST", "POST", "POST"], requests
+    assert len(opened) == 1
+
+    module.WRITE_IDLE_SECONDS = 0
+    for _ in range(3):
+        assert client.delete("py/idle", etag=client.put("py/idle", "1"))
+
+
+def arguments():
+    for timeout in (None, float("nan"), "", "60"):
+        patient = raftd.Client(MEMBERS, TOKEN, CA, timeout)
+        assert patient.increment("py/arguments")
+        assert fence_of(raftd.Lock(patient, "py/arguments-lock", 900, timeout, fair=None))
+
+    class Tenant(sys.modules["raftd_client"].Client):
+        def get(self, key):
+            entry = super().get("py/tenant/" + key)
+            return entry and entry._replace(key=key)
+
+        def transaction(self, steps):
+            return super().transaction([step._replace(key="py/tenant/" + step.key) for step in steps])
+
+    tenant = Tenant(MEMBERS, TOKEN, CA, 300)
+    assert tenant.increment("count", ttl=900) == 1
+    assert sorted(threads.map(tenant.increment, ["count"] * 5)) == [2, 3, 4, 5, 6]
+    assert [entry.key for entry in client.list("py/tenant/")] == ["py/tenant/count"]
+    assert expiry_of("py/tenant/count")["ttl"]
+
+
+def cancel():
+    # Only a cancellation can end a wait before the test's deadline.
+    module = sys.modules["raftd_client"]
+    module.POLL_SECONDS = module.SILENCE_SECONDS = module.CONNECT_SECONDS = 500
+    module.Client.request.__defaults__ = (None, None, 500)
+    sent = record("http.client.send")
+
+    def polls():
+        return sum(b"?wait=" in data for _, data in sent)
+
+    def end_all(closed, is_waiting, *polled):
+        key, shared = "py/cancel", raftd.Lock(closed, "py/cancel", 900)
+        locks = [shared, shared, raftd.Lock(closed, key, 900), raftd.Lock(closed, key, 900, fair=True)]
+        watches = [threads.submit(list, watch) for watch in (closed.watch(key), closed.watch_holder(key))]
+        calls = [threads.submit(fence_of, lock) for lock in locks]
+        calls += [threads.submit(closed.request, "GET", path, {"If-None-Match": '"0"'}, None, 500) for path in polled]
+        wait_until(is_waiting)
+        wait_until(lambda: all(len(lock._waits._references) == locks.count(lock) for lock in locks))
+        closed.close()
+        for watch in watches:
+            watch.result(120)
+        for call in calls:
+            assert isinstance(call.exception(120), raftd.Cancelled), call.exception()
+
+    with raftd.Lock(client, "py/cancel", 900) as held:
+        end_all(client, lambda: polls() == 4, "/db/py/none?wait=500s")
+        assert held.held()
+        assert [entry.etag for entry in client.list("py/cancel")] == [held.fence]
+
+        locks = [raftd.Lock(client, "py/cancel", 900, fair=True) for _ in range(2)]
+        waiters = [threads.submit(fence_of, lock) for lock in locks]
+        wait_until(lambda: len(client.list("py/cancel.waiting-")) == 2)
+        locks[0].cancel()
+        assert isinstance(waiters[0].exception(120), raftd.Cancelled)
+        assert len(client.list("py/cancel.waiting-")) == 1
+        held.cancel()
+        assert fence_of(held) == held.fence
+    assert waiters[1].result(120)
+    with raises(raftd.Cancelled):
+        fence_of(locks[0])
+    assert client.list("py/cancel") == []
+
+    watch, other = client.watch("py/cancel"), client.watch("py/cancel")
+    assert next(watch).reset and next(other).reset
+    rest = threads.submit(list, watch)
+    time.sleep(0.05)
+    watch.close()
+    assert rest.result(120) == []
+    assert client.put("py/cancel", "1") == next(other).revision
+
+    # A handshake that never ends, and a cluster that is down.
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        for url in (f"https://127.0.0.1:{silent.getsockname()[1]}", CLOSED):
+            opened = record("http.client.connect")
+            end_all(raftd.Client([url], ca=CA), lambda: len(opened) >= 4)
+
+    cancel_during_write()
+
+
+def cancel_during_write():
+    """The response to the write that takes the lock or a ticket arrives after the cancellation."""
+    def cancel_at_value(event, arguments):
+        if event == "http.client.send" and b" HTTP/1.1" not in arguments[1]:
+            lock.cancel()
+    sys.addaudithook(cancel_at_value)
+    for is_fair in (False, True):
+        lock = raftd.Lock(client, "py/late", 900, fair=is_fair)
+        with raises(raftd.Cancelled):
+            fence_of(lock)
+        assert client.list("py/late") == []
+
+
+def election():
+    key = "py/leader"
+    sent = record("http.client.send")
+    holders = raftd.Client(MEMBERS, ca=CA, cert=os.environ["READER_CERT"], timeout=300).watch_holder(key)
+    assert client.holder(key) is None
+    assert next(holders) is None
+    assert all(data.startswith(b"GET /db/py%2Fleader") for _, data in sent)  # no prefix is read
+    for value, expected in (("é\n", "é\n".encode()), (b"\xff", b"\xff"), ("", b""), (None, b"")):
+        with raftd.Lock(client, key, 900, fair=True, value=value) as lock:
+            assert next(holders) == client.holder(key) == (expected, lock.fence)
+            assert len(client.get(key).value) == (36 if value is None else len(expected) + 37)
+            change = threads.submit(next, holders)
+            assert client.request("PATCH", "/db/" + key).status == 204
+            with raises(raftd.LockTimeout):
+                fence_of(raftd.Lock(client, key, 900, 0.05, fair=True))
+        assert change.result(120) is None
+    fence = client.put(key, "alpha, process 7, 00ff\n")
+    assert next(holders) == client.holder(key) == (b"alpha, process 7, 00ff\n", fence)
+    assert client.holder(key).text.startswith("alpha")
+    with raises(TypeError):
+        raftd.Lock(client, key, value=7)
+
+
+def overload():
+    """A member that is short of connections ends waits with 503, and a full prefix has 507."""
+    script = []
+
+    class Scripted(Mock):
+        def respond(self):
+            self.send(*([200] if self.path == "/livez" else script.pop(0)))
+
+    mocked = raftd.Client([serve(Scripted)])
+    script[:] = [[412], [200, b"other"], [503], [201, b"", 7], [204, b""]]
+    assert fence_of(raftd.Lock(mocked, "key", 900)) == 7
+    script[:] = [[200, b"a", 1], [503], [200, b"b", 2]]
+    assert list(itertools.islice(mocked.watch_holder("key"), 2)) == [(b"a", 1), (b"b", 2)]
+    script[:] = [[200, b'{"revision":1}\n{"error":"busy"}\n'], [503],
+                 [200, b'{"key":"a","value":""}\n{"revision":2}\n']]
+    assert list(itertools.islice(mocked.watch(""), 2)) == [(1, True, {}), (2, False, {"a": b""})]
+    for call in (lambda: mocked.put("key", "1"), lambda: fence_of(raftd.Lock(mocked, "key"))):
+        script[:] = [[507]]
+        refusal = threads.submit(call).exception()
+        assert isinstance(refusal, raftd.Rejected) and refusal.status == 507, refusal
+
+
+def lost_lock_is_acquired_again():
+    lock = raftd.Lock(client, "py/lost-lock", 2)
+    with lock:
+        first = lock.fence
+        other = client.put(lock.key, "another holder")
+        wait_until(lambda: not lock.held())
+        threading.Timer(0.1, client.delete, [lock.key]).start()
+        with lock:
+            assert lock.fence > other
+        assert not lock.held() and lock.fence == first
+        assert client.get(lock.key) is None
+
+
+def daemon_keeps_its_files():
+    client.get("py/daemon")
+    child = os.fork()
+    if child == 0:
+        os.closerange(3, 100)
+        files = [os.open(os.devnull, os.O_WRONLY) for _ in range(3, 100)]
+        client.get("py/daemon")
+        os._exit(not all(os.path.samestat(os.fstat(file), os.stat(os.devnull)) for file in files))
+    assert os.waitpid(child, 0)[1] == 0
+
+
+def signal_handler_closes_client():
+    def stop(*_):
+        client.close()
+        client.put("py/signal-handled", "1")
+    signal.signal(signal.SIGALRM, stop)
+    for _ in client.watch("py/signal/"):
+        signal.setitimer(signal.ITIMER_REAL, 0.05)
+    assert client.get("py/signal-handled")
+
+
 def child_shares_nothing():
     opened = record("http.client.connect")
     with raftd.Lock(client, "py/fork", 900) as lock:
@@ -317,6 +550,13 @@ async def tasks_exclude_each_other():
     with raises(RuntimeError):
         await asyncio.to_thread(lock.__enter__)
     await asyncio.to_thread(lock.__exit__)
+    in_executor = asyncio.get_running_loop().run_in_executor
+    await in_executor(None, lock.__enter__)
+    with raises(RuntimeError):
+        await in_executor(None, lock.__enter__)
+    await in_executor(None, lock.__exit__)
+    assert await in_executor(None, lambda: lock.__enter__() and fence_of(lock))
+    await in_executor(None, lock.__exit__)
     assert client.get(lock.key) is None
 
 
@@ -332,7 +572,18 @@ def interruption_leaves_no_ticket():
 
 
 def own():
+    if IS_ASYNC:
+        asyncio.run(importlib.import_module("clients_tasks").main(MEMBERS, TOKEN, CA))
+    else:
+        threads_and_processes()
+    lost_lock_is_acquired_again()
+    overload()
+
+
+def threads_and_processes():
+    daemon_keeps_its_files()
     child_shares_nothing()
+    signal_handler_closes_client()
     asyncio.run(tasks_exclude_each_other())
     interruption_leaves_no_ticket()
 
