@@ -82,6 +82,30 @@ async def increments_spare_others(client):
     assert sorted(number % 10 ** 9 for number in numbers) == list(range(1, 2 * ROUNDS + 4))
     await until(has_no_marker)
 
+    # The first call is cancelled just before it would write the sum of both.
+    read_counter = client.blocking._read_counter
+    loop, is_reading = asyncio.get_running_loop(), asyncio.Event()
+    may_go_on = threading.Event()
+
+    def delayed(key):
+        counter = read_counter(key)
+        loop.call_soon_threadsafe(is_reading.set)
+        may_go_on.wait()
+        return counter
+
+    async def both_are_queued():
+        return len(client.blocking._increments.get()._queues[key + "2"]) == 2
+
+    client.blocking._read_counter = delayed
+    first = asyncio.create_task(client.increment(key + "2", 5))
+    await is_reading.wait()
+    second = asyncio.create_task(client.increment(key + "2"))
+    await until(both_are_queued)
+    first.cancel()
+    await asyncio.wait([first])
+    may_go_on.set()
+    assert await second == 1
+
 
 async def watch_loses_nothing(client):
     revisions = []
