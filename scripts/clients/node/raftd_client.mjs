@@ -28,7 +28,9 @@ const REQUEST_MS = 9000; // a member responds within 5 seconds, or 7 if it forwa
 const SILENCE_MS = 15000; // an idle watch receives a line every 10 seconds
 const POLL_MS = 5000; // the longest wait for a change in one request; below REQUEST_MS
 const IDLE_MS = 4000; // some proxies close an idle connection after 5 seconds
+const CHECK_MS = 50; // a connection is then checked before a write; a stopping member waits 100 ms
 const MAX_CALLS = 64; // further calls of a client wait; locks, watches and request() are exempt
+const MAX_HANDSHAKES = 32; // at once to one address; a burst of them would time each other out
 const SLOW_LOOKUP_MS = 100; // after this time, the previous addresses of a host are used
 const CLEAN_UP_MS = 2000; // for a request that deletes a key which would expire anyway
 const MAX_TIMER_MS = 2 ** 31 - 1;
@@ -108,11 +110,11 @@ function wrongType(name, expected, value) {
 }
 
 /**
- * Also accepts false, which results from an expression such as `isTemporary && {ttl: 60}`.
+ * Also accepts a falsy value, which results from an expression such as `ttl && {ttl}`.
  * @template T @param {T} value @returns {T}
  */
 function toObject(value, name = 'the options') {
-  if (value === null || value === false) return /** @type {T} */ ({});
+  if (!value) return /** @type {T} */ ({});
   if (typeof value !== 'object' || Symbol.iterator in Object(value)) throw wrongType(name, 'an object', value);
   return value;
 }
@@ -136,8 +138,17 @@ function toInteger(value, name, min = 0, max = Number.MAX_SAFE_INTEGER) {
   return number;
 }
 
+/**
+ * NaN results from Number() of an environment variable that is not set.
+ * @param {unknown} value
+ */
+const isUnset = value => value === undefined || value === null || Number.isNaN(value);
+
 /** @param {unknown} ttl @returns {number | undefined} undefined: the key is permanent */
-const toTtl = ttl => (ttl ?? Infinity) === Infinity ? undefined : toInteger(ttl, 'ttl', 1, MAX_TTL_SECONDS);
+const toTtl = ttl => isUnset(ttl) || ttl === Infinity ? undefined : toInteger(ttl, 'ttl', 1, MAX_TTL_SECONDS);
+
+/** @param {unknown} seconds NaN: no limit; any other falsy value: 0 */
+const toTimeout = seconds => Number.isNaN(seconds) ? Infinity : toNumber(seconds || 0, 'timeout');
 
 /**
  * Accepts whatever has a meaningful text form, such as a number or a URL.
@@ -277,32 +288,44 @@ function certificateError(error, socket) {
     return new Untrusted(`the server refuses the client certificate (${error.reason}): check the option cert`);
 }
 
-/** A semaphore. Without it, each call of a burst would make its own TLS handshake. */
+/** A semaphore, which serves in the order of arrival. */
 class Slots {
-  constructor() {
-    this.free = MAX_CALLS;
-    /** @type {Function[]} */
-    this.waiting = [];
+  /** @param {number} count */
+  constructor(count) {
+    this.free = count;
+    /** @type {Set<{resolve: Function, reject: Function}>} */
+    this.waiting = new Set();
   }
 
-  /** @param {number} deadline */
-  async acquire(deadline) {
+  async acquire() {
     if (this.free > 0) {
       this.free--;
       return;
     }
-    const limit = Math.max(deadline, performance.now() + REQUEST_MS); // the timeout may be 0
-    await new Promise(resolve => this.waiting.push(resolve));
-    if (performance.now() < limit) return;
-    this.release();
-    throw new NotApplied('timed out behind the earlier calls of this client');
+    await new Promise((resolve, reject) => this.waiting.add({resolve, reject}));
   }
 
   release() {
-    const next = this.waiting.shift();
-    if (next) next();
+    const [next] = this.waiting;
+    if (this.waiting.delete(next)) next.resolve();
     else this.free++;
   }
+
+  /** @param {Error} error */
+  rejectWaiting(error) {
+    for (const {reject} of this.waiting) reject(error);
+    this.waiting.clear();
+  }
+}
+
+/**
+ * Returns a function that stops the timer. Node.js reports only one timeout to each request, and
+ * the agent's IDLE_MS may have used it up while connecting, so this listens to the socket.
+ * @param {any} socket @param {number} ms @param {() => void} action
+ */
+function onSilence(socket, ms, action) {
+  socket.setTimeout(ms).on('timeout', action);
+  return () => socket.off('timeout', action);
 }
 
 /** The connections to one address. Idle ones do not keep the program alive. */
@@ -313,23 +336,91 @@ class Pool {
     this.transport = protocol === 'https:' ? https : http;
     this.address = {hostname, port};
     this.agent = new this.transport.Agent({
-      keepAlive: true, timeout: IDLE_MS, maxFreeSockets: MAX_CALLS,
+      keepAlive: true, timeout: IDLE_MS, maxFreeSockets: MAX_CALLS, scheduling: 'lifo',
       lookup, autoSelectFamily: true, secureContext, maxCachedSessions: 0,
     });
     /** @type {WeakMap<object, number>} */
     this.idleSince = new WeakMap();
     this.agent.on('free', (/** @type {object} */ socket) => this.idleSince.set(socket, performance.now()));
+    this.handshakes = new Slots(MAX_HANDSHAKES);
+    this.renewalHandshakes = new Slots(MAX_HANDSHAKES); // a lock must not expire behind a burst
+  }
+
+  /** @returns {any[]} the agent uses the last one next */
+  idleSockets() {
+    return Object.values(this.agent.freeSockets).flat().filter(socket => !socket.destroyed);
   }
 
   closeIdle() {
-    for (const socket of Object.values(this.agent.freeSockets).flat()) socket.destroy();
+    for (const socket of this.idleSockets()) socket.destroy();
+  }
+
+  /** @param {object} socket */
+  idleMs(socket) {
+    return performance.now() - (this.idleSince.get(socket) ?? 0);
+  }
+
+  needsCheck() {
+    const next = this.idleSockets().pop();
+    return next !== undefined && this.idleMs(next) > CHECK_MS;
+  }
+
+  /**
+   * A write on a dead connection has an unknown outcome. Any response shows that it is alive.
+   * "Expect: 100-continue" would not serve a request without a body.
+   * @param {Options} options
+   */
+  async check({timeoutMs = REQUEST_MS}) {
+    try {
+      await readAll(await this.exchange('GET', '/livez', {timeoutMs: Math.min(timeoutMs, CONNECT_MS)}));
+    } catch (error) {
+      throw error instanceof NotApplied ? error : new Unreachable(Object(error).message);
+    }
   }
 
   /**
    * Resolves to an http.IncomingMessage. NotApplied means that the request was not sent.
    * @param {string} method @param {string} path @param {Options} options @returns {Promise<any>}
    */
-  send(method, path, options) {
+  async send(method, path, options) {
+    if (method !== 'GET' && this.needsCheck()) {
+      await this.check(options);
+      if (this.needsCheck()) this.closeIdle(); // the checked connection was closed or taken
+    }
+    if (this.idleSockets().length > 0) return this.exchange(method, path, options);
+    const handshakes = method === 'PATCH' ? this.renewalHandshakes : this.handshakes;
+    await handshakes.acquire();
+    if (this.idleSockets().length === 0) return this.connectAndExchange(method, path, options, handshakes);
+    handshakes.release();
+    return this.send(method, path, options);
+  }
+
+  /**
+   * Releases the caller's slot after the handshake.
+   * @param {string} method @param {string} path @param {Options} options @param {Slots} handshakes
+   */
+  async connectAndExchange(method, path, options, handshakes) {
+    let hasSlot = true;
+    function release() {
+      if (hasSlot) handshakes.release();
+      hasSlot = false;
+    }
+    try {
+      return await this.exchange(method, path, options, release);
+    } catch (error) {
+      // Otherwise each turn of the queue would wait for a dead member again.
+      if (error instanceof NotApplied) handshakes.rejectWaiting(error);
+      throw error;
+    } finally {
+      release();
+    }
+  }
+
+  /**
+   * Sends a request on the next idle connection, or on a new one if there is none.
+   * @param {string} method @param {string} path @param {Options} options @returns {Promise<any>}
+   */
+  exchange(method, path, options, onConnected = () => {}) {
     const {headers, body, timeoutMs = REQUEST_MS} = options;
     return new Promise((resolve, reject) => {
       const request = this.transport.request({...this.address, agent: this.agent, method, path, headers});
@@ -338,12 +429,13 @@ class Pool {
       request.on('socket', async (/** @type {any} */ socket) => {
         if (!request.reusedSocket) await connected(socket, timeoutMs, !isIP(this.address.hostname));
         else if (method !== 'GET') await this.closeIfStale(socket);
+        onConnected();
         if (socket.destroyed) return;
         state = 'sent';
-        request.end(body).setTimeout(timeoutMs, () => {
+        request.end(body).once('close', onSilence(socket, timeoutMs, () => {
           state = 'timed out';
           request.destroy(new Error('timed out'));
-        });
+        }));
       });
       request.on('response', (/** @type {any} */ response) => {
         state = 'answered';
@@ -367,7 +459,7 @@ class Pool {
   async closeIfStale(socket) {
     await nextIteration();
     await nextIteration(); // the loop polls its sockets between the two
-    if (performance.now() - (this.idleSince.get(socket) ?? 0) > IDLE_MS) socket.destroy();
+    if (this.idleMs(socket) > IDLE_MS) socket.destroy();
   }
 }
 
@@ -432,9 +524,10 @@ function encodeKey(key) {
 /** @param {Step} step */
 function lineOf(step) {
   const {key, value, etag, ttl, ...others} = toObject(step, 'a step');
-  if (typeof (others.delete ?? false) !== 'boolean') throw wrongType('delete', 'true or false', others.delete);
+  if (typeof (others.delete || false) !== 'boolean') throw wrongType('delete', 'true or false', others.delete);
   return JSON.stringify({
     ...others,
+    delete: others.delete || undefined,
     key: encodeKey(key),
     value_base64: value === undefined ? undefined : toBytes(value).toString('base64'),
     etag: etag === undefined ? undefined : toInteger(etag, 'etag'),
@@ -469,6 +562,14 @@ function valueOf(line) {
 
 /** @param {{key: string, etag: number}} line */
 const entryOf = line => new Entry(keyOf(line), valueOf(Object(line)), line.etag);
+
+/** @typedef {{text: string, etag: number, ttl?: number}} Counter */
+
+/**
+ * An overriding transaction() may edit the steps that it is given.
+ * @param {Step[]} steps
+ */
+const copyOf = steps => steps.map(step => ({...step}));
 
 /** A call of Client.increment that waits for its number. */
 class Increment {
@@ -526,7 +627,7 @@ export class Client {
     this.members = members.map(url => new URL(url).origin);
     /** @type {Record<string, string>} */
     this.headers = token ? {Authorization: `Bearer ${token.trim()}`} : {};
-    this.timeout = toNumber(timeout ?? 0, 'timeout');
+    this.timeout = toTimeout(timeout);
     this.retryProxyErrors = Boolean(retryProxyErrors);
     /** @private where the last redirect has led */
     this.leader = '';
@@ -537,7 +638,7 @@ export class Client {
     /** @private @type {Map<string, Pool>} by origin */
     this.pools = new Map();
     /** @private */
-    this.slots = new Slots();
+    this.slots = new Slots(MAX_CALLS);
     /** @private @type {Map<string, {error: unknown, time: number}>} the last one of each member */
     this.failures = new Map();
     /** @private @type {Map<string, Increment[]>} by key: the calls for the next swap */
@@ -653,48 +754,65 @@ export class Client {
       return Number(next);
     });
     if (results.every(result => result instanceof RangeError)) return results;
-    if (!await this.swap({key, value: String(sum), etag: counter.etag, ttl}, marker, deadline))
+    if (!await this.swap({key, value: String(sum), etag: counter.etag, ttl}, marker))
       throw new NotApplied(`other clients keep changing ${key}`);
     // If this fails, the marker expires.
-    await this.retry('DELETE', `/db/${encodeKey(marker)}`, {}, {retried: Unavailable}).catch(() => {});
+    await this.repeatTransaction([{key: marker, delete: true}]).catch(() => {});
     return results;
   }
 
   /**
-   * If the counter changes between two of these requests, the swap fails.
-   * @private @param {string} key @param {number} deadline
-   * @returns {Promise<{text: string, etag: number, ttl?: number}>}
+   * Uses get if a subclass overrides it, for example to add a prefix to each key.
+   * @private @param {string} key @param {number} deadline @returns {Promise<Counter>}
    */
   async readCounter(key, deadline) {
-    const name = encodeKey(key), missing = {text: '0', etag: 0};
-    let entry;
+    const missing = {text: '0', etag: 0};
     try {
-      // Unlike a plain read, a listing shows whether the key expires.
-      const [line] = parseListing(await this.retry('GET', `/db/?prefix=${name}&limit=1`, LISTING, {deadline}));
-      if (!line || keyOf(line) !== key) return missing;
-      entry = entryOf(line);
-      if (!line.ttl && !line.lease_ttl) return entry;
+      if (this.get === Client.prototype.get) return await this.listCounter(key, deadline) ?? missing;
+    } catch (error) {
+      if (!isForbidden(error)) throw error; // the user's permission may be for this key only
+    }
+    const entry = await this.get(key);
+    return entry ? this.addTtl(entry, deadline) : missing;
+  }
+
+  /**
+   * Unlike a plain read, a listing shows whether the key expires, which usually saves a request.
+   * @private @param {string} key @param {number} deadline @returns {Promise<Counter | null>}
+   */
+  async listCounter(key, deadline) {
+    const [line] = parseListing(await this.retry('GET', `/db/?prefix=${encodeKey(key)}&limit=1`, LISTING, {deadline}));
+    if (!line || keyOf(line) !== key) return null;
+    return line.ttl || line.lease_ttl ? this.addTtl(entryOf(line), deadline) : entryOf(line);
+  }
+
+  /**
+   * With another ETag, the TTL is that of a later value, and the swap will fail, or a subclass has
+   * renamed the entry.
+   * @private @param {Entry} entry @param {number} deadline @returns {Promise<Counter>}
+   */
+  async addTtl(entry, deadline) {
+    let got;
+    try {
+      if (entry.key) got = await this.retry('GET', `/ttl/${encodeKey(entry.key)}`, {}, {deadline});
     } catch (error) {
       if (!isForbidden(error)) throw error;
-      entry = await this.get(key); // the user's permission may be for this key only
-      if (!entry) return missing;
     }
-    const got = await this.retry('GET', `/ttl/${name}`, {}, {deadline});
-    if (got.status === 404) return missing;
-    const leftMs = JSON.parse(bodyOf(got)).left_ms;
-    if (leftMs === null) return entry;
-    return {text: entry.text, etag: entry.etag, ttl: Math.max(1, Math.ceil(leftMs / 1000))};
+    if (!got || got.status === 404) return entry;
+    const {etag, left_ms: leftMs} = JSON.parse(bodyOf(got));
+    if (leftMs === null || etag !== entry.etag) return entry;
+    return {text: entry.text, etag, ttl: Math.max(1, Math.ceil(leftMs / 1000))};
   }
 
   /**
    * Returns whether the conditional step was applied. The marker tells if a response is lost.
-   * @private @param {Step} step @param {string} marker @param {number} deadline
+   * @private @param {Step} step @param {string} marker
    */
-  async swap(step, marker, deadline) {
+  async swap(step, marker) {
     const steps = [step, {key: marker, value: '', etag: 0, ttl: MARKER_SECONDS}];
     const expiry = performance.now() + 1000 * MARKER_SECONDS;
     try {
-      bodyOf(await this.retry('POST', '/txn', {body: linesOf(steps)}, {deadline}));
+      await this.transaction(copyOf(steps));
       return true;
     } catch (error) {
       if (error instanceof Conflict) return false;
@@ -703,15 +821,31 @@ export class Client {
     }
     try {
       // Once a repetition has a response, the first attempt can no longer be applied.
-      await this.retry('POST', '/txn', {body: linesOf(steps)}, {retried: Unavailable}).catch(error => {
+      await this.repeatTransaction(steps).catch(error => {
         if (!(error instanceof Conflict)) throw error;
       });
-      const isApplied = await this.get(marker) !== null;
+      const isApplied = Boolean(await this.get(marker));
       if (performance.now() < expiry) return isApplied;
     } catch (error) {
       throw new UnknownOutcome(String(error));
     }
     throw new UnknownOutcome(`${marker} may have expired`);
+  }
+
+  /**
+   * Retries after an unknown outcome, too.
+   * @private @param {Step[]} steps
+   */
+  async repeatTransaction(steps) {
+    const deadline = this.newDeadline();
+    for (;;) {
+      try {
+        return await this.transaction(copyOf(steps));
+      } catch (error) {
+        if (!(error instanceof UnknownOutcome) || performance.now() >= deadline) throw error;
+        await backOff(error);
+      }
+    }
   }
 
   // ---- requests ----
@@ -722,11 +856,11 @@ export class Client {
   }
 
   /** @private @param {string} method @param {string} path @param {Options} options */
-  async retry(method, path, options, {retried = NotApplied, deadline = this.newDeadline()} = {}) {
+  async retry(method, path, options, {deadline = this.newDeadline()} = {}) {
     /** @type {Error[]} repeated attempts that may have been applied */
     const doubts = [];
     try {
-      return await this.attemptUntilAnswered(() => this.request(method, path, options), {retried, deadline, doubts});
+      return await this.attemptUntilAnswered(() => this.request(method, path, options), {deadline, doubts});
     } catch (error) {
       // A conflict, too, may be due to such an attempt.
       throw error instanceof UnknownOutcome ? error : doubts[0] ?? error;
@@ -735,18 +869,18 @@ export class Client {
 
   /**
    * @private @param {() => ReturnType<Client['request']>} attempt
-   * @param {{retried: typeof Unavailable, deadline: number, doubts: Error[]}} rules
+   * @param {{deadline: number, doubts: Error[]}} rules
    */
-  async attemptUntilAnswered(attempt, {retried, deadline, doubts}) {
+  async attemptUntilAnswered(attempt, {deadline, doubts}) {
     const start = performance.now();
     for (;;) {
-      await this.slots.acquire(deadline);
+      await this.awaitTurn(deadline);
       try {
         const got = await attempt().finally(() => this.slots.release());
         if (got.status === 412) throw new Conflict('a key does not have the expected ETag');
         return got;
       } catch (error) {
-        if (!(error instanceof retried)) {
+        if (!(error instanceof NotApplied)) {
           if (!(error instanceof ProxyRefusal && this.retryProxyErrors)) throw error;
           doubts.push(error);
         }
@@ -755,6 +889,16 @@ export class Client {
         await backOff(error);
       }
     }
+  }
+
+  /** @private @param {number} deadline */
+  async awaitTurn(deadline) {
+    const limit = Math.max(deadline, performance.now() + REQUEST_MS); // the timeout may be 0
+    const isBehind = this.slots.free === 0;
+    await this.slots.acquire();
+    if (!isBehind || performance.now() < limit) return;
+    this.slots.release();
+    throw new NotApplied('timed out behind the earlier calls of this client');
   }
 
   /**
@@ -1092,9 +1236,9 @@ class Waiter {
 export async function withLock(client, key, ttl, work, options = {}) {
   const {timeout = Infinity, fair = false} = toObject(options);
   if (typeof work !== 'function') throw wrongType('the work', 'a function', work);
-  if (typeof fair !== 'boolean') throw wrongType('fair', 'true or false', fair);
+  if (typeof (fair || false) !== 'boolean') throw wrongType('fair', 'true or false', fair);
   const lock = new Claim(client, key, toNumber(ttl, 'ttl', 1, MAX_TTL_SECONDS), randomUUID());
-  const waiter = new Waiter(lock, {timeout: toNumber(timeout ?? 0, 'timeout'), fair});
+  const waiter = new Waiter(lock, {timeout: toTimeout(timeout), fair});
   try {
     await waiter.acquire();
   } catch (error) {

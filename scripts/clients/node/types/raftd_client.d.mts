@@ -62,10 +62,14 @@ export class Client {
     private serveIncrements;
     private addAll;
     private readCounter;
+    private listCounter;
+    private addTtl;
     private swap;
+    private repeatTransaction;
     private newDeadline;
     private retry;
     private attemptUntilAnswered;
+    private awaitTurn;
     private checkTrust;
     private hasLeader;
     private poolOf;
@@ -96,6 +100,11 @@ export type Update = {
     revision: number;
     reset: boolean;
     changes: Map<string, Uint8Array | null>;
+};
+export type Counter = {
+    text: string;
+    etag: number;
+    ttl?: number;
 };
 export type ClientOptions = {
     timeout?: number | undefined;
