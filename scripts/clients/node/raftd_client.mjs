@@ -7,6 +7,8 @@ import {randomBytes, randomUUID} from 'node:crypto';
 // @ts-ignore
 import dns from 'node:dns';
 // @ts-ignore
+import {setMaxListeners} from 'node:events';
+// @ts-ignore
 import {readFileSync} from 'node:fs';
 // @ts-ignore
 import * as http from 'node:http';
@@ -33,6 +35,7 @@ const MAX_CALLS = 64; // further calls of a client wait; locks, watches and requ
 const MAX_HANDSHAKES = 32; // at once to one address; a burst of them would time each other out
 const SLOW_LOOKUP_MS = 100; // after this time, the previous addresses of a host are used
 const CLEAN_UP_MS = 2000; // for a request that deletes a key which would expire anyway
+const CLEAN_UP_PAUSE_MS = 200; // before such a request is repeated on a member that has refused it
 const MAX_TIMER_MS = 2 ** 31 - 1;
 const MAX_TTL_SECONDS = 9e9;
 const MARKER_SECONDS = 600; // how long the marker of an interrupted increment remains
@@ -53,11 +56,23 @@ export class LockTimeout extends Error {}
 export class LockUnavailable extends LockTimeout {}
 /** One side of a TLS connection does not accept the certificate of the other. */
 export class Untrusted extends NotApplied {}
+/** A waiting call was ended by its handle, by Client.close(), or by a signal. */
+export class Cancelled extends Error {}
+/** The error for a signal has the form of those of Node.js. */
+class AbortError extends Cancelled {
+  /** @param {unknown} cause */
+  constructor(cause) {
+    super('The operation was aborted');
+    this.code = 'ABORT_ERR';
+    this.cause = cause;
+  }
+}
 /** No connection could be made. */
 class Unreachable extends NotApplied {}
 /** A 408, 429 or 503 that does not come from raftd. */
 class ProxyRefusal extends UnknownOutcome {}
-for (const Kind of [NotApplied, UnknownOutcome, Rejected, Conflict, LockTimeout]) Kind.prototype.name = Kind.name;
+for (const Kind of [NotApplied, UnknownOutcome, Rejected, Conflict, LockTimeout, Cancelled, AbortError])
+  Kind.prototype.name = Kind.name;
 
 export class Entry {
   /** @param {string} key @param {Uint8Array} value @param {number} etag the revision of the last change */
@@ -65,6 +80,20 @@ export class Entry {
     this.key = key;
     this.value = value;
     this.etag = etag;
+  }
+
+  /** @returns {string} */
+  get text() {
+    return Buffer.from(this.value).toString();
+  }
+}
+
+/** The holder of a lock. */
+export class Holder {
+  /** @param {Uint8Array} value the option `value` of its withLock @param {number} fence */
+  constructor(value, fence) {
+    this.value = value;
+    this.fence = fence;
   }
 
   /** @returns {string} */
@@ -85,21 +114,114 @@ export class Entry {
 
 /**
  * @typedef {string | number | ArrayBuffer | ArrayBufferView | object | null} Body as in fetch
- * @typedef {{headers?: Record<string, string>, body?: Body, timeoutMs?: number}} Options
+ * @typedef {{headers?: Record<string, string>, body?: Body, timeoutMs?: number,
+ *   signal?: AbortSignal}} Options
  * @typedef {object} Update
  * @property {number} revision
  * @property {boolean} reset `changes` contains all keys: discard any others
  * @property {Map<string, Uint8Array | null>} changes null: deleted
  */
 
-/** @param {number} ms */
-const sleep = ms => new Promise(resolve => setTimeout(resolve, ms));
+// ---- waiting and cancellation ----
 
-/** @param {unknown} error */
-async function backOff(error) {
+/**
+ * Returns a function that removes the action.
+ * @param {AbortSignal | undefined} signal @param {() => void} action
+ */
+function onAbort(signal, action) {
+  if (signal?.aborted) action();
+  else signal?.addEventListener('abort', action, {once: true});
+  return () => signal?.removeEventListener('abort', action);
+}
+
+/** @param {AbortSignal | undefined} signal */
+const cancellationOf = signal => signal?.reason instanceof Cancelled ? signal.reason : new AbortError(signal?.reason);
+
+/** @param {AbortSignal | undefined} signal */
+function throwIfCancelled(signal) {
+  if (signal?.aborted) throw cancellationOf(signal);
+}
+
+/** @type {WeakMap<Client, AbortController>} aborted by the next close() of each client */
+const closings = new WeakMap();
+
+/** @param {Client} client */
+function closingOf(client) {
+  const closing = closings.get(client) ?? new AbortController();
+  setMaxListeners(0, closing.signal);
+  closings.set(client, closing);
+  return closing;
+}
+
+/** Combines the three ways to end a waiting call in one signal. */
+class Wait {
+  /** @param {Client} client */
+  constructor(client) {
+    this.closing = closingOf(client).signal;
+    this.controller = new AbortController();
+    this.signal = this.controller.signal;
+  }
+
+  cancel() {
+    this.controller.abort(new Cancelled('the call was cancelled'));
+  }
+
+  /**
+   * Follows close() and the caller's signal until the returned function is called.
+   * @param {AbortSignal | undefined} signal
+   */
+  listen(signal) {
+    const removers = [signal, this.closing].map(source => onAbort(source, () => this.controller.abort(source?.reason)));
+    return () => removers.forEach(remove => remove());
+  }
+}
+
+/**
+ * Returns a generator whose return() and throw() do not queue behind a pending next().
+ * @template T @param {Client} client @param {{signal?: AbortSignal}} options
+ * @param {(signal: AbortSignal) => AsyncGenerator<T>} generate @returns {AsyncGenerator<T>}
+ */
+function cancellable(client, options, generate) {
+  const wait = new Wait(client);
+  async function* run() {
+    const stopListening = wait.listen(toSignal(toObject(options).signal));
+    try {
+      yield* generate(wait.signal);
+    } catch (error) {
+      if (!(error instanceof Cancelled) || error instanceof AbortError) throw error;
+    } finally {
+      stopListening();
+    }
+  }
+  const generator = run();
+  for (const name of /** @type {const} */ (['return', 'throw'])) {
+    const finish = generator[name].bind(generator);
+    generator[name] = (/** @type {any} */ value) => {
+      wait.cancel();
+      return finish(value);
+    };
+  }
+  return generator;
+}
+
+/** @param {number} ms @param {AbortSignal} [signal] */
+async function sleep(ms, signal) {
+  let timer, stopListening = () => {};
+  await new Promise(resolve => {
+    timer = setTimeout(resolve, ms);
+    stopListening = onAbort(signal, () => resolve(null));
+  });
+  clearTimeout(timer);
+  stopListening();
+  throwIfCancelled(signal);
+}
+
+/** @param {unknown} error @param {AbortSignal} [signal] */
+async function backOff(error, signal) {
+  throwIfCancelled(signal);
   if (!(error instanceof Unavailable)) throw error;
   console.warn(`raftd: ${error.message}; retrying`);
-  await sleep(100 + 400 * Math.random());
+  await sleep(100 + 400 * Math.random(), signal);
 }
 
 // ---- arguments ----
@@ -150,6 +272,13 @@ const toTtl = ttl => isUnset(ttl) || ttl === Infinity ? undefined : toInteger(tt
 /** @param {unknown} seconds NaN: no limit; any other falsy value: 0 */
 const toTimeout = seconds => Number.isNaN(seconds) ? Infinity : toNumber(seconds || 0, 'timeout');
 
+/** @param {any} signal @returns {AbortSignal | undefined} */
+function toSignal(signal) {
+  if (!signal) return undefined;
+  if (typeof signal.aborted !== 'boolean') throw wrongType('signal', 'an AbortSignal', signal);
+  return signal;
+}
+
 /**
  * Accepts whatever has a meaningful text form, such as a number or a URL.
  * @param {unknown} value @param {string} name
@@ -188,7 +317,7 @@ async function encodeBody(body) {
  * Checks the options of a request, and encodes its body.
  * @param {Options} options @returns {Promise<Options>}
  */
-async function prepare({headers = {}, body, timeoutMs}) {
+async function prepare({headers = {}, body, timeoutMs, signal}) {
   const {bytes, type} = await encodeBody(body);
   const all = {...type && {'Content-Type': type}, ...toObject(headers, 'the headers')};
   for (const [name, value] of Object.entries(all)) {
@@ -198,7 +327,8 @@ async function prepare({headers = {}, body, timeoutMs}) {
   // Node.js omits the length in a GET or DELETE, whose body would then be read as the next request.
   const isChunked = Object.keys(all).some(name => name.toLowerCase() === 'transfer-encoding');
   if (bytes && !isChunked) Object.assign(all, {'Content-Length': String(bytes.length)});
-  return {headers: all, body: bytes, timeoutMs: toNumber(timeoutMs ?? REQUEST_MS, 'timeoutMs', 0, MAX_TIMER_MS)};
+  timeoutMs = toNumber(timeoutMs ?? REQUEST_MS, 'timeoutMs', 0, MAX_TIMER_MS);
+  return {headers: all, body: bytes, timeoutMs, signal: toSignal(signal)};
 }
 
 /** @param {string | Uint8Array | undefined} source a file name, or PEM @param {string} name */
@@ -297,17 +427,27 @@ class Slots {
     this.waiting = new Set();
   }
 
-  async acquire() {
+  /** @param {AbortSignal} [signal] */
+  async acquire(signal) {
     if (this.free > 0) {
       this.free--;
       return;
     }
-    await new Promise((resolve, reject) => this.waiting.add({resolve, reject}));
+    let stopListening = () => {};
+    const isAcquired = await new Promise((resolve, reject) => {
+      const waiter = {resolve, reject};
+      this.waiting.add(waiter);
+      stopListening = onAbort(signal, () => {
+        this.waiting.delete(waiter);
+        resolve(false);
+      });
+    }).finally(() => stopListening());
+    if (!isAcquired) throwIfCancelled(signal);
   }
 
   release() {
     const [next] = this.waiting;
-    if (this.waiting.delete(next)) next.resolve();
+    if (this.waiting.delete(next)) next.resolve(true);
     else this.free++;
   }
 
@@ -370,10 +510,11 @@ class Pool {
    * "Expect: 100-continue" would not serve a request without a body.
    * @param {Options} options
    */
-  async check({timeoutMs = REQUEST_MS}) {
+  async check({timeoutMs = REQUEST_MS, signal}) {
     try {
-      await readAll(await this.exchange('GET', '/livez', {timeoutMs: Math.min(timeoutMs, CONNECT_MS)}));
+      await readAll(await this.exchange('GET', '/livez', {timeoutMs: Math.min(timeoutMs, CONNECT_MS), signal}));
     } catch (error) {
+      throwIfCancelled(signal);
       throw error instanceof NotApplied ? error : new Unreachable(Object(error).message);
     }
   }
@@ -389,7 +530,7 @@ class Pool {
     }
     if (this.idleSockets().length > 0) return this.exchange(method, path, options);
     const handshakes = method === 'PATCH' ? this.renewalHandshakes : this.handshakes;
-    await handshakes.acquire();
+    await handshakes.acquire(options.signal);
     if (this.idleSockets().length === 0) return this.connectAndExchange(method, path, options, handshakes);
     handshakes.release();
     return this.send(method, path, options);
@@ -421,12 +562,20 @@ class Pool {
    * @param {string} method @param {string} path @param {Options} options @returns {Promise<any>}
    */
   exchange(method, path, options, onConnected = () => {}) {
-    const {headers, body, timeoutMs = REQUEST_MS} = options;
+    const {headers, body, timeoutMs = REQUEST_MS, signal} = options;
     return new Promise((resolve, reject) => {
+      throwIfCancelled(signal);
       const request = this.transport.request({...this.address, agent: this.agent, method, path, headers});
-      /** @type {'unsent' | 'sent' | 'timed out' | 'answered'} */
+      /** @type {'unsent' | 'sent' | 'timed out' | 'cancelled' | 'answered'} */
       let state = 'unsent';
+      function cancel() {
+        if (method !== 'GET' && state !== 'unsent') return; // its outcome would be unknown
+        state = 'cancelled';
+        request.destroy(new Cancelled());
+      }
       request.on('socket', async (/** @type {any} */ socket) => {
+        // Cancelled earlier, the request would leave a connecting socket among the idle ones.
+        request.once('close', onAbort(signal, cancel));
         if (!request.reusedSocket) await connected(socket, timeoutMs, !isIP(this.address.hostname));
         else if (method !== 'GET') await this.closeIfStale(socket);
         onConnected();
@@ -443,6 +592,7 @@ class Pool {
       });
       request.on('error', (/** @type {any} */ error) => {
         if (state === 'answered') return; // the reader of the response gets the error
+        if (state === 'cancelled') return reject(cancellationOf(signal));
         this.closeIdle(); // the other connections have probably failed, too
         const canRepeat = state === 'unsent' || (state === 'sent' && method === 'GET');
         if (request.reusedSocket && canRepeat) return resolve(this.send(method, path, options));
@@ -645,8 +795,13 @@ export class Client {
     this.increments = new Map();
   }
 
-  /** Closes the idle connections. Running calls continue, and later calls connect again. */
+  /**
+   * Ends the watches, long polls and lock waiters, and closes the idle connections. Other calls
+   * continue, held locks stay held, and later calls connect again.
+   */
   close() {
+    closingOf(this).abort(new Cancelled('the client was closed'));
+    closings.delete(this);
     for (const pool of this.pools.values()) pool.closeIdle();
   }
 
@@ -920,8 +1075,8 @@ export class Client {
    * A write that is forwarded to a dead leader would have an unknown outcome.
    * @private @param {Options} options @returns {Promise<boolean>}
    */
-  async hasLeader({timeoutMs}) {
-    return (await this.request('GET', '/readyz/linearizable_read', {timeoutMs})).status === 200;
+  async hasLeader({timeoutMs, signal}) {
+    return (await this.request('GET', '/readyz/linearizable_read', {timeoutMs, signal})).status === 200;
   }
 
   /** @private @param {string} origin */
@@ -961,7 +1116,7 @@ export class Client {
    * @private @param {string} member @param {string} method @param {any} error
    */
   failOver(member, method, error) {
-    if (error instanceof Rejected) return error;
+    if (error instanceof Rejected || error instanceof Cancelled) return error;
     this.members = [...this.members.filter(other => other !== member), member];
     this.leader = '';
     this.failures.set(member, {error, time: performance.now()});
@@ -972,7 +1127,8 @@ export class Client {
   }
 
   /**
-   * Makes one attempt. After Unavailable, the next request goes to another member.
+   * Makes one attempt. After Unavailable, the next request goes to another member. A signal does
+   * not interrupt a write that has been sent, so a cancelled request has changed nothing.
    * @param {string} method @param {string} path @param {Options} options
    * @returns {Promise<{status: number, etag: string, body: string, bytes: Uint8Array}>}
    */
@@ -980,21 +1136,39 @@ export class Client {
     if (typeof method !== 'string' || !/^[a-z]+$/i.test(method)) throw wrongType('the method', 'a word', method);
     if (typeof path !== 'string') throw wrongType('the path', 'a string', path);
     const [member] = this.members, verb = method.toUpperCase();
+    const wait = verb === 'GET' && /[?&](wait|watch)\b/.test(path) ? new Wait(this) : null;
     const target = path.replace(/[^!-~]+/g, encodeURIComponent), prepared = await prepare(toObject(options));
+    const stopListening = wait?.listen(prepared.signal), signal = wait?.signal ?? prepared.signal;
     try {
-      const got = await this.open(member, verb, target, prepared);
+      const got = await this.open(member, verb, target, {...prepared, signal});
       const bytes = await readAll(got);
+      if (verb === 'GET') throwIfCancelled(signal); // the body may be incomplete
       return {status: got.statusCode, etag: got.headers.etag ?? '"0"', body: bytes.toString(), bytes};
     } catch (error) {
+      if (verb === 'GET') throwIfCancelled(signal);
       throw this.failOver(member, verb, error);
+    } finally {
+      stopListening?.();
     }
   }
 
+  // ---- watches ----
+
   /**
-   * Yields all keys, unless `since` is given, and then each revision exactly once.
-   * @param {string} prefix @param {number | null} since @returns {AsyncGenerator<Update>}
+   * Yields all keys, unless `since` is given, and then each revision exactly once. It ends at its
+   * return() or at close(), and throws an AbortError at the signal.
+   * @param {string} prefix @param {number | null} since @param {{signal?: AbortSignal}} options
+   * @returns {AsyncGenerator<Update>}
    */
-  async* watch(prefix, since = null) {
+  watch(prefix, since = null, options = {}) {
+    return cancellable(this, options, signal => this.streamUpdates(prefix, since, signal));
+  }
+
+  /**
+   * @private @param {string} prefix @param {number | null} since @param {AbortSignal} signal
+   * @returns {AsyncGenerator<Update>}
+   */
+  async* streamUpdates(prefix, since, signal) {
     prefix = toText(prefix, 'the prefix');
     if (since !== null) since = toInteger(since, 'since');
     for (;;) {
@@ -1003,9 +1177,10 @@ export class Client {
       let changes = new Map(); // an incomplete revision is sent again
       let got;
       try {
-        got = await this.open(member, 'GET', path, {timeoutMs: SILENCE_MS});
+        got = await this.open(member, 'GET', path, {timeoutMs: SILENCE_MS, signal});
         if (got.statusCode === 410) since = null;
         for await (const line of jsonLines(got.statusCode === 200 ? got.setEncoding('utf8') : [])) {
+          throwIfCancelled(signal);
           if ('key' in line) {
             changes.set(keyOf(line), line.deleted ? null : valueOf(line));
           } else if ('gone' in line) {
@@ -1018,29 +1193,100 @@ export class Client {
         }
         throw new Error(`the watch ended (status ${got.statusCode})`);
       } catch (error) {
-        await backOff(this.failOver(member, 'GET', error));
+        throwIfCancelled(signal);
+        await backOff(this.failOver(member, 'GET', error), signal);
       } finally {
         got?.destroy();
       }
     }
   }
+
+  // ---- holders of locks ----
+
+  /**
+   * Returns null if the lock is free.
+   * @param {string} key
+   */
+  async holder(key) {
+    return holderOf(await this.retry('GET', `/db/${encodeKey(key)}`, {}));
+  }
+
+  /**
+   * Yields the holder or null, at first and after each change. It may skip a state that has ended
+   * before it is read. It ends like a watch.
+   * @param {string} key @param {{signal?: AbortSignal}} options
+   * @returns {AsyncGenerator<Holder | null>}
+   */
+  watchHolder(key, options = {}) {
+    return cancellable(this, options, signal => pollHolders(this, key, signal));
+  }
 }
 
 // ---- locks ----
+
+/** The end of a lock's value. The UUID tells a holder that the key is its own. */
+const OWNER = /(^|\n)[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
+
+/** @param {{status: number, etag: string, bytes: Uint8Array}} got */
+function holderOf(got) {
+  if (got.status === 404) return null;
+  const end = Buffer.from(got.bytes).toString('latin1').search(OWNER);
+  return new Holder(end < 0 ? got.bytes : got.bytes.subarray(0, end), revisionOf(got));
+}
+
+/**
+ * Waits for at most `waitMs`, until the key no longer has this ETag.
+ * @param {Client} client @param {string} path
+ * @param {{etag: number, waitMs: number, signal: AbortSignal}} options
+ */
+function longPoll(client, path, {etag, waitMs, signal}) {
+  return client.request('GET', `${path}?wait=${waitMs}ms`,
+    {headers: {'If-None-Match': `"${etag}"`}, timeoutMs: waitMs + REQUEST_MS - POLL_MS, signal});
+}
+
+/**
+ * Unlike a watch, a long poll needs no permission for the key as a prefix.
+ * @param {Client} client @param {string} key @param {AbortSignal} signal
+ * @returns {AsyncGenerator<Holder | null>}
+ */
+async function* pollHolders(client, key, signal) {
+  const path = `/db/${encodeKey(key)}`;
+  let etag = -1; // of the last holder; 0: there was none
+  for (;;) {
+    let got;
+    try {
+      if (etag < 0) got = await client.request('GET', path, {signal});
+      else got = await longPoll(client, path, {etag, waitMs: POLL_MS, signal});
+    } catch (error) {
+      await backOff(error, signal);
+      continue;
+    }
+    throwIfCancelled(signal);
+    if (got.status === 304) continue;
+    const holder = holderOf(got), fence = holder?.fence ?? 0;
+    if (fence === etag) continue;
+    etag = fence;
+    yield holder;
+  }
+}
 
 /** @type {Set<Claim>} the locks that this program holds */
 const heldHere = new Set();
 
 /** A key with a TTL that one call of withLock tries to own: the lock, or a waiter's ticket. */
 class Claim {
-  /** @param {Client} client @param {string} key @param {number} ttl @param {string} owner the value */
-  constructor(client, key, ttl, owner) {
+  /**
+   * @param {Client} client @param {string} key @param {number} ttl @param {string} owner a UUID
+   * @param {Uint8Array} [value] it precedes the UUID, on a line of its own
+   */
+  constructor(client, key, ttl, owner, value) {
     this.client = client;
     this.key = key;
     this.path = `/db/${encodeKey(key)}`;
     this.ttl = ttl;
     this.intervalMs = Math.min(ttl * 1000 / 6, MAX_TIMER_MS);
     this.owner = owner;
+    this.body = value ? Buffer.concat([value, Buffer.from(`\n${owner}`)]) : owner;
     this.mayExist = false;
     this.etag = 0;
     this.heldUntil = 0;
@@ -1050,9 +1296,17 @@ class Claim {
     return performance.now() < this.heldUntil;
   }
 
-  /** Only the value tells who has the key: after a 504, a 412 may be due to our own write. */
-  async create() {
-    const options = {headers: {'If-None-Match': '*'}, body: this.owner};
+  /**
+   * Only the value tells who has the key: after a 504, a 412 may be due to our own write.
+   * @param {{body: string}} got
+   */
+  isMine(got) {
+    return got.body.endsWith(this.owner);
+  }
+
+  /** @param {AbortSignal} signal */
+  async create(signal) {
+    const options = {headers: {'If-None-Match': '*'}, body: this.body, signal};
     try {
       const got = await this.client.request('PUT', `${this.path}?ttl=${this.ttl}`, options);
       if (got.status !== 412) this.mayExist = true;
@@ -1062,16 +1316,17 @@ class Claim {
     }
   }
 
-  /** @param {string} method */
-  async ifMine(method) {
-    const options = {headers: {'If-Match': `"${this.etag}"`}, timeoutMs: Math.min(this.intervalMs, REQUEST_MS)};
-    return (await this.client.request(method, this.path, options)).status === 204;
+  /** @param {string} method @param {AbortSignal} [signal] */
+  async ifMine(method, signal) {
+    const headers = {'If-Match': `"${this.etag}"`}, timeoutMs = Math.min(this.intervalMs, REQUEST_MS);
+    return (await this.client.request(method, this.path, {headers, timeoutMs, signal})).status === 204;
   }
 
-  async renew() {
+  /** @param {AbortSignal} [signal] */
+  async renew(signal) {
     // The TTL counts from before the request. A tenth of it is left for the work to stop.
     const next = performance.now() + 0.9 * this.ttl * 1000;
-    this.heldUntil = await this.ifMine('PATCH') ? next : 0;
+    this.heldUntil = await this.ifMine('PATCH', signal) ? next : 0;
     return this.held();
   }
 
@@ -1102,16 +1357,20 @@ class Claim {
     };
   }
 
-  /** Deletes the key if it is ours. If no member answers, the key expires instead. */
+  /** Deletes the key if it is ours. If no member can do so, the key expires instead. */
   async abandon() {
-    for (let i = 0; this.mayExist && i <= this.client.members.length; i++) {
+    const deadline = performance.now() + CLEAN_UP_MS;
+    for (let attempts = 1; this.mayExist; attempts++) {
       try {
         const got = await this.client.request('GET', this.path, {timeoutMs: CLEAN_UP_MS});
-        if (got.body === this.owner)
+        if (this.isMine(got))
           await this.client.request('DELETE', this.path, {headers: {'If-Match': got.etag}, timeoutMs: CLEAN_UP_MS});
         this.mayExist = false;
       } catch (error) {
         if (!(error instanceof Unavailable)) return;
+        if (attempts <= this.client.members.length) continue;
+        if (error instanceof Unreachable || performance.now() >= deadline) return;
+        await sleep(CLEAN_UP_PAUSE_MS); // for an election or a rate limit
       }
     }
   }
@@ -1119,10 +1378,11 @@ class Claim {
 
 /** Acquires a lock. Tickets only order the fair waiters: the lock's key decides who holds it. */
 class Waiter {
-  /** @param {Claim} lock @param {{timeout: number, fair: boolean}} options */
-  constructor(lock, {timeout, fair}) {
+  /** @param {Claim} lock @param {{timeout: number, fair: boolean, signal: AbortSignal}} options */
+  constructor(lock, {timeout, fair, signal}) {
     this.client = lock.client;
     this.lock = lock;
+    this.signal = signal;
     this.deadline = performance.now() + 1000 * timeout;
     this.prefix = `${lock.key}.waiting-`;
     const id = randomBytes(8).toString('hex');
@@ -1134,10 +1394,27 @@ class Waiter {
     return performance.now() >= this.deadline;
   }
 
+  /** Resolves to a function that releases the lock. After an error, no key of this waiter remains. */
+  async hold() {
+    try {
+      for (;;) {
+        await this.acquire();
+        const release = this.lock.keepAlive();
+        await this.ticket?.abandon(); // this can take long enough to lose the lock
+        if (this.lock.held() && !this.signal.aborted) return release;
+        await release();
+      }
+    } catch (error) {
+      await Promise.all([this.lock.abandon(), this.ticket?.abandon()]);
+      throw error;
+    }
+  }
+
   /** The deadline limits the wait for a holder. Every member is tried, even after it. */
   async acquire() {
     let failures = 0;
     for (;;) {
+      throwIfCancelled(this.signal);
       try {
         if (await this.isFirst()) await this.take();
       } catch (error) {
@@ -1145,7 +1422,7 @@ class Waiter {
         failures++;
         if (this.isLate() && failures > this.client.members.length)
           throw new LockUnavailable(`${this.lock.key} may be free, but the cluster is unavailable: ${error.message}`);
-        await backOff(error);
+        await backOff(error, this.signal);
         continue;
       }
       if (this.lock.held()) return;
@@ -1173,8 +1450,9 @@ class Waiter {
    */
   async enqueue(ticket) {
     try {
-      if (ticket.etag === 0) await ticket.create();
-      const lines = parseListing(await this.client.request('GET', `/db/?prefix=${encodeKey(this.prefix)}`, LISTING));
+      if (ticket.etag === 0) await ticket.create(this.signal);
+      const path = `/db/?prefix=${encodeKey(this.prefix)}`;
+      const lines = parseListing(await this.client.request('GET', path, {...LISTING, signal: this.signal}));
       return lines.filter(line => line.ttl).map(entryOf)
         .filter(({key}) => /^[0-9a-f]{16}$/.test(key.slice(this.prefix.length)))
         .sort((a, b) => a.etag - b.etag);
@@ -1186,17 +1464,17 @@ class Waiter {
 
   /** Takes the lock if it is free, or else waits until it is. */
   async take() {
-    const {lock} = this;
-    await lock.create();
-    let got = await this.client.request('GET', lock.path);
-    while (got.status === 200 && got.body !== lock.owner) {
+    const {lock, signal} = this;
+    await lock.create(signal);
+    let got = await this.client.request('GET', lock.path, {signal});
+    while (got.status === 200 && !lock.isMine(got)) {
       const changed = await this.waitForChange(lock.path, revisionOf(got));
       if (!changed) return;
       got = changed;
     }
     if (got.status !== 200) return;
     lock.etag = revisionOf(got);
-    await lock.renew();
+    await lock.renew(signal);
   }
 
   /**
@@ -1205,11 +1483,11 @@ class Waiter {
    */
   async waitForChange(path, etag) {
     while (!this.isLate()) {
-      if (this.ticket && !await this.ticket.renew()) return null;
+      throwIfCancelled(this.signal);
+      if (this.ticket && !await this.ticket.renew(this.signal)) return null;
       const limitMs = Math.min(POLL_MS, this.ticket?.intervalMs ?? POLL_MS, this.deadline - performance.now());
       const waitMs = Math.max(1, Math.ceil(limitMs));
-      const got = await this.client.request('GET', `${path}?wait=${waitMs}ms`,
-        {headers: {'If-None-Match': `"${etag}"`}, timeoutMs: waitMs + REQUEST_MS - POLL_MS});
+      const got = await longPoll(this.client, path, {etag, waitMs, signal: this.signal});
       if (got.status !== 304) return got;
       this.warnOfNesting();
     }
@@ -1226,32 +1504,46 @@ class Waiter {
 }
 
 /**
+ * @typedef {object} LockOptions
+ * @property {number} [timeout] the seconds after which withLock throws LockTimeout
+ * @property {boolean} [fair] wait in the order of arrival
+ * @property {string | Uint8Array} [value] what Client.holder returns, such as the holder's address
+ * @property {AbortSignal} [signal] ends the wait with an AbortError
+ */
+
+/**
  * Holds the lock while `work` runs, which must check held() before each step. `fence` is the
  * fencing token, which increases with each holder. The lock is not reentrant.
+ * The promise's cancel() ends the wait with Cancelled. Nothing cancels work that has begun.
  * @template T @param {Client} client @param {string} key @param {number} ttl in seconds
  * @param {(lock: {key: string, fence: number, held: () => boolean}) => Promise<T>} work
- * @param {{timeout?: number, fair?: boolean}} options `timeout`: the seconds after which it throws
- *   LockTimeout; `fair`: wait in the order of arrival
+ * @param {LockOptions} options @returns {Promise<T> & {cancel: () => void}}
  */
-export async function withLock(client, key, ttl, work, options = {}) {
-  const {timeout = Infinity, fair = false} = toObject(options);
-  if (typeof work !== 'function') throw wrongType('the work', 'a function', work);
-  if (typeof (fair || false) !== 'boolean') throw wrongType('fair', 'true or false', fair);
-  const lock = new Claim(client, key, toNumber(ttl, 'ttl', 1, MAX_TTL_SECONDS), randomUUID());
-  const waiter = new Waiter(lock, {timeout: toTimeout(timeout), fair});
-  try {
-    await waiter.acquire();
-  } catch (error) {
-    await Promise.all([lock.abandon(), waiter.ticket?.abandon()]);
-    throw error;
+export function withLock(client, key, ttl, work, options = {}) {
+  /** @type {Wait | undefined} */
+  let wait;
+  async function run() {
+    const {timeout = Infinity, fair = false, value, signal} = toObject(options);
+    if (typeof work !== 'function') throw wrongType('the work', 'a function', work);
+    if (typeof (fair || false) !== 'boolean') throw wrongType('fair', 'true or false', fair);
+    const bytes = value ? toBytes(value) : undefined;
+    const lock = new Claim(client, key, toNumber(ttl, 'ttl', 1, MAX_TTL_SECONDS), randomUUID(), bytes);
+    wait = new Wait(client);
+    const waiter = new Waiter(lock, {timeout: toTimeout(timeout), fair, signal: wait.signal});
+    const stopListening = wait.listen(toSignal(signal));
+    let release;
+    try {
+      release = await waiter.hold();
+    } finally {
+      stopListening();
+    }
+    heldHere.add(lock);
+    try {
+      return await work({key, fence: lock.etag, held: () => lock.held()});
+    } finally {
+      heldHere.delete(lock);
+      await release();
+    }
   }
-  const release = lock.keepAlive();
-  heldHere.add(lock);
-  try {
-    await waiter.ticket?.abandon();
-    return await work({key, fence: lock.etag, held: () => lock.held()});
-  } finally {
-    heldHere.delete(lock);
-    await release();
-  }
+  return Object.assign(run(), {cancel: () => wait?.cancel()});
 }

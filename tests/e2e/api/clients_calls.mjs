@@ -5,10 +5,11 @@ import {Buffer} from 'node:buffer';
 import {spawn} from 'node:child_process';
 import {channel} from 'node:diagnostics_channel';
 import dns from 'node:dns';
-import {once} from 'node:events';
+import {getEventListeners, once} from 'node:events';
 import {existsSync, readFileSync} from 'node:fs';
 import * as http from 'node:http';
 import * as https from 'node:https';
+import * as net from 'node:net';
 import process, {argv, env, execPath} from 'node:process';
 import {setTimeout as sleep} from 'node:timers/promises';
 import * as raftd from './raftd_client.mjs';
@@ -20,6 +21,8 @@ const client = connect(MEMBERS);
 const sent = [], requestStarts = channel('http.client.request.start');
 requestStarts.subscribe(({request}) => sent.push({line: `${request.method} ${request.path}`, socket: request.socket}));
 const countConnections = () => new Set(sent.map(({socket}) => socket)).size;
+const countSent = pattern => sent.filter(({line}) => pattern.test(line)).length;
+const countChecks = () => countSent(/^GET \/livez/);
 
 const times = (length, make) => Array.from({length}, (_, i) => make(i));
 const sorted = numbers => [...numbers].sort((a, b) => a - b);
@@ -132,7 +135,7 @@ async function fair() {
   await raftd.withLock(client, key, 900, async () => {
     sent.length = 0;
     waiters.push(raftd.withLock(client, key, 2, () => {}, {fair: true}));
-    await waitUntil(() => sent.filter(({line}) => /^PATCH .*waiting-/.test(line)).length >= 2);
+    await waitUntil(() => countSent(/^PATCH .*waiting-/) >= 2);
     await waitUntil(() => warnings.some(text => text.includes('nested')));
   });
   await waiters.pop();
@@ -156,13 +159,14 @@ async function connections() {
   }
   const opened = countConnections();
   assert(opened <= 3, `${opened} connections`);
+  assert(countChecks() < 100, `a busy client has checked its connection ${countChecks()} times`);
   client.close();
   await client.get('js/kept');
   assert.equal(countConnections(), opened + 1);
 
   const answered = new Set();
-  const dropped = connect([await serve(({socket}, response) => {
-    if (answered.has(socket)) return socket.destroy();
+  const dropped = connect([await serve(({socket, url}, response) => {
+    if (answered.has(socket) && url !== '/livez') return socket.destroy();
     answered.add(socket);
     response.writeHead(204).end();
   })]);
@@ -204,12 +208,13 @@ async function types() {
   for (const call of [
     ...[['a', 'b'], [256], new Uint16Array(1), 2, {}, null, undefined].map(value => () => client.put('k', value)),
     ...[1, '1', [1], {etag: true}, {etag: NaN}].map(options => () => client.delete('k', options)),
-    ...[60, {ttl: NaN}, {ttl: 1.5}].map(options => () => client.put('k', '', options)),
+    ...[60, {ttl: 'soon'}, {ttl: 1.5}].map(options => () => client.put('k', '', options)),
     ...[{body: {a: 1}}, {headers: {a: '\n'}}, {timeoutMs: -1}].map(bad => () => client.request('PUT', '/db/k', bad)),
     () => client.get(1), () => client.list({limit: 1}), () => client.watch('k', 'now').next(),
     () => client.transaction({key: 'k'}), () => client.transaction([{key: 'k', delete: 'no'}]),
     () => client.increment('k', 0.5), () => client.increment('k', {ttl: 1}), () => client.increment('k', 1, {ttl: 0}),
-    () => raftd.withLock(client, 'k', 30), () => fenceOf('k', 5), () => fenceOf('k', {timeout: NaN}),
+    () => raftd.withLock(client, 'k', 30), () => fenceOf('k', 5), () => fenceOf('k', {timeout: 'soon'}),
+    () => fenceOf('k', {value: 7}), () => fenceOf('k', {signal: 'stop'}), () => client.watchHolder('').next(),
     async () => connect(MEMBERS[0]), async () => connect(MEMBERS, {key: env.CA}),
     async () => connect(MEMBERS, {cert: env.CA}), async () => connect(MEMBERS, {ca: argv[1]}),
   ]) await assert.rejects(call, /^(TypeError|RangeError)/, String(call));
@@ -246,6 +251,263 @@ async function tls() {
   assert.equal((await connect([untrusted, ...MEMBERS]).get('js/tls')).text, '1');
 }
 
+/** A connection that has died while it was idle does not make the outcome of a write unknown. */
+async function idle() {
+  const used = new Set(), writes = [];
+  let dead = new Set(), fail = socket => socket.destroy();
+  async function pause() {
+    await sleep(120);
+    dead = new Set(used);
+  }
+  const mocked = connect([await serve(({socket, method}, response) => {
+    if (dead.has(socket)) return fail(socket);
+    used.add(socket);
+    if (method !== 'GET') writes.push(method);
+    response.writeHead(204).end();
+  })]);
+  for (const [method, body] of [['PUT', '1'], ['POST', '2'], ['DELETE']]) {
+    mocked.close();
+    await mocked.request('GET', '/');
+    await pause();
+    assert.equal((await mocked.request(method, '/db/key', {body})).status, 204);
+  }
+  fail = () => {};
+  await pause();
+  await assert.rejects(mocked.request('DELETE', '/db/key', {timeoutMs: 200}), raftd.NotApplied);
+  assert.deepEqual(writes, ['PUT', 'POST', 'DELETE']);
+
+  // A living connection is kept.
+  await client.put('js/idle', '1');
+  await pause();
+  sent.length = 0;
+  assert(await client.delete('js/idle'));
+  assert.deepEqual([sent[0].line, countConnections()], ['GET /livez', 1]);
+}
+
+/** What programs for release 0.7.0 rely on. */
+async function oldArguments() {
+  for (const nothing of [null, false, 0, '', NaN]) {
+    assert(await connect(MEMBERS, {timeout: nothing}).put('js/arguments', '1', nothing));
+    assert.equal((await client.list('js/arguments', nothing)).length, 1);
+    assert(await client.delete('js/arguments', nothing));
+    assert(await fenceOf('js/arguments', nothing));
+    assert(await fenceOf('js/arguments', {timeout: nothing, fair: nothing, value: nothing, signal: nothing}));
+  }
+  assert.equal(connect(MEMBERS, {timeout: NaN}).timeout, Infinity);
+  await client.put('js/arguments', '1', {ttl: NaN});
+  assert.equal((await expiryOf('js/arguments')).ttl, null);
+
+  let losesResponse = true;
+  class Tenant extends raftd.Client {
+    get(key) {
+      return super.get(`js/tenant/${key}`);
+    }
+
+    async transaction(steps) {
+      for (const step of steps) step.key = `js/tenant/${step.key}`;
+      const revision = await super.transaction(steps);
+      if (!losesResponse) return revision;
+      losesResponse = false;
+      throw new raftd.UnknownOutcome('injected');
+    }
+  }
+  const tenant = new Tenant(MEMBERS, env.API_TOKEN, {ca: env.CA, timeout: 300});
+  assert.deepEqual([await tenant.increment('js-n', 1, {ttl: 900}), await tenant.increment('js-n')], [1, 2]);
+  assert.deepEqual((await client.list('js/tenant/')).map(({key, text}) => [key, text]), [['js/tenant/js-n', '2']]);
+  assert((await expiryOf('js/tenant/js-n')).ttl);
+  assert.deepEqual(await client.list('js-n'), []);
+}
+
+const ENDED = {value: undefined, done: true};
+const isAbort = error => error.name === 'AbortError' && error.code === 'ABORT_ERR' && error.cause === 'why';
+
+/** Starts a call, and returns its promise in an array once it has sent a matching request. */
+async function started(pattern, call) {
+  const before = countSent(pattern), promise = call();
+  await waitUntil(() => countSent(pattern) > before);
+  return [promise];
+}
+
+async function cancelsWatches() {
+  for (const watch of [options => client.watch('js/cancel/w', null, options),
+    options => client.watchHolder('js/cancel/w', options)]) {
+    for (const end of [updates => updates.return(), () => client.close()]) {
+      for (const isPending of [true, false]) {
+        const updates = watch();
+        assert(!(await updates.next()).done);
+        const pending = isPending && updates.next();
+        await end(updates);
+        assert.deepEqual(await (pending || updates.next()), ENDED);
+      }
+      const unstarted = watch();
+      await end(unstarted);
+      assert.deepEqual(await unstarted.next(), ENDED);
+    }
+    const controller = new AbortController(), {signal} = controller, updates = watch({signal});
+    await updates.next();
+    const pending = updates.next();
+    controller.abort('why');
+    await assert.rejects(pending, isAbort);
+    await assert.rejects(watch({signal}).next(), isAbort);
+  }
+}
+
+async function cancelsWaiters() {
+  const key = 'js/cancel/held', {signal} = new AbortController();
+  await raftd.withLock(client, key, 900, async lock => {
+    for (const fair of [false, true]) {
+      for (const [end, expected] of [[waiter => waiter.cancel(), raftd.Cancelled],
+        [() => client.close(), raftd.Cancelled], [(_, controller) => controller.abort('why'), isAbort]]) {
+        const controller = new AbortController();
+        const [waiter] = await started(/held\?wait/, () => fenceOf(key, {fair, signal: controller.signal}));
+        end(waiter, controller);
+        await assert.rejects(waiter, expected);
+        assert.deepEqual((await client.list(key)).map(({etag}) => etag), [lock.fence]);
+      }
+    }
+    assert(lock.held());
+  }, {signal});
+  assert.deepEqual(getEventListeners(signal, 'abort'), []);
+}
+
+/** Cancels shortly after each request of an acquisition in turn. */
+async function cancelsAnywhere(key, fair) {
+  const own = connect(MEMBERS), outcomes = new Set();
+  let waiter, left;
+  function countDown({request}) {
+    if (!request.path.includes(encodeURIComponent(key)) || left-- !== 0) return;
+    const target = waiter, cancel = Math.random() < 0.5 ? () => target.cancel() : () => own.close();
+    if (Math.random() < 0.5) queueMicrotask(cancel);
+    else setTimeout(cancel, 3 * Math.random());
+  }
+  requestStarts.subscribe(countDown);
+  for (let round = 0; round < Number(env.CANCEL_ROUNDS ?? 24); round++) {
+    let hasRun = false;
+    left = round % 12;
+    waiter = raftd.withLock(own, key, 900, () => { hasRun = true; }, {fair});
+    const error = await waiter.catch(error => error);
+    left = -1;
+    assert(hasRun ? !error : error instanceof raftd.Cancelled, error);
+    assert.deepEqual(await client.list(key), []);
+    outcomes.add(hasRun);
+    await sleep(4); // a late close() must not reach the next round
+  }
+  assert(outcomes.has(false));
+}
+
+/** Runs in its own process, which must end after close(), although no member answers. */
+async function closes() {
+  const silent = connect([await serve(() => {})]), dead = connect([env.CLOSED]);
+  const watches = [silent, dead].flatMap(by => [by.watch('').next(), by.watchHolder('key').next()]);
+  const calls = [silent.request('GET', '/db/key?wait=10m', {timeoutMs: 900000}), fenceOf('key', {}, dead)];
+  await waitUntil(() => sent.filter(({socket}) => socket?.bytesWritten).length >= 3);
+  for (const each of [silent, dead]) each.close();
+  await Promise.all(calls.map(call => assert.rejects(call, raftd.Cancelled)));
+  for (const watch of watches) assert.deepEqual(await watch, ENDED);
+  await waitUntil(() => sent.every(({socket}) => socket?.destroyed ?? true));
+}
+
+async function runsAlone(scenario) {
+  const [status] = await once(spawn(execPath, [argv[1], scenario], {stdio: 'inherit'}), 'exit');
+  assert.equal(status, 0);
+}
+
+async function cancel() {
+  await Promise.all([runsAlone('closes'), cancelsWatches().then(cancelsWaiters),
+    cancelsAnywhere('js/cancel/plain', false), cancelsAnywhere('js/cancel/fair', true)]);
+}
+
+async function election() {
+  const key = 'js/leader', holders = client.watchHolder(key), next = async () => (await holders.next()).value;
+  assert.deepEqual([await client.holder(key), await next()], [null, null]);
+  for (const value of ['alpha:80', 'two\nlines\n', new Uint8Array([255, 0]), undefined]) {
+    const change = next();
+    await raftd.withLock(client, key, 900, async ({fence}) => {
+      for (const holder of [await change, await client.holder(key)])
+        assert(holder.fence === fence && Buffer.from(value ?? '').equals(holder.value));
+      assert.equal((await client.holder(key)).text, Buffer.from(value ?? '').toString());
+      const stored = (await client.get(key)).text;
+      assert.equal(stored.replace(/[-0-9a-f]{36}$/, ''), value ? `${Buffer.from(value)}\n` : '');
+    }, {value, fair: true});
+    assert.equal(await next(), null);
+  }
+
+  const fence = await client.put(key, 'a holder of another kind\n', {ttl: 900}), other = await next();
+  assert.deepEqual([other.text, other.fence], ['a holder of another kind\n', fence]);
+  const change = next();
+  await client.request('PATCH', `/db/${key}`);
+  await assert.rejects(fenceOf(key, {fair: true, timeout: 0.05}), raftd.LockTimeout);
+  await client.delete(key);
+  assert.equal(await change, null);
+  await holders.return();
+}
+
+/** A member sheds waiting requests with 503, and refuses a put below a full prefix with 507. */
+async function survivesRefusals() {
+  const responses = [];
+  const mocked = connect([await serve(({url}, response) => {
+    const [status, body, etag = 0] = url === '/livez' ? [200] : responses.shift();
+    response.writeHead(status, {'Raftd-Term': 1, ETag: `"${etag}"`}).end(body);
+  })]);
+  responses.push([200, '{"revision":1}\n{"error":"shed"}\n'], [503], [200, '{"key":"k","value":""}\n{"revision":2}\n']);
+  const updates = mocked.watch('');
+  for (const reset of [true, false]) assert.equal((await updates.next()).value.reset, reset);
+  await updates.return();
+
+  responses.push([404], [503], [404], [200, 'first', 3], [304], [200, 'second', 4]);
+  const holders = mocked.watchHolder('k');
+  for (const fence of [undefined, 3, 4]) assert.equal((await holders.next()).value?.fence, fence);
+  await holders.return();
+
+  responses.push([412], [200, 'other', 5], [503], [507], [507], [200, ''], [507]);
+  for (const call of [() => fenceOf('k', {}, mocked), () => mocked.put('k', ''), () => mocked.increment('k')])
+    await assert.rejects(call, /^Rejected: 507/);
+  assert.deepEqual(responses, []);
+}
+
+/** The server never completes a handshake. */
+async function limitsHandshakes() {
+  const accepted = [], server = net.createServer(socket => accepted.push(socket.unref().resume()));
+  await once(server.listen(0, '127.0.0.1').unref(), 'listening');
+  const stuck = connect([`https://127.0.0.1:${server.address().port}`]);
+  const calls = times(300, () => assert.rejects(stuck.request('PUT', '/db/key'), raftd.NotApplied));
+  await waitUntil(() => accepted.length >= 32);
+  calls.push(assert.rejects(stuck.request('PATCH', '/db/key'), raftd.NotApplied)); // a renewal does not queue
+  const waiter = fenceOf('key', {}, stuck);
+  await waitUntil(() => accepted.length >= 33);
+  waiter.cancel();
+  await assert.rejects(waiter, raftd.Cancelled);
+  for (const socket of accepted) socket.destroy();
+  await Promise.all(calls);
+  assert.equal(accepted.length, 33);
+}
+
+/** The agent's timeout for idle connections also fires during a slow connect. */
+async function timesOutAfterSlowConnect() {
+  const silent = connect([await serve(() => {})]), {connect: original} = net.Socket.prototype;
+  net.Socket.prototype.connect = function (...options) {
+    net.Socket.prototype.connect = original;
+    return original.apply(this.once('connect', () => this.emit('timeout')), options);
+  };
+  await assert.rejects(silent.request('GET', '/', {timeoutMs: 200}), /timed out/);
+}
+
+/** The work does not begin if the lock is lost while the ticket is deleted. */
+async function beginsWithLock() {
+  let isTaken = false;
+  class Slow extends raftd.Client {
+    async request(method, path, options) {
+      if (method === 'DELETE' && path.includes('waiting-') && !isTaken) {
+        isTaken = await client.delete('js/slow');
+        await sleep(2000);
+      }
+      return super.request(method, path, options);
+    }
+  }
+  const slow = new Slow(MEMBERS, env.API_TOKEN, {ca: env.CA});
+  assert(await raftd.withLock(slow, 'js/slow', 2, lock => lock.held(), {fair: true}));
+}
+
 /** The name has an IPv6 address first, on which nothing listens, as localhost often does. */
 async function survivesSlowNameServer(url) {
   const addresses = [{address: '::1', family: 6}, {address: '127.0.0.1', family: 4}];
@@ -261,8 +523,8 @@ async function survivesSlowNameServer(url) {
 }
 
 /** Runs in its own process, which must end while its connection is open. */
-async function idle() {
-  await client.get('js/idle');
+async function exits() {
+  await client.get('js/exits');
   process.on('exit', () => assert(!sent.pop().socket.destroyed));
 }
 
@@ -270,14 +532,16 @@ async function own() {
   const url = await serve((request, response) => response.end()), mocked = connect([url]);
   await Promise.all(times(300, () => mocked.get('key')));
   assert(countConnections() < 200, 'a burst shares its connections');
-  const child = spawn(execPath, [argv[1], 'idle'], {stdio: 'inherit'});
-  await Promise.all([once(child, 'exit'), survivesSlowNameServer(url)]);
-  assert.equal(child.exitCode, 0);
+  await timesOutAfterSlowConnect();
+  await limitsHandshakes();
+  await Promise.all([runsAlone('exits'), runsAlone('begins_with_lock'), survivesRefusals(),
+    survivesSlowNameServer(url)]);
 }
 
 const scenarios = {
-  keys, lost, count, shared, fair, connections, burst, types, tls, idle, own,
-  proxy_503: proxy503, try_lock: tryLock, counter_ttl: counterTtl,
+  keys, lost, count, shared, fair, connections, burst, types, tls, idle, cancel, election, own, exits, closes,
+  proxy_503: proxy503, try_lock: tryLock, counter_ttl: counterTtl, arguments: oldArguments,
+  begins_with_lock: beginsWithLock,
 };
 process.exitCode = 1; // Node.js also exits if a promise can never settle
 scenarios[argv[2]]().then(() => { process.exitCode = 0; });

@@ -2,10 +2,9 @@ export function withLock<T>(client: Client, key: string, ttl: number, work: (loc
     key: string;
     fence: number;
     held: () => boolean;
-}) => Promise<T>, options?: {
-    timeout?: number | undefined;
-    fair?: boolean | undefined;
-}): Promise<T>;
+}) => Promise<T>, options?: LockOptions): Promise<T> & {
+    cancel: () => void;
+};
 export class Unavailable extends Error {
 }
 export class NotApplied extends Unavailable {
@@ -22,11 +21,19 @@ export class LockUnavailable extends LockTimeout {
 }
 export class Untrusted extends NotApplied {
 }
+export class Cancelled extends Error {
+}
 export class Entry {
     constructor(key: string, value: Uint8Array, etag: number);
     key: string;
     value: Uint8Array;
     etag: number;
+    get text(): string;
+}
+export class Holder {
+    constructor(value: Uint8Array, fence: number);
+    value: Uint8Array;
+    fence: number;
     get text(): string;
 }
 export class Client {
@@ -81,7 +88,14 @@ export class Client {
         body: string;
         bytes: Uint8Array;
     }>;
-    watch(prefix: string, since?: number | null): AsyncGenerator<Update>;
+    watch(prefix: string, since?: number | null, options?: {
+        signal?: AbortSignal;
+    }): AsyncGenerator<Update>;
+    private streamUpdates;
+    holder(key: string): Promise<Holder | null>;
+    watchHolder(key: string, options?: {
+        signal?: AbortSignal;
+    }): AsyncGenerator<Holder | null>;
 }
 export type Step = {
     key: string;
@@ -95,11 +109,18 @@ export type Options = {
     headers?: Record<string, string>;
     body?: Body;
     timeoutMs?: number;
+    signal?: AbortSignal;
 };
 export type Update = {
     revision: number;
     reset: boolean;
     changes: Map<string, Uint8Array | null>;
+};
+export type LockOptions = {
+    timeout?: number | undefined;
+    fair?: boolean | undefined;
+    value?: string | Uint8Array | undefined;
+    signal?: AbortSignal | undefined;
 };
 export type Counter = {
     text: string;
