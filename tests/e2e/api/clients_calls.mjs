@@ -498,7 +498,8 @@ async function beginsWithLock() {
   class Slow extends raftd.Client {
     async request(method, path, options) {
       if (method === 'DELETE' && path.includes('waiting-') && !isTaken) {
-        isTaken = await client.delete('js/slow');
+        isTaken = true;
+        assert(await client.delete('js/slow'));
         await sleep(2000);
       }
       return super.request(method, path, options);
