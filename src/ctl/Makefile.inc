@@ -222,6 +222,8 @@ raftctl_SOURCES = \
 	src/ctl/process/follow.h \
 	src/ctl/process/job.c \
 	src/ctl/process/job.h \
+	src/ctl/process/mirror.c \
+	src/ctl/process/mirror.h \
 	src/ctl/process/process_tree.c \
 	src/ctl/process/process_tree.h \
 	src/ctl/process/reload.c \

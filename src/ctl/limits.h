@@ -250,6 +250,9 @@ _Static_assert(RECORD_TTL_MIN_MS <= LOCK_DEFAULT_TTL_MS, "a member takes the def
 #define FOLLOW_RETRY_MIN_MS 1000
 /* Maximum delay before a retry, after repeated failures to read or export the keys. */
 #define FOLLOW_RETRY_MAX_MS 30000
+/* export -follow lists its keys again once the changes since its last listing exceed both this size
+ * and that of the listing. This bounds its temporary file, and the work of each update. */
+#define MIRROR_CHANGES_MIN_BYTES (UINT64_C(4) << 20)
 /* If the command of raftctl export -follow runs this long, raftctl reports it, and does so again
  * whenever the time has doubled. */
 #define RELOAD_SLOW_MS 10000

@@ -1,5 +1,5 @@
 /* The subcommand export. It checks all keys, and then the directory, before it writes a file.
- * -follow repeats the whole export after each change. */
+ * -follow repeats the whole export after each change, from a local mirror of the keys. */
 #include <err.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -21,6 +21,7 @@
 #include "ctl/key_sets/preview.h"
 #include "ctl/limits.h"
 #include "ctl/process/follow.h"
+#include "ctl/process/mirror.h"
 #include "ctl/process/reload.h"
 #include "wire/key.h"
 
@@ -425,10 +426,13 @@ static void export_once(struct ctl *ctl, const struct follow *follow)
                           .is_exported.limit = BYTES_NO_LIMIT,
                           .shown.limit = BYTES_NO_LIMIT};
 
-    listing_open(&e.listing, ctl, &e.prefix);
-    if (e.listing.lines.content.size == 0 && !allows_no_keys(args))
-        listing_exit_without_keys(&e.prefix);
+    if (follow != NULL)
+        listing_open_mirrored(&e.listing, ctl, &e.prefix, follow->mirror);
+    else
+        listing_open(&e.listing, ctl, &e.prefix);
     select_keys(&e);
+    if (e.is_exported.size == 0 && !allows_no_keys(args))
+        listing_exit_without_keys(&e.prefix);
     check_no_file_is_a_directory(&e);
     exit_if_unusable(&e);
 
@@ -474,7 +478,8 @@ static void update_files(struct follow *f)
 static _Noreturn void export_until_signal(struct ctl *ctl)
 {
     const char *prefix = ctl->args.all ? "" : ctl->args.prefix;
-    struct follow f = {.ctl = ctl, .prefixes = &prefix, .prefix_count = 1, .update = update_files};
+    struct follow f = {
+        .ctl = ctl, .prefixes = &prefix, .prefix_count = 1, .update = update_files, .mirror = mirror_open()};
 
     reload_until_signal(&f, ctl->args.command);
 }

@@ -4,8 +4,10 @@
 
 #include <err.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/param.h>
 
+#include "base/check.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/visible.h"
 #include "ctl/limits.h"
@@ -27,6 +29,7 @@ enum outcome listing_open_at(struct listing *l, struct ctl *ctl, const struct op
         .reads_past = at->text[0] != '\0',
     };
 
+    *l = (struct listing){0};
     spool_open(&l->lines);
     r.http.limit_ms = MAX(ctl->client.options.timeout_ms, LISTING_SILENCE_MS);
     http_set_path(&r.http, "/db/?prefix=%s&stale=%d", prefix->encoded, ctl->args.stale);
@@ -46,25 +49,109 @@ enum outcome listing_open_at(struct listing *l, struct ctl *ctl, const struct op
     return OUTCOME_DONE;
 }
 
-bool listing_next(struct listing *l, struct record *out)
+/* The changes of one key stay in the order of their places in the snapshot. */
+static int compare_changes(const void *left, const void *right)
 {
-    if (jsonl_read_listed(l->reader, out))
+    const struct record *a = left, *b = right;
+    const int order = view_compare(a->key, b->key);
+
+    if (order != 0)
+        return order;
+    return (a->key.data > b->key.data) - (a->key.data < b->key.data);
+}
+
+static void sort_changes(struct listing *l)
+{
+    struct record r;
+    size_t count = 0;
+
+    for (struct view rest = l->snapshot.changes; record_take(&rest, &r);)
+        count++;
+    l->changes = xcalloc(count + 1, sizeof *l->changes);
+    struct view rest = l->snapshot.changes;
+    for (size_t i = 0; i < count; i++)
+        (void)record_take(&rest, &l->changes[i]);
+    qsort(l->changes, count, sizeof *l->changes, compare_changes);
+    for (size_t i = 0; i < count; i++) {
+        const bool is_replaced = i + 1 < count && view_equal(l->changes[i].key, l->changes[i + 1].key);
+
+        if (!is_replaced)
+            l->changes[l->change_count++] = l->changes[i];
+    }
+}
+
+void listing_open_mirrored(struct listing *l, struct ctl *ctl, const struct operand *prefix, struct mirror *mirror)
+{
+    *l = (struct listing){0};
+    if (!mirror_snapshot_open(&l->snapshot, mirror)) {
+        listing_open(l, ctl, prefix);
+        mirror_require(mirror, ctl->client.response.index);
+        return;
+    }
+    l->reader = reader_of_view(l->snapshot.lines);
+    sort_changes(l);
+}
+
+static bool is_mirrored(const struct listing *l)
+{
+    return l->snapshot.mirror != NULL;
+}
+
+static bool read_listed(struct listing *l)
+{
+    if (jsonl_read_listed(l->reader, &l->listed))
         return true;
     if (l->reader->err != 0)
         errx(EXIT_NOT_APPLIED, "the response is malformed: try again");
     return false;
 }
 
+/* Negative: the listed key comes next; positive: the change does; 0: the change replaces it. */
+static int compare_next(const struct listing *l)
+{
+    if (l->next_change == l->change_count)
+        return -1;
+    if (!l->has_listed)
+        return 1;
+    return view_compare(l->listed.key, l->changes[l->next_change].key);
+}
+
+bool listing_next(struct listing *l, struct record *out)
+{
+    for (;;) {
+        if (!l->has_listed)
+            l->has_listed = read_listed(l);
+        if (!l->has_listed && l->next_change == l->change_count)
+            return false;
+        const int order = compare_next(l);
+        if (order <= 0)
+            l->has_listed = false;
+        if (order < 0) {
+            *out = l->listed;
+            return true;
+        }
+        *out = l->changes[l->next_change++];
+        if (record_exists(out))
+            return true;
+    }
+}
+
 void listing_rewind(struct listing *l)
 {
     reader_free(l->reader);
-    l->reader = reader_of_view(l->lines.content);
+    l->reader = reader_of_view(is_mirrored(l) ? l->snapshot.lines : l->lines.content);
+    l->has_listed = false;
+    l->next_change = 0;
 }
 
 void listing_close(struct listing *l)
 {
     reader_free(l->reader);
-    spool_close(&l->lines);
+    free(l->changes);
+    if (is_mirrored(l))
+        mirror_snapshot_close(&l->snapshot);
+    else
+        spool_close(&l->lines);
 }
 
 bool listing_is_directory_marker(const struct record *r)

@@ -7,12 +7,20 @@
 #include "ctl/args/operand.h"
 #include "ctl/ctl.h"
 #include "ctl/io/spool.h"
+#include "ctl/process/mirror.h"
 #include "wire/reader.h"
 #include "wire/record.h"
 
 struct listing {
     struct spool lines; /* the keys as JSON Lines (wire/jsonl/jsonl.h) */
     struct reader *reader;
+
+    /* A listing from a mirror has these fields instead of `lines`. */
+    struct mirror_snapshot snapshot;
+    struct record *changes; /* the last change of each key, in key order */
+    size_t change_count, next_change;
+    struct record listed; /* if `has_listed` is set, it has been read but not yet returned */
+    bool has_listed;
 };
 
 /* Fetches the whole listing, honouring -at and -stale. */
@@ -21,8 +29,11 @@ void listing_open(struct listing *l, struct ctl *ctl, const struct operand *pref
  * function returns the outcome instead of exiting. It still exits if the listing is interrupted
  * partway. The listing is open only if the result is OUTCOME_DONE. */
 enum outcome listing_open_at(struct listing *l, struct ctl *ctl, const struct operand *prefix, const struct when *at);
+/* Like listing_open, but sends no request if the mirror of the prefix is current. */
+void listing_open_mirrored(struct listing *l, struct ctl *ctl, const struct operand *prefix, struct mirror *mirror);
 /* Sets *out to the next key, in key order, or returns false at the end. The record is valid until
- * the next call. For a key with a lease, ttl_ms is the lease's TTL. */
+ * the next call. For a key with a lease, ttl_ms is the lease's TTL; from a mirror, `lease` may be
+ * set instead. */
 bool listing_next(struct listing *l, struct record *out);
 void listing_rewind(struct listing *l);
 void listing_close(struct listing *l);

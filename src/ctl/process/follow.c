@@ -1,6 +1,7 @@
-/* A watch covers one prefix and blocks, so each prefix has a watcher process. A watcher only wakes
- * the parent; the update reads the keys itself, and therefore always sees whole revisions. No
- * revision is remembered, so compaction, a restore and a re-created cluster are not special cases.
+/* A watch covers one prefix and blocks, so each prefix has a watcher process. A watcher wakes the
+ * parent; the update reads the keys itself, from the mirror or the cluster, and therefore always
+ * sees whole revisions. Each stream begins with a new listing, so compaction, a restore and a
+ * re-created cluster are not special cases.
  * The parent never waits for the network, and handles signals promptly during an outage. */
 #include "ctl/process/follow.h"
 
@@ -16,7 +17,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/text.h"
-#include "ctl/client/fields.h"
+#include "ctl/archive_files/change_file.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
 #include "ctl/limits.h"
@@ -41,6 +42,7 @@ static void schedule(struct follow *f, uint64_t delay_ms)
 
 struct watcher {
     struct client *client;
+    struct mirror *mirror; /* may be NULL */
     pid_t parent;
     bool has_changes; /* since the last revision line */
 };
@@ -50,29 +52,59 @@ static void wake_parent(const struct watcher *w)
     sigqueue(w->parent, WAKE_SIGNAL, (union sigval){.sival_int = (int)w->client->current});
 }
 
-static void take_line(void *context, json_t *line)
+/* A stream cannot be interrupted, so the watcher exits, and the parent starts another. */
+static _Noreturn void start_over(const struct watcher *w)
+{
+    mirror_drop(w->mirror);
+    wake_parent(w);
+    _exit(EXIT_DONE);
+}
+
+static void take_line(void *context, struct view line)
 {
     struct watcher *w = context;
 
-    if (!field_exists(line, "revision")) {
+    if (w->mirror != NULL)
+        mirror_take_line(w->mirror, line);
+    if (change_file_is_change(line)) {
         w->has_changes = true;
-    } else if (w->has_changes) {
-        wake_parent(w);
-        w->has_changes = false;
+        return;
     }
+    if (w->mirror != NULL && mirror_is_overgrown(w->mirror))
+        start_over(w);
+    if (w->has_changes)
+        wake_parent(w);
+    w->has_changes = false;
+}
+
+static enum outcome watch_with_mirror(struct watcher *w, const struct watch_stream *plain)
+{
+    struct watch_stream detailed = *plain;
+    enum outcome outcome = mirror_list(w->mirror, w->client, &plain->prefix, &detailed.revision);
+
+    detailed.resumes = true;
+    detailed.has_details = true;
+    if (outcome == OUTCOME_DONE)
+        outcome = watch_stream_read(&detailed, w->client);
+    mirror_drop(w->mirror);
+    if (w->client->response.status == HTTP_BAD_REQUEST) /* a member before 0.8.0 has no details */
+        return watch_stream_read(plain, w->client);
+    return outcome;
 }
 
 /* A failed watch also wakes the parent, whose update then reports the outage or the refusal. */
-static _Noreturn void watch_prefix(struct client *client, const char *prefix)
+static _Noreturn void watch_prefix(const struct follow *f, const char *prefix)
 {
-    struct watcher w = {.client = client, .parent = getppid()};
-    const struct watch_stream stream = {.prefix = operand_parse(prefix), .take_line = take_line, .context = &w};
+    struct client *client = &f->ctl->client;
+    struct watcher w = {.client = client, .mirror = f->mirror, .parent = getppid()};
+    const struct watch_stream stream = {.prefix = operand_parse(prefix), .take_text = take_line, .context = &w};
     bool was_limited = false;
 
     setlinebuf(stderr); /* the messages of several watchers must not interleave */
     for (;;) {
         w.has_changes = true; /* keys may have been deleted between two streams */
-        const enum outcome outcome = watch_stream_read(&stream, client);
+        const enum outcome outcome =
+            w.mirror != NULL ? watch_with_mirror(&w, &stream) : watch_stream_read(&stream, client);
         const bool is_limited = client->response.status == HTTP_TOO_MANY_REQUESTS;
 
         if (is_limited && !was_limited)
@@ -91,7 +123,7 @@ static void start_missing_watchers(struct follow *f)
             continue;
         const pid_t child = job_fork();
         if (child == 0)
-            watch_prefix(&f->ctl->client, f->prefixes[i]);
+            watch_prefix(f, f->prefixes[i]);
         if (child > 0)
             f->watchers[i] = child;
         else
@@ -105,6 +137,8 @@ static bool forget_watcher(struct follow *f, pid_t child)
     for (int i = 0; i < f->prefix_count; i++) {
         if (f->watchers[i] == child) {
             f->watchers[i] = 0;
+            if (f->mirror != NULL)
+                mirror_abandon(f->mirror);
             schedule(f, FOLLOW_RETRY_MIN_MS);
             return true;
         }
@@ -205,6 +239,7 @@ static struct follow_event finish_update(struct follow *f, int status)
 
 void follow_open(struct follow *f)
 {
+    CHECK(f->mirror == NULL || f->prefix_count == 1);
     f->output_fd = memfd_create("output", MFD_CLOEXEC);
     f->messages_fd = memfd_create("messages", MFD_CLOEXEC);
     if (f->output_fd < 0 || f->messages_fd < 0)

@@ -15,6 +15,7 @@
 
 #include "base/bytes.h"
 #include "ctl/ctl.h"
+#include "ctl/process/mirror.h"
 
 struct follow {
     /* The caller sets these fields, and zeroes the others. */
@@ -22,6 +23,8 @@ struct follow {
     const char *const *prefixes; /* as the user entered them */
     int prefix_count;
     void (*update)(struct follow *f);
+    /* If it is set, the watcher of the only prefix keeps it current, for updates to read. */
+    struct mirror *mirror;
     /* Signals that follow_next must report to the caller. They remain blocked after
      * follow_close. */
     sigset_t signals;

@@ -5,15 +5,19 @@
 #include <jansson.h>
 #include <stdbool.h>
 
+#include "base/bytes.h"
 #include "ctl/args/operand.h"
 #include "ctl/client/client.h"
 
 struct watch_stream {
     struct operand prefix;
-    bool resumes;  /* if false, the stream begins with the existing keys */
-    long revision; /* if `resumes` is set, the stream begins after this revision */
+    bool resumes;     /* if false, the stream begins with the existing keys */
+    long revision;    /* if `resumes` is set, the stream begins after this revision */
+    bool has_details; /* see "Details of changes" in raftd-http(7); it needs `resumes` */
 
+    /* Set one of these. take_text gets the line unparsed, with its newline. */
     void (*take_line)(void *context, json_t *line); /* must not keep or release `line` */
+    void (*take_text)(void *context, struct view line);
     void *context;
 };
 

@@ -101,6 +101,42 @@ ctl put web/a 10.0.0.1 -ttl 1s
 eventually "its renewal runs no command, and its expiry removes the file" 10 holds instances '[] [a] []'
 unfollow
 
+# ---- changes are applied without a listing ----
+
+listings() {
+    for n in 1 2 3; do metric_of $n 'raftd_calls_total{.*call="list".*}'; done | awk '{ sum += $1 } END { print sum }'
+}
+mirrored() { # WHAT VALUES
+    eventually "$1" 5 holds values "$2"
+}
+for key in b d f; do ctl put mirror/$key $key; done
+in_background out export -prefix mirror/ mirror -follow -prune -- sh -c 'awk 1 mirror/* >values'
+mirrored "the first export has listed the keys" 'b d f'
+for value in 1 2; do
+    ctl put mirror/d $value
+    mirrored "the watch begins" "b $value f"
+done
+before=$(listings)
+check "listings are counted" test "$before" -gt 0
+for key in g a c; do ctl put mirror/$key $key; done
+mirrored "new keys are merged" 'a b c 2 f g'
+for key in b g; do ctl del mirror/$key; done
+mirrored "listed and new keys are deleted" 'a c 2 f'
+answers POST 1 /v3/lease/grant 200 -d '{"ID":"7","TTL":600}'
+answers POST 1 /v3/kv/put 200 -d "{\"key\":\"$(printf mirror/f | base64)\",\"lease\":\"7\"}"
+reports 'mirror/f is skipped'
+printf 'zero\0\377' | tee binary | ctl put mirror/b
+eventually "a deleted key returns with a binary value" 5 cmp -s binary mirror/b
+check "the key with a lease has no file" test ! -e mirror/f
+equals "no change has caused a listing" "$before" "$(listings)"
+
+for n in {1..5}; do head -c 1000000 /dev/zero | tr '\0' "$n" | tee large | ctl put mirror/b; done
+eventually "large changes are exported" 5 cmp -s large mirror/b
+ctl del mirror/b
+mirrored "and so are those after them" 'a c 2'
+check "a new listing has replaced them" test "$(listings)" -gt "$before"
+unfollow
+
 # ---- a command that hangs ----
 
 eventually "a hung command is reported" 15 grep -q 'still running after 10 seconds' hung.log
