@@ -56,7 +56,7 @@ export class LockTimeout extends Error {}
 export class LockUnavailable extends LockTimeout {}
 /** One side of a TLS connection does not accept the certificate of the other. */
 export class Untrusted extends NotApplied {}
-/** A waiting call was ended by its handle, by Client.close(), or by a signal. */
+/** A waiting call was ended by its handle, by Client.close({cancel: true}), or by a signal. */
 export class Cancelled extends Error {}
 /** The error for a signal has the form of those of Node.js. */
 class AbortError extends Cancelled {
@@ -142,7 +142,7 @@ function throwIfCancelled(signal) {
   if (signal?.aborted) throw cancellationOf(signal);
 }
 
-/** @type {WeakMap<Client, AbortController>} aborted by the next close() of each client */
+/** @type {WeakMap<Client, AbortController>} aborted by the next cancelling close() of each client */
 const closings = new WeakMap();
 
 /** @param {Client} client */
@@ -167,7 +167,7 @@ class Wait {
   }
 
   /**
-   * Follows close() and the caller's signal until the returned function is called.
+   * Follows a cancelling close() and the caller's signal until the returned function is called.
    * @param {AbortSignal | undefined} signal
    */
   listen(signal) {
@@ -796,12 +796,15 @@ export class Client {
   }
 
   /**
-   * Ends the watches, long polls and lock waiters, and closes the idle connections. Other calls
-   * continue, held locks stay held, and later calls connect again.
+   * Closes the idle connections. With `cancel`, it also ends the watches, long polls and lock
+   * waiters. Other calls continue, held locks stay held, and later calls connect again.
+   * @param {{cancel?: boolean}} [options]
    */
-  close() {
-    closingOf(this).abort(new Cancelled('the client was closed'));
-    closings.delete(this);
+  close(options) {
+    if (options?.cancel) {
+      closingOf(this).abort(new Cancelled('the client was closed'));
+      closings.delete(this);
+    }
     for (const pool of this.pools.values()) pool.closeIdle();
   }
 
@@ -917,17 +920,30 @@ export class Client {
   }
 
   /**
-   * Uses get if a subclass overrides it, for example to add a prefix to each key.
-   * @private @param {string} key @param {number} deadline @returns {Promise<Counter>}
+   * A subclass may override get, for example to add a prefix to each key. One that overrides
+   * increment instead of transaction has already renamed the key.
+   * @private
    */
+  countersUseOverriddenGet() {
+    const own = Client.prototype;
+    if (this.get === own.get) return false;
+    return this.transaction !== own.transaction || this.increment === own.increment;
+  }
+
+  /** @private @param {string} key */
+  getForCounter(key) {
+    return this.countersUseOverriddenGet() ? this.get(key) : Client.prototype.get.call(this, key);
+  }
+
+  /** @private @param {string} key @param {number} deadline @returns {Promise<Counter>} */
   async readCounter(key, deadline) {
     const missing = {text: '0', etag: 0};
     try {
-      if (this.get === Client.prototype.get) return await this.listCounter(key, deadline) ?? missing;
+      if (!this.countersUseOverriddenGet()) return await this.listCounter(key, deadline) ?? missing;
     } catch (error) {
       if (!isForbidden(error)) throw error; // the user's permission may be for this key only
     }
-    const entry = await this.get(key);
+    const entry = await this.getForCounter(key);
     return entry ? this.addTtl(entry, deadline) : missing;
   }
 
@@ -979,7 +995,7 @@ export class Client {
       await this.repeatTransaction(steps).catch(error => {
         if (!(error instanceof Conflict)) throw error;
       });
-      const isApplied = Boolean(await this.get(marker));
+      const isApplied = Boolean(await this.getForCounter(marker));
       if (performance.now() < expiry) return isApplied;
     } catch (error) {
       throw new UnknownOutcome(String(error));
@@ -1156,7 +1172,7 @@ export class Client {
 
   /**
    * Yields all keys, unless `since` is given, and then each revision exactly once. It ends at its
-   * return() or at close(), and throws an AbortError at the signal.
+   * return() or at close({cancel: true}), and throws an AbortError at the signal.
    * @param {string} prefix @param {number | null} since @param {{signal?: AbortSignal}} options
    * @returns {AsyncGenerator<Update>}
    */

@@ -81,7 +81,7 @@ independent_scenarios() {
     scenario types "wrong types are refused"
     scenario tls "certificates are used, and wrong ones are named"
     scenario idle "a write checks an idle connection"
-    scenario arguments "the arguments and subclasses of 0.7.0 work"
+    scenario arguments "the arguments and subclasses of 0.7.0 and 0.8.0 work"
     scenario cancel "whatever waits can be cancelled"
     scenario election "the holder of a lock can be read and watched"
     scenario own "the cases that are specific to the language"

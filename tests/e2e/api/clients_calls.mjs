@@ -316,9 +316,22 @@ async function oldArguments() {
   assert.deepEqual((await client.list('js/tenant/')).map(({key, text}) => [key, text]), [['js/tenant/js-n', '2']]);
   assert((await expiryOf('js/tenant/js-n')).ttl);
   assert.deepEqual(await client.list('js-n'), []);
+
+  class Wrapper extends raftd.Client {
+    get(key) {
+      return super.get(`js/wrapper/${key}`);
+    }
+
+    increment(key) {
+      return super.increment(`js/wrapper/${key}`);
+    }
+  }
+  const wrapper = new Wrapper(MEMBERS, env.API_TOKEN, {ca: env.CA});
+  assert.deepEqual([await wrapper.increment('n'), await wrapper.increment('n')], [1, 2]);
+  assert.equal((await wrapper.get('n')).text, '2');
 }
 
-const ENDED = {value: undefined, done: true};
+const ENDED = {value: undefined, done: true}, CANCEL = {cancel: true};
 const isAbort = error => error.name === 'AbortError' && error.code === 'ABORT_ERR' && error.cause === 'why';
 
 /** Starts a call, and returns its promise in an array once it has sent a matching request. */
@@ -331,7 +344,7 @@ async function started(pattern, call) {
 async function cancelsWatches() {
   for (const watch of [options => client.watch('js/cancel/w', null, options),
     options => client.watchHolder('js/cancel/w', options)]) {
-    for (const end of [updates => updates.return(), () => client.close()]) {
+    for (const end of [updates => updates.return(), () => client.close(CANCEL)]) {
       for (const isPending of [true, false]) {
         const updates = watch();
         assert(!(await updates.next()).done);
@@ -346,6 +359,7 @@ async function cancelsWatches() {
     const controller = new AbortController(), {signal} = controller, updates = watch({signal});
     await updates.next();
     const pending = updates.next();
+    client.close(); // by default, this does not end the watch
     controller.abort('why');
     await assert.rejects(pending, isAbort);
     await assert.rejects(watch({signal}).next(), isAbort);
@@ -357,7 +371,8 @@ async function cancelsWaiters() {
   await raftd.withLock(client, key, 900, async lock => {
     for (const fair of [false, true]) {
       for (const [end, expected] of [[waiter => waiter.cancel(), raftd.Cancelled],
-        [() => client.close(), raftd.Cancelled], [(_, controller) => controller.abort('why'), isAbort]]) {
+        [() => client.close(CANCEL), raftd.Cancelled],
+        [(_, controller) => controller.abort('why'), isAbort]]) {
         const controller = new AbortController();
         const [waiter] = await started(/held\?wait/, () => fenceOf(key, {fair, signal: controller.signal}));
         end(waiter, controller);
@@ -376,7 +391,7 @@ async function cancelsAnywhere(key, fair) {
   let waiter, left;
   function countDown({request}) {
     if (!request.path.includes(encodeURIComponent(key)) || left-- !== 0) return;
-    const target = waiter, cancel = Math.random() < 0.5 ? () => target.cancel() : () => own.close();
+    const target = waiter, cancel = Math.random() < 0.5 ? () => target.cancel() : () => own.close(CANCEL);
     if (Math.random() < 0.5) queueMicrotask(cancel);
     else setTimeout(cancel, 3 * Math.random());
   }
@@ -401,7 +416,7 @@ async function closes() {
   const watches = [silent, dead].flatMap(by => [by.watch('').next(), by.watchHolder('key').next()]);
   const calls = [silent.request('GET', '/db/key?wait=10m', {timeoutMs: 900000}), fenceOf('key', {}, dead)];
   await waitUntil(() => sent.filter(({socket}) => socket?.bytesWritten).length >= 3);
-  for (const each of [silent, dead]) each.close();
+  for (const each of [silent, dead]) each.close(CANCEL);
   await Promise.all(calls.map(call => assert.rejects(call, raftd.Cancelled)));
   for (const watch of watches) assert.deepEqual(await watch, ENDED);
   await waitUntil(() => sent.every(({socket}) => socket?.destroyed ?? true));

@@ -372,6 +372,16 @@ def arguments():
     assert [entry.key for entry in client.list("py/tenant/")] == ["py/tenant/count"]
     assert expiry_of("py/tenant/count")["ttl"]
 
+    class Wrapper(sys.modules["raftd_client"].Client):
+        def get(self, key):
+            return super().get("py/wrapper/" + key)
+
+        def increment(self, key):
+            return super().increment("py/wrapper/" + key)
+
+    wrapper = Wrapper(MEMBERS, TOKEN, CA)
+    assert [wrapper.increment("count"), wrapper.increment("count"), wrapper.get("count").text] == [1, 2, "2"]
+
 
 def cancel():
     # Only a cancellation can end a wait before the test's deadline.
@@ -391,7 +401,7 @@ def cancel():
         calls += [threads.submit(closed.request, "GET", path, {"If-None-Match": '"0"'}, None, 500) for path in polled]
         wait_until(is_waiting)
         wait_until(lambda: all(len(lock._waits._references) == locks.count(lock) for lock in locks))
-        closed.close()
+        closed.close(cancel=True)
         for watch in watches:
             watch.result(120)
         for call in calls:
@@ -420,6 +430,7 @@ def cancel():
     rest = threads.submit(list, watch)
     time.sleep(0.05)
     watch.close()
+    getattr(client, "blocking", client).close()  # by default, this does not end the other watch
     assert rest.result(120) == []
     assert client.put("py/cancel", "1") == next(other).revision
 
@@ -516,7 +527,7 @@ def daemon_keeps_its_files():
 
 def signal_handler_closes_client():
     def stop(*_):
-        client.close()
+        client.close(cancel=True)
         client.put("py/signal-handled", "1")
     signal.signal(signal.SIGALRM, stop)
     for _ in client.watch("py/signal/"):

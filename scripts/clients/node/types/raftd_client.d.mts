@@ -49,7 +49,9 @@ export class Client {
     private slots;
     private failures;
     private increments;
-    close(): void;
+    close(options?: {
+        cancel?: boolean | undefined;
+    } | undefined): void;
     get(key: string): Promise<Entry | null>;
     list(prefix?: string, options?: {
         after?: string | undefined;
@@ -68,6 +70,8 @@ export class Client {
     }): Promise<number>;
     private serveIncrements;
     private addAll;
+    private countersUseOverriddenGet;
+    private getForCounter;
     private readCounter;
     private listCounter;
     private addTtl;

@@ -509,12 +509,13 @@ class Client:
         self._waits = _Waits()
         self._contenders = _PerProcess(_Turns)
 
-    def close(self) -> None:
-        """Ends watches, long polls and lock waiters, and closes the idle connections.
+    def close(self, *, cancel: bool = False) -> None:
+        """Closes the idle connections. With `cancel`, it also ends watches, long polls and lock waiters.
 
         Held locks and other calls are not affected, and a later call opens a new connection.
         """
-        self._waits.cancel()
+        if cancel:
+            self._waits.cancel()
         for pool in self._pools.get().copy().values():
             pool.close()
 
@@ -616,19 +617,29 @@ class Client:
             raise
         return True
 
-    def _is_customized(self) -> bool:
-        """Returns whether a subclass or the program has replaced a method that counters use."""
-        return any(getattr(method, "__func__", None) is not own
-                   for method, own in zip((self.get, self.transaction), self._own_methods))
+    _own_methods: dict[str, object] = {"get": get, "transaction": transaction, "increment": increment}
 
-    _own_methods = (get, transaction)
+    def _is_replaced(self, method: str) -> bool:
+        return getattr(getattr(self, method), "__func__", None) is not self._own_methods[method]
+
+    def _is_customized(self) -> bool:
+        """Returns whether counters must use the get and transaction of a subclass.
+
+        One that overrides increment instead of transaction has already renamed the key.
+        """
+        if self._is_replaced("transaction"):
+            return True
+        return self._is_replaced("get") and not self._is_replaced("increment")
+
+    def _get_for_counter(self, key: str) -> Entry | None:
+        return self.get(key) if self._is_customized() else Client.get(self, key)
 
     def _read_counter(self, key: str) -> tuple[Entry, int | None]:
         """Returns the counter and its remaining seconds. Only a listing shows both value and TTL."""
         missing = Entry(key, b"0", 0)
         if self._is_customized() or not self._may_list_counters:
             _this_thread.read_key = key
-            entry = self.get(key)
+            entry = self._get_for_counter(key)
             return (entry, self._seconds_left(_this_thread.read_key)) if entry else (missing, None)
         try:
             lines = _lines_of(self._retry("GET", f"/db/?prefix={quote(key)}&limit=1", _JSON_LINES))
@@ -664,7 +675,7 @@ class Client:
                 back_off(doubt)
                 # Once a repetition has a response, the first attempt can no longer be applied.
                 self._repeat(steps)
-                is_applied = self.get(marker) is not None
+                is_applied = self._get_for_counter(marker) is not None
         except (Unavailable, Rejected) as error:
             raise UnknownOutcome(str(error)) from error
         if time.monotonic() >= expiry:

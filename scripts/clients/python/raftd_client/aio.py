@@ -99,8 +99,9 @@ class AsyncClient:
                                     retry_proxy_errors=retry_proxy_errors)
         self._executor = core._PerProcess(lambda: concurrent.futures.ThreadPoolExecutor(MAX_CALLS, "raftd"))
 
-    async def close(self) -> None:
-        self.blocking.close()
+    async def close(self, *, cancel: bool = True) -> None:
+        """Unlike that of Client, it ends watches, long polls and lock waiters by default."""
+        self.blocking.close(cancel=cancel)
 
     aclose = close
 
