@@ -94,7 +94,9 @@ EXTRA_DIST += \
 	scripts/bench/install.sh \
 	scripts/bench/quotas.sh \
 	scripts/bench/scale.sh \
+	scripts/bench/sharing.sh \
 	scripts/bench/start.sh \
+	scripts/bench/users-cluster.sh \
 	scripts/bench/users.sh \
 	scripts/build/make-relocatable.sh \
 	scripts/check/advice.py \

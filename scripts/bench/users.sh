@@ -6,38 +6,10 @@
 #   scripts/bench/users.sh [-rounds N] [-seconds N]        by default 7 rounds of 2 seconds
 set -eu
 . "$(dirname "$0")/../lib/common.sh"
+. "$top/scripts/bench/users-cluster.sh"
 
-usage() {
-    sed -n '2,/^set/{/^#/s/^# \{0,1\}//p}' "$0"
-    exit "$1"
-}
-
-rounds=7 seconds=2 raftd=$build/raftd
-while [ $# -gt 0 ]; do
-    case $1 in
-    -rounds | -seconds)
-        [ $# -ge 2 ] || usage 64 >&2
-        declare "${1#-}=$2"
-        shift 2
-        ;;
-    -h | -help | --help) usage 0 ;;
-    *) usage 64 >&2 ;;
-    esac
-done
-
-first_port=${RAFTD_BENCH_PORT:-4101}
-scratch=$(mktemp -d "${RAFTD_BENCH_DIR:-${TMPDIR:-/tmp}}/raftd-bench.XXXXXX")
-home=$scratch/members
-. "$top/scripts/lib/members.sh"
-
-kill_member() {
-    end_member "$1" KILL
-}
-trap 'each_member kill_member; rm -rf "$scratch"' EXIT
-
-raftctl() {
-    RAFTCTL_SERVERS=localhost:$port RAFTCTL_TOKEN_FILE=$scratch/admin.token "$build/raftctl" "$@"
-}
+rounds=7 seconds=2
+take_options "$@"
 
 # generate TOKEN MODE [OPTION...]: prints the line of etcd_load.
 generate() {
@@ -73,16 +45,11 @@ print_line() { # NAME COMMAND...
         "$(median '$3')" "$(median '$9')" "$(median '$9 / $3')"
 }
 
-# shellcheck disable=SC2086 # lists of words
-install_packages $packages_to_build $packages_to_run
-build_tree "$build"
+prepare_build
 quietly "make in tests/bench" make -C "$build" tests/bench/etcd_load
-export LC_ALL=C
-
-start_members 3
-port=$(wait_for 30 leader_among "$(port_of 1)" "$(port_of 2)" "$(port_of 3)") || die "there is no leader"
+# shellcheck disable=SC2119 # no options
+start_with_administrator
 [[ $(generate '' fill calls=4) == *' 0' ]] || die "raftd has not taken all keys"
-quietly "raftctl user add" "$build/raftctl" -servers "localhost:$port" user add -out "$scratch/admin.token" admin admin
 web=$(raftctl user add web write:/registry/ read:config/ 2>/dev/null)
 noisy=$(raftctl user add noisy write:/registry/ 2>/dev/null)
 quietly "raftctl user limit" raftctl user limit noisy -requests 100

@@ -1,6 +1,6 @@
 # Programs for scripts/bench/etcd.sh and its like (tests/bench/README).
 
-EXTRA_DIST += tests/bench/README tests/bench/lock_waiters.py tests/bench/paced.py
+EXTRA_DIST += tests/bench/README tests/bench/lock_waiters.py tests/bench/paced.py tests/bench/sharing.py
 bench-tools: tests/bench/etcd_load$(EXEEXT) tests/bench/bare_write$(EXEEXT) tests/e2e/tools/slow_link$(EXEEXT) $(POWER_DISK)
 .PHONY: bench-tools
 EXTRA_PROGRAMS += tests/bench/bare
