@@ -104,6 +104,8 @@ _Static_assert(LOG_LINE_BYTES <= LOG_QUEUE_BYTES, "the longest line fits into th
  * This time exceeds the callers' retry delay, so a lasting shortage of threads is reported without
  * gaps. */
 #define THREAD_FAILING_MS 2000
+/* Minimum interval, in microseconds, between a thread's yields in thread_yield_if_due. */
+#define THREAD_YIELD_INTERVAL_US 50
 
 _Static_assert(THREAD_RETRY_MS < THREAD_FAILING_MS, "a lasting shortage shows without a gap");
 

@@ -1,5 +1,6 @@
 #include "base/thread.h"
 
+#include <sched.h>
 #include <stdatomic.h>
 
 #include "base/clock.h"
@@ -70,4 +71,18 @@ bool thread_join_within(pthread_t t, unsigned ms)
         return true;
     pthread_detach(t);
     return false;
+}
+
+/* On a busy machine a yield takes long, so the thread then runs for the same time without one. */
+void thread_yield_if_due(void)
+{
+    static _Thread_local uint64_t due_us;
+    const uint64_t before_us = clock_now_us();
+    uint64_t after_us;
+
+    if (before_us < due_us)
+        return;
+    sched_yield();
+    after_us = clock_now_us();
+    due_us = after_us + (after_us - before_us) + THREAD_YIELD_INTERVAL_US;
 }

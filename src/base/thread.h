@@ -20,5 +20,8 @@ int thread_start(pthread_t *t, const char *name, size_t stack_bytes, void *(*run
 bool thread_join_within(pthread_t t, unsigned ms);
 /* Returns whether any thread of this process has failed to start in the last THREAD_FAILING_MS. */
 bool thread_starts_fail(void);
+/* For the loop of a thread that sends much data. The kernel lets a busy thread run for
+ * milliseconds, while the threads of short requests wait, so this yields the processor often. */
+void thread_yield_if_due(void);
 
 #endif

@@ -225,6 +225,17 @@ static void disconnect(struct client *c)
         client_close(c);
 }
 
+/* The kernel reports room only when a third of its buffer is free, which can take a slow reader
+ * longer than stall_ms. So each tick tries to send. A stream has a small buffer (stream.c). */
+static void try_to_send(struct client *c)
+{
+    if (c->stream != NULL || c->socket.output.size == 0)
+        return;
+    if (c->relay != NULL && relay_schedule_retry(c->relay))
+        return;
+    client_wake(c);
+}
+
 static void tick(struct client *c)
 {
     if (client_certificate_has_lapsed(c)) {
@@ -233,10 +244,7 @@ static void tick(struct client *c)
     }
     if (c->stream == NULL && c->socket.fd >= 0)
         note_delivery(c);
-    /* The kernel reports room only when a third of its buffer is free, which can take a slow reader
-     * longer than stall_ms. So each tick tries to send. A stream has a small buffer (stream.c). */
-    if (c->stream == NULL && c->socket.output.size > 0)
-        client_wake(c);
+    try_to_send(c);
     if (c->state != CLIENT_LENT && (has_stopped_reading(c) || reader_holds_up_memory(c)))
         cut(c);
     else

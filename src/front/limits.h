@@ -89,6 +89,8 @@ _Static_assert(HTTP_TICK_MS < HTTP_LINGER_MS && HTTP_TICK_MS < HTTP_PRESSED_MS, 
 #define LOOP_ACCEPTED_MAX 64
 /* Maximum number of state changes of one connection. A request takes 2 or 3. */
 #define LOOP_CLIENT_STEPS_MAX 100
+/* Maximum number of reads, of up to 64 KB each, from one worker. */
+#define RELAY_PIECES_MAX 4
 /* Maximum number of reads, of up to 64 KB each, from one HTTP/2 connection. */
 #define HTTP2_RECEIVED_PIECES_MAX 4
 /* Bytes of output for one HTTP/2 connection at which the server stops collecting frames, and sends
@@ -199,8 +201,6 @@ _Static_assert(HTTP_PRESSED_MS + HTTP_TICK_MS < MEMORY_WAIT_MS, "a wait outlasts
 /* Maximum number of unfinished batches per pusher. With several batches queued, a pusher need not
  * wait for the event loop to fill the next one. */
 #define PUSHER_BATCHES 4
-/* Minimum interval between a pusher's calls of sched_yield. */
-#define PUSHER_YIELD_INTERVAL_US 50
 
 _Static_assert(PUSHERS_MIN <= POOL_THREADS_MAX, "a pool has space for the pushers");
 
@@ -212,8 +212,13 @@ _Static_assert(PUSHERS_MIN <= POOL_THREADS_MAX, "a pool has space for the pusher
 #define WORKER_RESERVE_PARTS 3
 /* Civetweb's timeout for one read or write on a worker's connection to the event loop. */
 #define WORKER_SILENT_MS 1000
+/* Interval between the attempts to send more of a worker's response to a slow client. */
+#define RELAY_RETRY_INTERVAL_MS 2
 /* Maximum bytes that a worker writes in one call to civetweb. */
 #define WORKER_WRITE_MAX_BYTES 16384
+/* Minimum number of busy workers at which they yield the processor between such writes, so that
+ * short requests get it. With one or two, that would only cost a tenth of their throughput. */
+#define WORKER_YIELDING_MIN 8
 /* At shutdown, raftd finds civetweb's listening socket by examining all descriptors below this
  * number. That socket is opened before any client connects, so its number is low. */
 #define WORKER_LISTENER_FD_MAX 1024

@@ -78,6 +78,7 @@ static uint64_t due_us(const struct loop *l)
         return LOOP_AT_ONCE;
     if (needs_ticks(l))
         due = 1000 * l->next_tick_ms;
+    due = MIN(due, relays_due_us(l->relays));
     if (atomic_load(&l->http->memory.waiting) > 0)
         due = MIN(due, 1000 * l->http->memory.due_ms);
     for (unsigned i = 0; i < l->part_count; i++) {
@@ -203,6 +204,7 @@ static void run_iteration(struct loop *l)
 
     follow_stage(l);
     memory_serve(&l->http->memory, l->now_ms);
+    relays_retry_next(l->relays);
     run_parts(l);
     clients_advance_woken(l->clients);
     acceptors_accept(l->acceptors);

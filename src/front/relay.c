@@ -33,11 +33,15 @@ struct relay {
     struct event_source source;
     struct garbage garbage;
     LIST_ENTRY(relay) link;
+    bool awaits_retry;
+    TAILQ_ENTRY(relay) retry;
 };
 
 struct relays {
     struct loop *loop;
     LIST_HEAD(relay_list, relay) open;
+    TAILQ_HEAD(relay_retries, relay) retries; /* the oldest first */
+    uint64_t next_retry_ms;
     struct worker_queue queue;
 };
 
@@ -48,6 +52,7 @@ struct relays *relays_new(struct loop *l)
     struct relays *all = xcalloc(1, sizeof *all);
 
     all->loop = l;
+    TAILQ_INIT(&all->retries);
     worker_queue_init(&all->queue, l->http->worker_count);
     return all;
 }
@@ -184,6 +189,40 @@ void relay_give_up(struct relay *r)
     send_body(r);
 }
 
+/* ---- retries ---- */
+
+bool relay_schedule_retry(struct relay *r)
+{
+    if (r->awaits_retry)
+        return false;
+    TAILQ_INSERT_TAIL(&r->all->retries, r, retry);
+    r->awaits_retry = true;
+    return true;
+}
+
+static void cancel_retry(struct relay *r)
+{
+    if (r->awaits_retry)
+        TAILQ_REMOVE(&r->all->retries, r, retry);
+    r->awaits_retry = false;
+}
+
+uint64_t relays_due_us(const struct relays *all)
+{
+    return TAILQ_EMPTY(&all->retries) ? LOOP_NEVER : 1000 * all->next_retry_ms;
+}
+
+void relays_retry_next(struct relays *all)
+{
+    struct relay *r = TAILQ_FIRST(&all->retries);
+
+    if (r == NULL || all->loop->now_ms < all->next_retry_ms)
+        return;
+    all->next_retry_ms = all->loop->now_ms + RELAY_RETRY_INTERVAL_MS;
+    cancel_retry(r);
+    client_wake(r->client);
+}
+
 /* ---- the response, to the client ---- */
 
 static void end_relay(struct relay *r)
@@ -201,6 +240,7 @@ static void end_relay(struct relay *r)
     bytes_append(&c->request->input, r->next_request.data, r->next_request.size);
     bytes_clear(&r->next_request);
     bytes_clear(&r->upload.piece);
+    cancel_retry(r);
     LIST_REMOVE(r, link);
     loop_free_later(all->loop, &r->garbage, r);
     c->relay = NULL;
@@ -213,9 +253,13 @@ static void pass_response_on(struct relay *r)
 {
     struct clients *clients = r->all->loop->clients;
 
-    while (r->may_read && client_flush(r->client)) {
-        ssize_t received = recv(r->fd, clients->scratch, sizeof clients->scratch, 0);
+    for (unsigned pieces = 0; r->may_read && client_flush(r->client); pieces++) {
+        if (pieces == RELAY_PIECES_MAX && loop_poll(r->all->loop, r->fd, &r->source)) {
+            r->may_read = false; /* it goes on in the next iteration */
+            return;
+        }
 
+        const ssize_t received = recv(r->fd, clients->scratch, sizeof clients->scratch, 0);
         if (received > 0) {
             client_write(r->client, view_of(clients->scratch, (size_t)received));
         } else if (received < 0 && errno == EAGAIN) {

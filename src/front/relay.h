@@ -31,6 +31,13 @@ void relay_refuse(struct client *c);
 /* Returns whether a tenant is waiting for a worker, and has no more than the client's tenant. */
 bool relay_is_contended(const struct client *c);
 void relay_advance(struct relay *r);
+/* Like client_wake, for a client that was slow to read, but one relay at a time. Dozens of long
+ * responses at once would delay all other clients by milliseconds. Returns false if the relay's
+ * previous retry is still waiting. */
+bool relay_schedule_retry(struct relay *r);
+/* Returns when relays_retry_next is to be called. */
+uint64_t relays_due_us(const struct relays *all);
+void relays_retry_next(struct relays *all);
 /* Returns whether the relay is waiting for the client to send more of the body. All earlier bytes
  * have then been passed to the worker. */
 bool relay_awaits_client(const struct relay *r);

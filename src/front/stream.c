@@ -2,7 +2,6 @@
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <sched.h>
 #include <stdlib.h>
 #include <sys/epoll.h>
 #include <sys/param.h>
@@ -42,29 +41,13 @@ struct pushers {
 
 /* ---- batches ---- */
 
-/* The kernel lets a busy thread run for milliseconds, while the threads of other requests wait. So
- * a pusher yields often. On a busy machine a yield takes long, so the pusher then sends for the
- * same time without one. Without yields, p99 of a writer beside the watches is a quarter longer. */
-static void yield_if_due(void)
-{
-    static _Thread_local uint64_t due_us;
-    const uint64_t before_us = clock_now_us();
-    uint64_t after_us;
-
-    if (before_us < due_us)
-        return;
-    sched_yield();
-    after_us = clock_now_us();
-    due_us = after_us + (after_us - before_us) + PUSHER_YIELD_INTERVAL_US;
-}
-
-/* In a pusher. */
+/* In a pusher. Without yields, p99 of a writer beside the watches is a quarter longer. */
 static void send_batch(void *batch)
 {
     const struct batch *b = batch;
 
     for (unsigned i = 0; i < b->count; i++) {
-        yield_if_due();
+        thread_yield_if_due();
         (void)client_send_output(b->clients[i], b->began_ms);
     }
 }

@@ -16,6 +16,7 @@
 #include "base/check.h"
 #include "base/log_limit.h"
 #include "base/text.h"
+#include "base/thread.h"
 #include "front/http1.h"
 #include "front/limits.h"
 
@@ -97,6 +98,12 @@ size_t worker_read(struct http_request *r, void *data, size_t size)
     return received > 0 ? (size_t)received : 0;
 }
 
+static void yield_if_one_of_many(const struct http_request *r)
+{
+    if (atomic_load(&r->http->busy_workers) >= WORKER_YIELDING_MIN)
+        thread_yield_if_due();
+}
+
 bool worker_write(struct http_request *r, struct view data)
 {
     const enum time_use before = stopwatch_switch_thread(TIME_SENDING);
@@ -108,6 +115,8 @@ bool worker_write(struct http_request *r, struct view data)
 
         if (sent > 0)
             data = view_of(data.data + sent, data.size - (size_t)sent);
+        if (data.size > 0)
+            yield_if_one_of_many(r);
     }
     (void)stopwatch_switch_thread(before);
     return data.size == 0;
