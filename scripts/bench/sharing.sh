@@ -23,8 +23,8 @@ client() { # ROLE SECONDS
 run_round() {
     local role
     client modest "$seconds" >>"$scratch/alone"
-    for role in "${roles[@]}"; do
-        (renice -n 10 -p $BASHPID >/dev/null && client "$role" $((warm_up_s + seconds + 1)) >>"$scratch/$role") &
+    for role in "${roles[@]}"; do # real clients would not take the members' processors
+        (chrt --idle -p 0 $BASHPID && client "$role" $((warm_up_s + seconds + 1)) >>"$scratch/$role") &
     done
     sleep $warm_up_s
     client modest "$seconds" >>"$scratch/beside"
