@@ -5,13 +5,13 @@
 #
 #   scripts/bench/quotas.sh [ROUNDS [KEYS [SECONDS [QUOTA-MIB]]]]
 #
-# The defaults are 8 rounds, 1000000 keys of 256 bytes, turns of 10 seconds, and a quota of 64 MiB.
+# The defaults are 6 rounds, 1000000 keys of 256 bytes, turns of 30 seconds, and a quota of 64 MiB.
 # RAFTD_BENCH_BUILD names a build directory to use as it is; it needs tests/bench/load.
 set -eu
 . "$(dirname "$0")/../lib/common.sh"
 
-rounds=${1:-8} keys=${2:-1000000} seconds=${3:-10} quota=$((${4:-64} << 20))
-routine_seconds=10 # QUOTA_ROUTINE_MS
+rounds=${1:-6} keys=${2:-1000000} seconds=${3:-30} quota=$((${4:-64} << 20))
+routine_seconds=60 # more than the interval between routine scans of these keys
 build=${RAFTD_BENCH_BUILD:-$build}
 all=$(mktemp -d "${RAFTD_BENCH_DIR:-${TMPDIR:-/tmp}}/raftd-quotas.XXXXXX")
 raftd=$build/raftd
@@ -57,13 +57,12 @@ total() {
 
 # ---- throughput ----
 
-# The last scan of a turn must not burden the other cluster's turn.
 take_turn() {
     local rate
     use_cluster "$1"
     rate=$("$build/tests/bench/load" "127.0.0.1:$first_port" 64 "$seconds" put "$keys")
     echo "${rate%% *}" >>"$all/$1.rate"
-    sleep $((routine_seconds + 2))
+    sleep 2
 }
 
 # The tenth prefix covers the other nine, so each key is scanned twice.
@@ -84,8 +83,9 @@ printf 'writes per second: %.0f without quotas, %.0f with ten; median of the rat
     "$(median <"$all/without.rate")" "$(median <"$all/with.rate")" \
     "$(paste "$all/with.rate" "$all/without.rate" | awk '{ print $1 / $2 }' | median)"
 use_cluster with
+sleep $routine_seconds # for the last writes
 scans=$(total raftd_prefix_scans_total)
-sleep $((routine_seconds + 2))
+sleep $routine_seconds
 echo "scans of a prefix: $scans in all, and $(($(total raftd_prefix_scans_total) - scans)) while idle"
 remove_cluster without
 remove_cluster with

@@ -136,6 +136,7 @@ START_TEST(failed_scans_are_repeated_at_a_pace)
     const raft_time scan_ms = 100, pause_ms = QUOTA_PAUSE_MS + QUOTA_PAUSE_FACTOR * scan_ms;
 
     open_leader();
+    m.s.quotas.routine_at = RAFT_NEVER;
     set("c/1", 1000);
     const raft_time began = m.now;
     for (unsigned i = 0; i < 20; i++) {
@@ -146,6 +147,25 @@ START_TEST(failed_scans_are_repeated_at_a_pace)
     ck_assert_uint_ge(quotas_due(&m.s), began + 20 * pause_ms - QUOTA_CREDIT_MS);
     ck_assert_uint_le(quotas_due(&m.s), m.now + pause_ms);
     ck_assert_uint_eq(quotas_reject(&m.s, ALL), 0);
+    close_leader();
+}
+END_TEST
+
+START_TEST(a_long_routine_scan_is_rare_and_delays_no_urgent_one)
+{
+    const raft_time scan_ms = 500;
+
+    open_leader();
+    set("a/1", 10);
+    m.s.quotas.routine_at = m.now;
+    ck_assert_uint_eq(quotas_advance(&m.s, m.now), OUTER);
+    quotas_end_round(&m.s, m.now, &(struct quota_round){.measured = OUTER, .bytes = {10}, .scan_ms = scan_ms});
+    const raft_time ended = m.now;
+    set("a/1", 11);
+    ck_assert_uint_eq(quotas_due(&m.s), ended + QUOTA_ROUTINE_FACTOR * scan_ms);
+    set("c/1", 1000);
+    ck_assert(measures());
+    ck_assert_uint_eq(quotas_reject(&m.s, ALL), OTHER);
     close_leader();
 }
 END_TEST
@@ -171,4 +191,4 @@ END_TEST
 
 TEST_MAIN("quotas", only_a_changed_prefix_is_scanned, only_a_measurement_makes_a_prefix_full,
           a_round_waits_for_the_commit_and_keeps_later_growth, failed_scans_are_repeated_at_a_pace,
-          a_measurement_ends_with_its_term)
+          a_long_routine_scan_is_rare_and_delays_no_urgent_one, a_measurement_ends_with_its_term)

@@ -180,11 +180,13 @@ _Static_assert(SPACE_SETS_RESERVED >= 2, "the history is gone before a member is
 
 /* Percentage of its quota from which a prefix is reported as nearly full. */
 #define QUOTA_WARNING_PERCENT 80u
-/* Minimum interval between routine measurements. They only keep the metrics and the condition up to
- * date, and each needs a commit of the store. */
-#define QUOTA_ROUTINE_MS 10000u
-/* The pause for a round is QUOTA_PAUSE_MS for its commit, plus this multiple of its scan time. A
- * prefix that stays at its quota thus costs at most a twentieth of one processor. */
+/* The interval between routine rounds is a multiple of their scan time, within these bounds. They
+ * only keep the metrics and the condition up to date, and each needs a commit of the store. */
+#define QUOTA_ROUTINE_FACTOR 100u
+#define QUOTA_ROUTINE_MS     10000u
+#define QUOTA_ROUTINE_MAX_MS 600000u
+/* The pause for an urgent round is QUOTA_PAUSE_MS for its commit, plus this multiple of its scan
+ * time. A prefix that stays at its quota thus costs about a twentieth of one processor. */
 #define QUOTA_PAUSE_MS     250u
 #define QUOTA_PAUSE_FACTOR 20u
 /* Maximum of the pauses that are owed, so that a slow scan of a cold disk does not suspend the

@@ -110,11 +110,6 @@ void quotas_record_changes(struct shared *s, const struct changes *changes)
 
 /* ---- rounds ---- */
 
-static raft_time routine_due(const struct quotas *q)
-{
-    return MAX(q->routine_at, q->rested_at);
-}
-
 static raft_time round_due(const struct shared *s)
 {
     const struct quotas *q = &s->quotas;
@@ -125,7 +120,7 @@ static raft_time round_due(const struct shared *s)
         return s->store.published >= q->awaited ? 0 : RAFT_NEVER;
     if (q->urgent != 0)
         return q->rested_at - MIN(q->rested_at, QUOTA_CREDIT_MS);
-    return q->changed != 0 ? routine_due(q) : RAFT_NEVER;
+    return q->changed != 0 ? q->routine_at : RAFT_NEVER;
 }
 
 raft_time quotas_due(const struct shared *s)
@@ -153,11 +148,8 @@ static void begin_round(struct shared *s, raft_time now)
 {
     struct quotas *q = &s->quotas;
 
-    q->in_round = q->urgent;
-    if (now >= routine_due(q)) {
-        q->in_round = q->changed;
-        q->routine_at = now + QUOTA_ROUTINE_MS;
-    }
+    q->is_routine = now >= q->routine_at;
+    q->in_round = q->is_routine ? q->changed : q->urgent;
     CHECK(q->in_round != 0);
     for (unsigned i = 0; i < q->list.count; i++)
         if ((q->in_round & quota_bit(i)) != 0)
@@ -190,10 +182,22 @@ static void record_size(struct quotas *q, unsigned i, uint64_t bytes)
         q->full &= ~quota_bit(i);
 }
 
+static void pace(struct quotas *q, raft_time now, raft_time scan_ms)
+{
+    if (q->is_routine) {
+        const raft_time interval_ms = MAX(QUOTA_ROUTINE_MS, QUOTA_ROUTINE_FACTOR * scan_ms);
+
+        q->routine_at = now + MIN(interval_ms, QUOTA_ROUTINE_MAX_MS);
+    } else {
+        const raft_time pause_ms = QUOTA_PAUSE_MS + QUOTA_PAUSE_FACTOR * scan_ms;
+
+        q->rested_at = MIN(MAX(q->rested_at, now) + pause_ms, now + QUOTA_PAUSE_MAX_MS);
+    }
+}
+
 void quotas_end_round(struct shared *s, raft_time now, const struct quota_round *round)
 {
     struct quotas *q = &s->quotas;
-    const raft_time pause_ms = QUOTA_PAUSE_MS + QUOTA_PAUSE_FACTOR * round->scan_ms;
 
     for (unsigned i = 0; i < q->list.count; i++)
         if ((round->measured & quota_bit(i)) != 0)
@@ -201,7 +205,7 @@ void quotas_end_round(struct shared *s, raft_time now, const struct quota_round 
     lose_track(q, q->in_round & ~round->measured);
     q->in_round = 0;
     find_urgent(q);
-    q->rested_at = MIN(MAX(q->rested_at, now) + pause_ms, now + QUOTA_PAUSE_MAX_MS);
+    pace(q, now, round->scan_ms);
 }
 
 /* ---- reports ---- */

@@ -14,8 +14,8 @@
  *     urgently    The bound has reached that threshold. This includes any change to a full prefix.
  *
  * A round measures all prefixes that are due, after one commit of the store. Each round is paid for
- * with a pause. Urgent rounds may postpone their pauses for a while, so that a prefix that reaches
- * its quota is normally measured at once. */
+ * with a pause before the next one of its kind. Urgent rounds may postpone their pauses for a
+ * while, so that a prefix that reaches its quota is normally measured at once. */
 #ifndef SERVER_STATE_QUOTAS_H
 #define SERVER_STATE_QUOTAS_H
 
@@ -39,9 +39,10 @@ struct quotas {
     quota_set changed;  /* since the last round of the prefix began */
     quota_set urgent;   /* a subset of `changed` */
     quota_set in_round; /* 0: no round has begun */
+    bool is_routine;    /* the round includes all changed prefixes */
     raft_index awaited; /* the round scans once this entry is published */
     raft_time routine_at;
-    raft_time rested_at; /* the end of the pauses for all earlier rounds */
+    raft_time rested_at; /* the end of the pauses for all earlier urgent rounds */
 };
 
 /* The result of a round. */
