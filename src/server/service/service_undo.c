@@ -97,11 +97,11 @@ static void count_and_visit(void *context, enum undo_action action, const struct
 {
     struct visit *v = context;
 
-    if (action == UNDO_RESTORE)
+    if (action == UNDO_RESTORE) {
         v->quotas |= quota_list_match(v->quota_list, key->key);
-    if (action == UNDO_RESTORE)
         kv_copies_add_put(v->copies, key->key);
-    else if (action == UNDO_DELETE)
+    }
+    if (action == UNDO_DELETE)
         kv_copies_add_delete(v->copies, key->key);
     if (v->of_caller != NULL)
         v->of_caller(v->context, action, key);
