@@ -715,12 +715,6 @@ const entryOf = line => new Entry(keyOf(line), valueOf(Object(line)), line.etag)
 
 /** @typedef {{text: string, etag: number, ttl?: number}} Counter */
 
-/**
- * An overriding transaction() may edit the steps that it is given.
- * @param {Step[]} steps
- */
-const copyOf = steps => steps.map(step => ({...step}));
-
 /** A call of Client.increment that waits for its number. */
 class Increment {
   /** @param {number} by @param {number | undefined} ttl @param {number} deadline */
@@ -920,30 +914,32 @@ export class Client {
   }
 
   /**
-   * A subclass may override get, for example to add a prefix to each key. One that overrides
-   * increment instead of transaction has already renamed the key.
-   * @private
+   * Returns whose get and transaction a counter uses. A subclass may rename keys in those. But its
+   * get alone may be a cache or a parser, and its increment would already have renamed the key.
+   * @private @returns {Client}
    */
-  countersUseOverriddenGet() {
+  counterMethods() {
     const own = Client.prototype;
-    if (this.get === own.get) return false;
-    return this.transaction !== own.transaction || this.increment === own.increment;
+    return this.transaction !== own.transaction && this.increment === own.increment ? this : own;
   }
 
-  /** @private @param {string} key */
-  getForCounter(key) {
-    return this.countersUseOverriddenGet() ? this.get(key) : Client.prototype.get.call(this, key);
+  /**
+   * An overriding transaction may edit the steps that it is given.
+   * @private @param {Step[]} steps
+   */
+  counterTransaction(steps) {
+    return this.counterMethods().transaction.call(this, steps.map(step => ({...step})));
   }
 
   /** @private @param {string} key @param {number} deadline @returns {Promise<Counter>} */
   async readCounter(key, deadline) {
-    const missing = {text: '0', etag: 0};
+    const missing = {text: '0', etag: 0}, {get} = this.counterMethods();
     try {
-      if (!this.countersUseOverriddenGet()) return await this.listCounter(key, deadline) ?? missing;
+      if (get === Client.prototype.get) return await this.listCounter(key, deadline) ?? missing;
     } catch (error) {
       if (!isForbidden(error)) throw error; // the user's permission may be for this key only
     }
-    const entry = await this.getForCounter(key);
+    const entry = await get.call(this, key);
     return entry ? this.addTtl(entry, deadline) : missing;
   }
 
@@ -983,7 +979,7 @@ export class Client {
     const steps = [step, {key: marker, value: '', etag: 0, ttl: MARKER_SECONDS}];
     const expiry = performance.now() + 1000 * MARKER_SECONDS;
     try {
-      await this.transaction(copyOf(steps));
+      await this.counterTransaction(steps);
       return true;
     } catch (error) {
       if (error instanceof Conflict) return false;
@@ -995,7 +991,7 @@ export class Client {
       await this.repeatTransaction(steps).catch(error => {
         if (!(error instanceof Conflict)) throw error;
       });
-      const isApplied = Boolean(await this.getForCounter(marker));
+      const isApplied = Boolean(await this.counterMethods().get.call(this, marker));
       if (performance.now() < expiry) return isApplied;
     } catch (error) {
       throw new UnknownOutcome(String(error));
@@ -1011,7 +1007,7 @@ export class Client {
     const deadline = this.newDeadline();
     for (;;) {
       try {
-        return await this.transaction(copyOf(steps));
+        return await this.counterTransaction(steps);
       } catch (error) {
         if (!(error instanceof UnknownOutcome) || performance.now() >= deadline) throw error;
         await backOff(error);
@@ -1326,6 +1322,7 @@ class Claim {
     try {
       const got = await this.client.request('PUT', `${this.path}?ttl=${this.ttl}`, options);
       if (got.status !== 412) this.mayExist = true;
+      if (got.status === 201) this.etag = revisionOf(got);
     } catch (error) {
       if (error instanceof UnknownOutcome) this.mayExist = true;
       throw error;
@@ -1373,14 +1370,25 @@ class Claim {
     };
   }
 
+  /** @param {number} etag */
+  async deleteRevision(etag) {
+    const options = {headers: {'If-Match': `"${etag}"`}, timeoutMs: CLEAN_UP_MS};
+    return (await this.client.request('DELETE', this.path, options)).status === 204;
+  }
+
+  /** A rate limit can reject a read, but not such a delete, so a known ETag is tried first. */
+  async delete() {
+    if (this.etag !== 0 && await this.deleteRevision(this.etag)) return;
+    const got = await this.client.request('GET', this.path, {timeoutMs: CLEAN_UP_MS});
+    if (this.isMine(got)) await this.deleteRevision(revisionOf(got));
+  }
+
   /** Deletes the key if it is ours. If no member can do so, the key expires instead. */
   async abandon() {
     const deadline = performance.now() + CLEAN_UP_MS;
     for (let attempts = 1; this.mayExist; attempts++) {
       try {
-        const got = await this.client.request('GET', this.path, {timeoutMs: CLEAN_UP_MS});
-        if (this.isMine(got))
-          await this.client.request('DELETE', this.path, {headers: {'If-Match': got.etag}, timeoutMs: CLEAN_UP_MS});
+        await this.delete();
         this.mayExist = false;
       } catch (error) {
         if (!(error instanceof Unavailable)) return;

@@ -329,6 +329,22 @@ async function oldArguments() {
   const wrapper = new Wrapper(MEMBERS, env.API_TOKEN, {ca: env.CA});
   assert.deepEqual([await wrapper.increment('n'), await wrapper.increment('n')], [1, 2]);
   assert.equal((await wrapper.get('n')).text, '2');
+
+  class RenamesAll extends Tenant {
+    increment(key) {
+      return super.increment(`js/all/${key}`);
+    }
+  }
+  assert.equal(await new RenamesAll(MEMBERS, env.API_TOKEN, {ca: env.CA}).increment('n'), 1);
+  assert.equal((await client.get('js/all/n')).text, '1');
+
+  class Parsing extends raftd.Client {
+    async get(key) {
+      return JSON.parse((await super.get(key)).text);
+    }
+  }
+  const parsing = new Parsing(MEMBERS, env.API_TOKEN, {ca: env.CA});
+  assert.deepEqual([await parsing.increment('js/parsed'), await parsing.increment('js/parsed')], [1, 2]);
 }
 
 const ENDED = {value: undefined, done: true}, CANCEL = {cancel: true};

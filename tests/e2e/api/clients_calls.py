@@ -15,6 +15,7 @@ import os
 import signal
 import socket
 import ssl
+import subprocess
 import sys
 import threading
 import time
@@ -321,6 +322,8 @@ def idle():
         is_used = False
 
         def respond(self):
+            if not self.is_used and self.path == "/livez":
+                return self.send(200)
             if not self.is_used or fault is None:
                 requests.append(self.command)
                 self.send(200)
@@ -337,6 +340,23 @@ def idle():
             time.sleep(2 * module.WRITE_IDLE_SECONDS)
             mocked.delete("key")
         assert requests == ["POST", "DELETE"], requests
+
+    # The kernel of a member that hangs accepts connections. The write must go to the next member.
+    hung = []
+
+    class Hanging(Mock):
+        def respond(self):
+            hung.append(self.command)
+            if len(hung) == 1:
+                self.send(200)
+
+    fault = None
+    requests.clear()
+    with raftd.Client([serve(Hanging), url], timeout=300) as mocked:
+        mocked.put("key", "1")
+        time.sleep(2 * module.WRITE_IDLE_SECONDS)
+        mocked.delete("key")
+    assert (set(hung[1:]), requests) == ({"GET"}, ["DELETE"]), (hung, requests)
 
     fault, module.CHECK_SECONDS = None, 60
     opened = record("http.client.connect")
@@ -382,6 +402,18 @@ def arguments():
     wrapper = Wrapper(MEMBERS, TOKEN, CA)
     assert [wrapper.increment("count"), wrapper.increment("count"), wrapper.get("count").text] == [1, 2, "2"]
 
+    class Parsing(sys.modules["raftd_client"].Client):
+        def get(self, key):
+            return json.loads(super().get(key).value)
+
+    parsing = Parsing(MEMBERS, TOKEN, CA)
+    assert [parsing.increment("py/parsed"), parsing.increment("py/parsed"), parsing.get("py/parsed")] == [1, 2, 2]
+
+    class NoSubclass:
+        members, timeout, request = parsing.members, parsing.timeout, parsing.request
+
+    assert fence_of(sys.modules["raftd_client"].Lock(NoSubclass(), "py/no-subclass", 900))
+
 
 def cancel():
     # Only a cancellation can end a wait before the test's deadline.
@@ -418,6 +450,8 @@ def cancel():
         locks[0].cancel()
         assert isinstance(waiters[0].exception(120), raftd.Cancelled)
         assert len(client.list("py/cancel.waiting-")) == 1
+        assert not any(data.startswith(b"GET /db/py%2Fcancel.waiting-") and b"?" not in data.split()[1]
+                       for _, data in sent), "a rate limit could reject the read of the ticket"
         held.cancel()
         assert fence_of(held) == held.fence
     assert waiters[1].result(120)
@@ -535,6 +569,40 @@ def signal_handler_closes_client():
     assert client.get("py/signal-handled")
 
 
+def signal_handler_interrupts_connect():
+    """The handler's call must not consume the wake-up of the call that it interrupts."""
+    is_handled = threading.Event()
+
+    def interrupt(event, _):
+        if event == "http.client.connect" and not is_handled.is_set():
+            is_handled.set()
+            signal.pthread_kill(threading.main_thread().ident, signal.SIGUSR2)
+    signal.signal(signal.SIGUSR2, lambda *_: raftd.Client(MEMBERS, TOKEN, CA).put("py/connecting", "1"))
+    sys.addaudithook(interrupt)
+    assert fence_of(raftd.Lock(raftd.Client(MEMBERS, TOKEN, CA), "py/connecting-lock", 900))
+    assert client.get("py/connecting")
+
+
+def programs_exit():
+    """Each program ends while it uses the module, and must do so at once and without an error."""
+    for program in (
+        # "import *" keeps the program's own names.
+        "socket = 1; from raftd_client import *; assert socket == 1 and Client and Lock",
+        # The main thread ends before the connection is opened.
+        "def work():\n threading.main_thread().join()\n with Lock(Client(*given), 'py/exit', 900): pass\n"
+        "threading.Thread(target=work).start()",
+        # A task still holds a lock, and is collected at the exit.
+        "async def hold():\n async with AsyncLock(AsyncClient(*given), 'py/exit-held', 900):\n"
+        "  loop.stop()\n  await asyncio.Future()\n"
+        "loop = asyncio.new_event_loop()\nloop.set_exception_handler(lambda *_: None)\n"
+        "task = loop.create_task(hold())\nloop.run_forever()",
+    ):
+        imports = "import asyncio, threading; from raftd_client import AsyncClient, AsyncLock, Client, Lock"
+        ended = subprocess.run([sys.executable, "-c", f"{imports}; given = {MEMBERS, TOKEN, CA}\n{program}"],
+                               timeout=120, capture_output=True, text=True)
+        assert (ended.returncode, ended.stderr) == (0, ""), ended
+
+
 def child_shares_nothing():
     opened = record("http.client.connect")
     with raftd.Lock(client, "py/fork", 900) as lock:
@@ -595,6 +663,8 @@ def threads_and_processes():
     daemon_keeps_its_files()
     child_shares_nothing()
     signal_handler_closes_client()
+    signal_handler_interrupts_connect()
+    programs_exit()
     asyncio.run(tasks_exclude_each_other())
     interruption_leaves_no_ticket()
 

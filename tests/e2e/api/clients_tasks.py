@@ -107,6 +107,20 @@ async def increments_spare_others(client):
     assert await second == 1
 
 
+async def cancelled_increments_leave_the_queue(_):
+    async def queue_has(length):
+        return len(down.blocking._increments.get()._queues.get("key", [])) == length
+
+    async with AsyncClient([os.environ["CLOSED"]], timeout=500) as down:
+        tasks = []
+        for length in (1, 2, 3):
+            tasks.append(asyncio.create_task(down.increment("key")))
+            await until(lambda: queue_has(length))
+        for length in (2, 1, 0):
+            tasks.pop().cancel()
+            await until(lambda: queue_has(length))
+
+
 async def watch_loses_nothing(client):
     revisions = []
 
@@ -156,6 +170,7 @@ async def main(members, token, ca):
     errors = []
     asyncio.get_running_loop().set_exception_handler(lambda _, context: errors.append(context))
     async with AsyncClient(members, token, ca, 300) as client:
-        for case in (locks_leave_nothing, increments_spare_others, watch_loses_nothing, waiters_delay_nothing):
+        for case in (locks_leave_nothing, increments_spare_others, cancelled_increments_leave_the_queue,
+                     watch_loses_nothing, waiters_delay_nothing):
             await case(client)
     assert not errors, errors

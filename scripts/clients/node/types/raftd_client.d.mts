@@ -70,8 +70,8 @@ export class Client {
     }): Promise<number>;
     private serveIncrements;
     private addAll;
-    private countersUseOverriddenGet;
-    private getForCounter;
+    private counterMethods;
+    private counterTransaction;
     private readCounter;
     private listCounter;
     private addTtl;

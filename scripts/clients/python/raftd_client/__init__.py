@@ -185,19 +185,29 @@ class _Wait:
 
     def until(self, condition: Callable[[], bool], deadline: float) -> bool:
         """Returns False at the deadline. Whoever fulfils the condition must call wake()."""
-        while True:
-            self.check()
-            if condition():
-                return True
-            seconds = deadline - time.monotonic()
-            if seconds <= 0:
-                return False
-            with contextlib.suppress(Empty):
-                self._wakeups.get(timeout=min(seconds, threading.TIMEOUT_MAX / 2))
+        was_woken = False
+        try:
+            while True:
+                self.check()
+                if condition():
+                    return True
+                seconds = deadline - time.monotonic()
+                if seconds <= 0:
+                    return False
+                with contextlib.suppress(Empty):
+                    self._wakeups.get(timeout=min(seconds, threading.TIMEOUT_MAX / 2))
+                    was_woken = True
+        finally:
+            if was_woken:
+                self.wake()  # in a signal handler, it may have been meant for the interrupted call
 
     def connect(self, link: http.client.HTTPConnection) -> None:
         """Name resolution cannot be interrupted, so it runs in a thread that can be left behind."""
-        job = _in_thread(link.connect, daemon=True)
+        try:
+            job = _in_thread(link.connect, daemon=True)
+        except RuntimeError:  # Python 3.12 starts no thread once the main thread has ended
+            link.connect()
+            return
         job.add_done_callback(lambda _: self.wake())
         try:
             self.until(job.done, math.inf)
@@ -419,12 +429,12 @@ def _send(link: http.client.HTTPConnection, request: _Request) -> _Exchange:
         raise
 
 
-def _survives_check(link: http.client.HTTPConnection, request: _Request) -> bool:
+def _survives_check(link: http.client.HTTPConnection, request: _Request, seconds: float) -> bool:
     """Returns whether the connection is still open after a response, which may have any status.
 
     "Expect: 100-continue" would cost the same round trip, but cannot hold back a DELETE.
     """
-    timeout = min(request.timeout, CHECK_SECONDS)
+    timeout = min(request.timeout, seconds)
     check = request._replace(method="GET", path="/livez", headers={}, body=None, timeout=timeout)
     exchange = _send(link, check)
     try:
@@ -506,8 +516,8 @@ class Client:
         self._pools: _PerProcess[dict[tuple[str, str], _Pool]] = _PerProcess(dict)
         self._increments = _PerProcess(_IncrementQueues)
         self._may_list_counters = True
-        self._waits = _Waits()
-        self._contenders = _PerProcess(_Turns)
+        self._waiters = _ClientWaiters()
+        self._waits: _Waits = self._waiters.waits
 
     def close(self, *, cancel: bool = False) -> None:
         """Closes the idle connections. With `cancel`, it also ends watches, long polls and lock waiters.
@@ -566,7 +576,7 @@ class Client:
         ttl = _integer("ttl", ttl)
         if ttl is not None and not 1 <= ttl <= MAX_TTL_SECONDS:
             raise ValueError(f"ttl must be from 1 to {MAX_TTL_SECONDS} seconds")
-        call = _Increment(operator.index(by), ttl, time.monotonic() + self.timeout)
+        call = _Increment(operator.index(by), ttl, time.monotonic() + self.timeout, _this_thread.wait or _Wait())
         with self._increments.get().turn(key, call) as queue:
             if call.outcome is None:
                 self._serve_increments(key, queue)
@@ -590,8 +600,8 @@ class Client:
                 if isinstance(error, Untrusted) or time.monotonic() >= call.deadline:
                     call.outcome = type(error)(str(error))
             raise
-        with _cancellable_by(None), contextlib.suppress(Unavailable, Rejected):  # the marker also expires
-            self._repeat([Step(marker, delete=True)])
+        with _cancellable_by(_QueueWait(queue)), contextlib.suppress(Unavailable, Rejected):
+            self._repeat([Step(marker, delete=True)])  # the marker also expires
 
     def _try_increments(self, key: str, queue: builtins.list["_Increment"], marker: str) -> bool:
         """Applies all queued calls in one swap. Returns False if another client was faster."""
@@ -605,7 +615,7 @@ class Client:
             ttl = ttl or call.ttl
         step = Step(key, f"{number:d}", old.etag, ttl)
         try:
-            if not self._swap(step, marker):
+            if not self._swap(step, marker, queue):
                 return False
             for call, result in results.items():
                 call.outcome = result
@@ -617,19 +627,11 @@ class Client:
             raise
         return True
 
-    _own_methods: dict[str, object] = {"get": get, "transaction": transaction, "increment": increment}
-
-    def _is_replaced(self, method: str) -> bool:
-        return getattr(getattr(self, method), "__func__", None) is not self._own_methods[method]
-
     def _is_customized(self) -> bool:
-        """Returns whether counters must use the get and transaction of a subclass.
+        """Returns whether a subclass may rename keys. Its get alone may rather be a cache or a parser."""
+        return getattr(self.transaction, "__func__", None) is not type(self)._own_transaction
 
-        One that overrides increment instead of transaction has already renamed the key.
-        """
-        if self._is_replaced("transaction"):
-            return True
-        return self._is_replaced("get") and not self._is_replaced("increment")
+    _own_transaction = transaction
 
     def _get_for_counter(self, key: str) -> Entry | None:
         return self.get(key) if self._is_customized() else Client.get(self, key)
@@ -659,7 +661,7 @@ class Client:
         left_ms: int | None = json.loads(got.body)["left_ms"]
         return None if left_ms is None else max(1, math.ceil(left_ms / 1000))
 
-    def _swap(self, step: Step, marker: str) -> bool:
+    def _swap(self, step: Step, marker: str, queue: builtins.list["_Increment"]) -> bool:
         """Returns whether the conditional step was applied. The marker tells if a response is lost."""
         steps = [step, Step(marker, b"", 0, MARKER_SECONDS)]
         expiry = time.monotonic() + MARKER_SECONDS
@@ -671,7 +673,7 @@ class Client:
         except UnknownOutcome as error:
             doubt = error
         try:
-            with _cancellable_by(None):  # other calls may depend on the outcome
+            with _cancellable_by(_QueueWait(queue)):
                 back_off(doubt)
                 # Once a repetition has a response, the first attempt can no longer be applied.
                 self._repeat(steps)
@@ -778,9 +780,23 @@ class Client:
             return self._connect(url, request)
         if idle_seconds < WRITE_IDLE_SECONDS:
             return link
-        with contextlib.suppress(OSError, http.client.HTTPException):
-            if _survives_check(link, request):
+        try:
+            if _survives_check(link, request, CHECK_SECONDS):
                 return link
+        except TimeoutError:
+            return self._connect_to_silent(url, request)
+        except (OSError, http.client.HTTPException):
+            pass
+        return self._connect(url, request)
+
+    def _connect_to_silent(self, url: SplitResult, request: _Request) -> http.client.HTTPConnection:
+        """The kernel of a member that hangs still accepts connections, so this one is checked too."""
+        link = self._connect(url, request)
+        try:
+            if _survives_check(link, request, CONNECT_SECONDS):
+                return link
+        except (OSError, http.client.HTTPException) as error:
+            raise NotApplied(str(error)) from error
         return self._connect(url, request)
 
     def _exchange_with_leader(self, url: SplitResult, request: _Request) -> _Exchange | None:
@@ -904,27 +920,43 @@ class _Increment:
     by: int
     ttl: int | None
     deadline: float
+    wait: _Wait
     outcome: int | Unavailable | None = None
+
+
+class _QueueWait(_Wait):
+    """For work that serves all calls of a queue. It ends between two attempts, if nobody waits."""
+
+    def __init__(self, queue: list[_Increment]) -> None:
+        super().__init__()
+        self._queue = queue
+        self._earliest_end = time.monotonic() + CLEAN_UP_SECONDS
+
+    def check(self) -> None:
+        if time.monotonic() < self._earliest_end:
+            return
+        if all(call.wait.is_cancelled for call in self._queue.copy()):
+            raise Cancelled("the increments were cancelled")
 
 
 class _IncrementQueues:
     """Group commit: the first call in a key's queue does the work of those behind it."""
 
     def __init__(self) -> None:
-        self._changed = threading.Condition()
+        self._mutex = threading.RLock()
         self._queues: dict[str, list[_Increment]] = {}
 
     @contextlib.contextmanager
     def turn(self, key: str, call: _Increment) -> Iterator[list[_Increment]]:
         """Waits until the call is first in its queue, or has left it with an outcome."""
         try:
-            with self._changed:
+            with self._mutex:
                 queue = self._queues.setdefault(key, [])
                 queue.append(call)
-                self._changed.wait_for(lambda: call not in queue or queue[0] is call)
+            call.wait.until(lambda: call not in queue or queue[:1] == [call], math.inf)
             yield queue
         finally:
-            with self._changed:
+            with self._mutex:
                 self._leave(key, call)
 
     def _leave(self, key: str, call: _Increment) -> None:
@@ -934,10 +966,12 @@ class _IncrementQueues:
         if queue[0] is not call:  # it was interrupted while waiting
             queue.remove(call)
             return
+        served = [other for other in queue[1:] if other.outcome is not None]
         queue[:] = [other for other in queue[1:] if other.outcome is None]
         if not queue:
             del self._queues[key]
-        self._changed.notify_all()
+        for other in served + queue[:1]:
+            other.wait.wake()
 
 
 # ---- responses ----
@@ -1168,7 +1202,7 @@ class _Claim:
         self._done.set()
         if self._may_exist:
             with _cancellable_by(None), contextlib.suppress(Unavailable, Rejected):
-                _fail_over(self._client, time.monotonic(), self._delete_by_value)
+                _fail_over(self._client, time.monotonic(), self._delete)
 
     def _deadline(self) -> float:
         return self._renewed + 0.9 * self._ttl  # a tenth is left for the work to stop
@@ -1189,10 +1223,17 @@ class _Claim:
         self.etag, self._renewed = _revision_of(got), sent
         return True
 
-    def _delete_by_value(self) -> None:
+    def _delete(self) -> None:
+        """A rate limit can reject a read, but not such a delete, so a known ETag is tried first."""
+        if self.etag and self._delete_revision(self.etag):
+            return
         got = self._client.request("GET", self._path, timeout=CLEAN_UP_SECONDS)
         if got.body == self._value:
-            self._client.request("DELETE", self._path, {"If-Match": got.etag}, timeout=CLEAN_UP_SECONDS)
+            self._delete_revision(_revision_of(got))
+
+    def _delete_revision(self, etag: int) -> bool:
+        headers = {"If-Match": f'"{etag}"'}
+        return self._client.request("DELETE", self._path, headers, timeout=CLEAN_UP_SECONDS).status == 204
 
     def _if_mine(self, method: str) -> bool:
         timeout = min(self._ttl / 6, REQUEST_SECONDS)
@@ -1243,6 +1284,14 @@ class _Turns:
                 queue[0].wake()
             else:
                 del self._queues[key]
+
+
+class _ClientWaiters:
+    """What the locks of one client share."""
+
+    def __init__(self) -> None:
+        self.waits = _Waits()
+        self.contenders = _PerProcess(_Turns)
 
 
 def _executor_job() -> FrameType | None:
@@ -1301,6 +1350,8 @@ class _BaseLock:
         self._turns = _PerProcess(_Turns)
         self._waits = _Waits()
         self._is_cancelled = False
+        shared = getattr(client, "_waiters", None)  # a program may pass its own wrapper of a Client
+        self._of_client = shared if isinstance(shared, _ClientWaiters) else _ClientWaiters()
 
     def held(self) -> bool:
         """Check this before each step of the work. It does not block."""
@@ -1312,7 +1363,7 @@ class _BaseLock:
         self._waits.cancel()
 
     def _new_wait(self) -> _Wait:
-        wait = self._waits.add(self._client._waits.add(_Wait()))
+        wait = self._waits.add(self._of_client.waits.add(_Wait()))
         if self._is_cancelled:
             wait.cancel()
         return wait
@@ -1369,7 +1420,7 @@ class _BaseLock:
         return claim
 
     def _acquire(self, claim: _Claim, identity: bytes, wait: _Wait, until: float) -> None:
-        ticket, contenders = None, self._client._contenders.get()
+        ticket, contenders = None, self._of_client.contenders.get()
         try:
             if self._ticket_prefix:
                 ticket = _Claim(self._client, self._ticket_prefix + os.urandom(8).hex(), self._ttl, identity)
@@ -1471,6 +1522,13 @@ if TYPE_CHECKING:
     from raftd_client.aio import AsyncClient as AsyncClient  # type: ignore[import]  # noqa: F401
     from raftd_client.aio import AsyncLock as AsyncLock, AsyncWatch as AsyncWatch  # noqa: F401
 else:
+    # "import *" must not replace a program's own imports with those that release 0.8.0 lacked.
+    __all__ = [name for name in globals() if not name.startswith("_") and name not in (
+        "concurrent", "importlib", "inspect", "socket", "weakref", "Empty", "FrameType", "Generator", "SimpleQueue",
+        "TYPE_CHECKING")]
+    if "__path__" in globals():
+        __all__ += ["AsyncClient", "AsyncLock", "AsyncWatch"]
+
     def __getattr__(name):
         """Imports the second file on demand, so that a copy of this one works alone."""
         if name not in ("AsyncClient", "AsyncLock", "AsyncWatch"):

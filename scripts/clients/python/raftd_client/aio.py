@@ -12,6 +12,7 @@ import functools
 import importlib
 import itertools
 import math
+import sys
 import time
 import weakref
 from collections.abc import AsyncIterator, Callable, Iterable
@@ -191,6 +192,8 @@ class AsyncLock(core._BaseLock):
             try:
                 await _end_of(job)
             except BaseException as error:
+                if sys.is_finalizing():  # no thread can start; the keys expire
+                    raise
                 wait.cancel()
                 undoing = core._in_thread(lambda: self._undo(job, wait), daemon=False)
                 if not isinstance(error, GeneratorExit):
@@ -207,7 +210,7 @@ class AsyncLock(core._BaseLock):
 
     async def __aexit__(self, kind: object = None, *_: object) -> None:
         hold = self._pop()
-        if hold is None:
+        if hold is None or sys.is_finalizing():
             return
         job = core._in_thread(functools.partial(self._release, hold), daemon=False)
         if kind is not GeneratorExit:  # a coroutine that is being closed must not wait
