@@ -1,6 +1,7 @@
 #include "front/acceptors.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 
@@ -9,6 +10,7 @@
 #include "front/client.h"
 #include "front/limits.h"
 #include "front/shedding.h"
+#include "net/socket.h"
 
 struct acceptor {
     struct event_source source;
@@ -60,37 +62,46 @@ void acceptors_free(struct acceptors *all)
     free(all);
 }
 
-static void make_room(struct acceptors *all)
+static void make_room(struct acceptors *all, struct acceptor *a)
 {
-    all->paused = !shedding_make_room(all->loop);
+    if (socket_await(a->listener->fd, POLLIN, socket_wait_for(0, -1)) == ERR_TIMEOUT)
+        a->has_pending = false;
+    else
+        all->paused = !shedding_make_room(all->loop);
 }
 
-static void accept_one(struct acceptors *all, struct acceptor *a)
+/* Returns false if there is no descriptor for another connection. */
+static bool accept_one(struct loop *l, struct acceptor *a)
 {
-    struct http *h = all->loop->http;
-    int fd;
+    if (atomic_load(&l->http->clients) >= l->http->clients_max)
+        return false;
 
-    if (atomic_load(&h->clients) >= h->clients_max) {
-        make_room(all);
-        return;
-    }
-    fd = accept4(a->listener->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    const int fd = accept4(a->listener->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (fd >= 0)
-        client_open(all->loop, a->listener, fd);
+        client_open(l, a->listener, fd);
     else if (err_lacks_resources(errno))
-        make_room(all);
+        return false;
     else if (errno == EAGAIN)
         a->has_pending = false;
+    return true;
+}
+
+/* Room is made only before the first connection of an iteration. The user of a new connection is
+ * unknown until its request has been read, so the largest tenant would be misjudged afterwards. */
+static void accept_some(struct acceptors *all, struct acceptor *a)
+{
+    if (a->has_pending && !accept_one(all->loop, a))
+        make_room(all, a);
+    for (unsigned tries = 1; tries < LOOP_ACCEPTED_MAX && a->has_pending; tries++) {
+        if (!accept_one(all->loop, a))
+            return;
+    }
 }
 
 void acceptors_accept(struct acceptors *all)
 {
-    for (unsigned i = 0; i < all->count; i++) {
-        struct acceptor *a = &all->each[i];
-
-        for (unsigned tries = 0; tries < LOOP_ACCEPTED_MAX && a->has_pending && !all->paused; tries++)
-            accept_one(all, a);
-    }
+    for (unsigned i = 0; i < all->count && !all->paused; i++)
+        accept_some(all, &all->each[i]);
 }
 
 bool acceptors_have_more(const struct acceptors *all)

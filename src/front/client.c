@@ -97,7 +97,6 @@ static struct client *client_new(struct loop *l, const struct listener *listener
     bytes_init(&c->socket.output, BYTES_NO_LIMIT);
     c->source = (struct event_source){.ready = on_event, .owner = c};
     TAILQ_INSERT_TAIL(&l->clients->all, c, link);
-    atomic_fetch_add(&l->http->clients, 1);
     return c;
 }
 
@@ -105,6 +104,7 @@ void client_open(struct loop *l, const struct listener *listener, int fd)
 {
     struct client *c = client_new(l, listener, fd);
 
+    atomic_fetch_add(&l->http->clients, 1);
     socket_find_peer(fd, &c->peer);
     tenants_assign(&l->clients->tenants, c, "");
     if (!loop_poll(l, fd, &c->source))
@@ -118,8 +118,8 @@ void http_inject(struct http *h, const struct listener *listener, const char *ip
 
     snprintf(c->peer.ip, sizeof c->peer.ip, "%s", ip);
     snprintf(c->peer.address, sizeof c->peer.address, "%s", ip);
-    tenants_assign(&h->loop->clients->tenants, c, "");
     c->socket.injection = injection;
+    tenants_assign(&h->loop->clients->tenants, c, "");
     c->socket.is_exhausted = true;
     request_acquire(c);
     bytes_clear(&c->request->input);
@@ -195,7 +195,8 @@ void client_close(struct client *c)
     client_close_socket(c);
     TAILQ_REMOVE(&c->loop->clients->all, c, link);
     tenants_remove_client(&c->loop->clients->tenants, c);
-    atomic_fetch_sub(&c->loop->http->clients, 1);
+    if (c->socket.injection == NULL)
+        atomic_fetch_sub(&c->loop->http->clients, 1);
     client_advance(c);
 }
 

@@ -97,6 +97,7 @@ struct client {
     TAILQ_ENTRY(client) queued;    /* link in queued_for->queue, in CLIENT_QUEUED */
     LIST_ENTRY(client) woken;      /* link in clients.woken, while `is_woken` is true */
     bool is_woken;
+    bool is_dismissed;       /* its descriptor is needed, so it is to disconnect (shedding.h) */
     struct socket_peer peer; /* the client's address; never changes, so workers may read it */
     /* The client's certificate, or NULL if it presented none. The field is set before the first
      * request and never changes afterwards, so workers may read it. */
@@ -113,6 +114,7 @@ struct clients {
     /* The clients that client_wake has scheduled for a call of client_advance. */
     LIST_HEAD(woken_list, client) woken;
     struct tenants tenants;
+    uint64_t crowded_ticks;      /* consecutive ticks at which the connection limit was near */
     uint64_t buffered_bytes;     /* the total buffered output of all clients */
     struct http_request *spares; /* unused request structs, which idle connections share */
     unsigned spare_count;

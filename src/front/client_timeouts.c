@@ -168,7 +168,7 @@ static void tick_http2(struct client *c)
     const struct http *h = c->loop->http;
     const bool is_idle = !http2_has_streams(c) && is_silent_for(c, h->limits.keep_alive_ms);
 
-    if (c->loop->stage != HTTP_SERVING)
+    if (c->loop->stage != HTTP_SERVING || c->is_dismissed)
         http2_retire(c);
     if (!http2_tick(c))
         cut(c);

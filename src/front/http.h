@@ -122,7 +122,7 @@ struct http {
     /* Any thread may read these fields. */
     _Atomic enum http_stage stage;
     _Atomic uint64_t last_arrival_ms; /* when the last request arrived */
-    _Atomic unsigned clients;         /* open connections */
+    _Atomic unsigned clients;         /* open connections, without forwarded requests */
     _Atomic unsigned in_flight;       /* unfinished requests, which a shutdown waits for */
     _Atomic unsigned busy_workers;
     atomic_bool has_closed; /* set in HTTP_CLOSING, once no client is left to wait for */

@@ -100,7 +100,7 @@ static void take_head(struct client *c)
 /* How much of this body the event loop keeps in memory. */
 static uint64_t gather_limit(const struct http_request *r)
 {
-    const uint64_t share = BODY_GATHERED_ALL_BYTES / atomic_load(&r->http->clients);
+    const uint64_t share = BODY_GATHERED_ALL_BYTES / MAX(atomic_load(&r->http->clients), 1);
     const uint64_t wanted = r->protocol->body_max(r);
 
     return MIN(wanted, MIN(share, BODY_GATHERED_MAX_BYTES));

@@ -80,6 +80,9 @@ _Static_assert(HTTP_TICK_MS < HTTP_LINGER_MS && HTTP_TICK_MS < HTTP_PRESSED_MS, 
  * until the connections have fallen below the second share. */
 #define HTTP_CROWDED_PERCENT   80
 #define HTTP_UNCROWDED_PERCENT 75
+/* Requests are shed only once that has lasted for so many ticks. A burst of short connections is
+ * over before, and must not cost other clients their long polls. */
+#define HTTP_CROWDED_TICKS 3
 
 /* ---- work in one iteration of the event loop, limited so that all clients are served ---- */
 

@@ -180,6 +180,8 @@ void request_serve(struct client *c)
     atomic_fetch_add(&r->http->in_flight, 1);
     atomic_store(&r->http->last_arrival_ms, c->loop->now_ms);
     close_unless_serving(r);
+    if (c->is_dismissed)
+        r->response.closes = true;
     request_run(c, r->protocol->serve);
 }
 

@@ -49,12 +49,10 @@ void http_visit_waiting(struct http *h, waiting_visitor *visit, void *context)
     }
 }
 
-/* A forwarded request has no descriptor, and a socket that is lent belongs to its pusher. */
+/* A socket that is lent belongs to its pusher. */
 static bool may_shed(const struct client *c)
 {
-    if (c->socket.fd < 0 || c->state == CLIENT_LENT)
-        return false;
-    return is_waiting(c);
+    return c->state != CLIENT_LENT && is_waiting(c);
 }
 
 /* A watch of the HTTP API has no line for an error. Its client resumes as after any disconnection.
@@ -110,10 +108,15 @@ static bool is_between_requests(const struct client *c)
     return client_is_dispensable(c, HTTP_PARTING_MS);
 }
 
+static unsigned victims_of(const struct http *h, const struct tenant *t)
+{
+    return MIN(victims_max(h), howmany(t->connections, HTTP_VICTIMS_SHARE_DIVISOR));
+}
+
 /* The tenant is freed with its last client, so only the clients are used after the first step. */
 static bool shed_from(struct loop *l, const struct tenant *t)
 {
-    const unsigned wanted = MIN(victims_max(l->http), howmany(t->connections, HTTP_VICTIMS_SHARE_DIVISOR));
+    const unsigned wanted = victims_of(l->http, t);
     struct client *c = TAILQ_FIRST(&t->clients);
     unsigned ended = 0;
 
@@ -133,13 +136,38 @@ static bool shed_from(struct loop *l, const struct tenant *t)
     return ended > 0;
 }
 
+/* Tells busy clients to disconnect, in a way that loses no request. */
+static void dismiss_from(struct loop *l, const struct tenant *t)
+{
+    unsigned left = victims_of(l->http, t);
+
+    for (struct client *c = TAILQ_FIRST(&t->clients); c != NULL && left > 0; c = TAILQ_NEXT(c, of_tenant)) {
+        /* A connection with a watch would stay open beside its replacement. */
+        const bool may_have_watch = c->state == CLIENT_HTTP2 && http2_has_streams(c);
+
+        if (c->is_dismissed || may_have_watch)
+            continue;
+        c->is_dismissed = true;
+        left--;
+    }
+}
+
 bool shedding_make_room(struct loop *l)
 {
+    const bool is_at_limit = atomic_load(&l->http->clients) >= l->http->clients_max;
+
     if (close_idle(l))
         return true;
+    if (is_at_limit && l->clients->crowded_ticks < HTTP_CROWDED_TICKS)
+        return false;
 
     const struct tenant *largest = tenants_largest(&l->clients->tenants);
-    return largest != NULL && shed_from(l, largest);
+    if (largest == NULL)
+        return false;
+    if (shed_from(l, largest))
+        return true;
+    dismiss_from(l, largest);
+    return false;
 }
 
 /* ---- the report ---- */
@@ -183,6 +211,9 @@ void shedding_tick(struct loop *l)
     if (connections > 0 && UINT64_C(100) * connections >= (uint64_t)percent * h->clients_max) {
         report.connections = connections;
         describe_holder(tenants_largest(&l->clients->tenants), &report);
+        l->clients->crowded_ticks++;
+    } else {
+        l->clients->crowded_ticks = 0;
     }
     pthread_mutex_lock(&h->crowding_lock);
     h->crowding = report;

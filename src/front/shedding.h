@@ -3,7 +3,8 @@
  *
  * Idle connections are closed first, because their clients lose nothing. Then the tenant
  * (tenants.h) with the most connections loses its oldest waiting requests. Such a request has
- * changed nothing, so its client can repeat it. No other tenant's request is ended. */
+ * changed nothing, so its client can repeat it. No other tenant's request is ended. If all its
+ * connections are busy, some are closed after their next response. */
 #ifndef FRONT_SHEDDING_H
 #define FRONT_SHEDDING_H
 

@@ -40,7 +40,7 @@ void tenants_free_if_unused(struct tenants *all, struct tenant *t)
 {
     if (t->kind == TENANT_ADMINISTRATION)
         return;
-    if (t->connections > 0 || t->workers > 0)
+    if (t->references > 0 || t->workers > 0)
         return;
     CHECK(TAILQ_EMPTY(&t->queue));
     (void)tdelete(t, &all->by_name, compare);
@@ -52,8 +52,11 @@ void tenants_remove_client(struct tenants *all, struct client *c)
 {
     struct tenant *t = c->tenant;
 
-    TAILQ_REMOVE(&t->clients, c, of_tenant);
-    t->connections--;
+    if (c->socket.injection == NULL) {
+        TAILQ_REMOVE(&t->clients, c, of_tenant);
+        t->connections--;
+    }
+    t->references--;
     c->tenant = NULL;
     tenants_free_if_unused(all, t);
 }
@@ -69,10 +72,13 @@ void tenants_assign(struct tenants *all, struct client *c, const char *user)
     const char *name = kind == TENANT_USER ? user : c->peer.ip;
     struct tenant *t = is_named(c->tenant, kind, name) ? c->tenant : find_or_create(all, kind, name);
 
-    t->connections++; /* first, so that the client's own tenant survives the removal */
+    t->references++; /* first, so that the client's own tenant survives the removal */
     if (c->tenant != NULL)
         tenants_remove_client(all, c);
-    TAILQ_INSERT_TAIL(&t->clients, c, of_tenant);
+    if (c->socket.injection == NULL) {
+        TAILQ_INSERT_TAIL(&t->clients, c, of_tenant);
+        t->connections++;
+    }
     c->tenant = t;
 }
 

@@ -17,8 +17,9 @@ enum tenant_kind { TENANT_ADDRESS, TENANT_USER, TENANT_ADMINISTRATION };
 struct tenant {
     enum tenant_kind kind;
     char name[CERTIFICATE_NAME_SIZE];
-    unsigned connections;
-    TAILQ_HEAD(tenant_clients, client) clients; /* by their latest request, oldest first */
+    unsigned references;                        /* clients, including forwarded requests */
+    unsigned connections;                       /* those with a descriptor, in `clients` */
+    TAILQ_HEAD(tenant_clients, client) clients; /* least recently used first */
     LIST_ENTRY(tenant) link;
 
     /* The fields of worker_queue.c. */
@@ -38,7 +39,7 @@ struct tenants {
  * client without a user. */
 void tenants_assign(struct tenants *all, struct client *c, const char *user);
 void tenants_remove_client(struct tenants *all, struct client *c);
-/* Frees the tenant if it has neither a connection nor a worker. */
+/* Frees the tenant if it has neither a client nor a worker. */
 void tenants_free_if_unused(struct tenants *all, struct tenant *t);
 
 /* Returns the tenant with the most connections, or NULL if there is none. */

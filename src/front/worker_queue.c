@@ -88,8 +88,6 @@ unsigned worker_queue_least_share(const struct worker_queue *q)
 {
     unsigned least = UINT_MAX;
 
-    if (q->busy + q->length <= q->workers)
-        return least;
     for (const struct tenant *t = TAILQ_FIRST(&q->turns); t != NULL && least > 0; t = TAILQ_NEXT(t, turn))
         least = MIN(least, t->workers);
     return least;

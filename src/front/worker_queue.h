@@ -36,8 +36,7 @@ struct client *worker_queue_take(struct worker_queue *q);
 /* Takes back a worker of the tenant. */
 void worker_queue_done(struct worker_queue *q, struct tenant *t);
 
-/* Returns the fewest workers that a waiting tenant has. Returns UINT_MAX unless there are more
- * requests than workers, including the reserve. */
+/* Returns the fewest workers that a waiting tenant has, or UINT_MAX if none is waiting. */
 unsigned worker_queue_least_share(const struct worker_queue *q);
 
 #endif

@@ -159,11 +159,11 @@ START_TEST(administration_does_not_wait_behind_its_own_user)
 }
 END_TEST
 
-/* A client that pauses is cut sooner while others wait. The reserve must not cause that. */
-START_TEST(there_is_no_shortage_until_requests_outnumber_workers)
+/* A client that pauses is cut sooner during a shortage. */
+START_TEST(a_shortage_begins_when_a_request_waits)
 {
     begin(64);
-    ask_many('a', 64);
+    ask_many('a', 58);
     ck_assert_uint_eq(worker_queue_least_share(&queue), UINT_MAX);
     ask_many('a', 1);
     ck_assert_uint_eq(worker_queue_least_share(&queue), 58);
@@ -188,6 +188,22 @@ START_TEST(a_user_and_an_address_with_one_name_are_two_tenants)
 }
 END_TEST
 
+START_TEST(forwarded_requests_are_no_connections)
+{
+    struct http_injection injection = {0};
+
+    begin(1);
+    for (unsigned i = 0; i < 3; i++)
+        clients[i].socket.injection = &injection;
+    ask_many('a', 3);
+    ask_many('b', 1);
+    ck_assert_str_eq(tenants_largest(&tenants)->name, "b");
+    ck_assert_uint_eq(workers_of('a'), 1);
+    end();
+}
+END_TEST
+
 TEST_MAIN("worker_queue", each_arrival_finds_a_part_of_the_reserve, workers_move_until_the_shares_are_equal,
           equal_tenants_take_turns, administration_does_not_wait_behind_its_own_user,
-          there_is_no_shortage_until_requests_outnumber_workers, a_user_and_an_address_with_one_name_are_two_tenants)
+          a_shortage_begins_when_a_request_waits, a_user_and_an_address_with_one_name_are_two_tenants,
+          forwarded_requests_are_no_connections)

@@ -5,6 +5,7 @@ import json
 import os
 import re
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 
 from cases import PORTS, case, connect, plain, run, same, until
 from client import Gateway, Grpc, failure, fresh
@@ -105,6 +106,49 @@ def only_the_largest_holder_loses(leak):
         same(plain(PORT, "GET", "/livez").status, 200)
         same(plain(PORT, "PUT", f"/db/{key}", b"new", bearer("modest")).status, 201)
         same(oldest.getresponse().read(), b"new")
+
+
+@case()
+def nothing_is_shed_while_nobody_waits_to_connect():
+    shed = metric("connections_shed_total")
+    with holding() as held:
+        observer = held.enter_context(contextlib.closing(connect(PORT)))
+
+        def read(path):
+            observer.request("GET", path, headers=bearer("admin"))
+            return observer.getresponse().read().decode()
+        for _ in range(LIMIT - 2):
+            poll(held, "greedy")
+        until(lambda: "with 58 waiting" in read("/status"))
+        poll(held, "greedy")
+        until(lambda: "with 59 waiting" in read("/status"))
+    same(metric("connections_shed_total"), shed)
+
+
+@case()
+def busy_connections_make_room():
+    """A client that is quick enough keeps its connections from ever being idle."""
+    with holding() as held, ThreadPoolExecutor(1) as background:
+        pool = [held.enter_context(contextlib.closing(connect(PORT))) for _ in range(LIMIT)]
+
+        def use_all():
+            for connection in pool:
+                connection.request("GET", "/livez", headers=bearer("greedy"))
+            for connection in pool[:]:
+                try:
+                    answer = connection.getresponse()
+                    answer.read()
+                    stays = not answer.will_close
+                except ConnectionError:  # this program has been too slow
+                    stays = False
+                if not stays:
+                    connection.close()
+                    pool.remove(connection)
+            return True
+        use_all()
+        probe = background.submit(plain, PORT, "GET", "/livez")
+        until(lambda: use_all() and probe.done())
+        same(probe.result().status, 200)
 
 
 @case()
