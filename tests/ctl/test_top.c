@@ -47,6 +47,20 @@ static json_t *three_clients(void)
         0, NULL);
 }
 
+START_TEST(a_narrow_screen_has_space_for_limited_and_waiting)
+{
+    struct top_view view = only(TOP_USERS);
+    json_t *activity = json_loads("{\"total\":{\"limited\":7,\"waiting\":900},"
+                                  "\"users\":[{\"user\":\"team\",\"limited\":7,\"waiting\":900}]}",
+                                  0, NULL);
+
+    view.width = 80;
+    const char *table = table_in(show(activity, view));
+    ck_assert_ptr_nonnull(strstr(table, "  LIMITED  WAITING\n"));
+    ck_assert_ptr_nonnull(strstr(table, "  7      900\n"));
+}
+END_TEST
+
 START_TEST(loads_have_units_and_the_order_that_was_asked_for)
 {
     struct top_view view = only(TOP_CLIENTS);
@@ -158,6 +172,6 @@ START_TEST(wide_characters_keep_the_columns_in_line)
 }
 END_TEST
 
-TEST_MAIN("top", loads_have_units_and_the_order_that_was_asked_for,
+TEST_MAIN("top", a_narrow_screen_has_space_for_limited_and_waiting, loads_have_units_and_the_order_that_was_asked_for,
           members_without_a_response_are_named_above_the_tables, a_lock_without_a_holder_shows_its_lease,
           keys_and_names_stay_text, all_tables_fit_a_small_terminal, wide_characters_keep_the_columns_in_line)

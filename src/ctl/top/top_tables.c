@@ -23,6 +23,7 @@ struct column {
     struct grid_column layout;
     bool needs_wide_screen;
     bool needs_total; /* it is left out while the total of its field is 0 */
+    bool gives_way;   /* a narrow screen has no space for it beside both LIMITED and WAITING */
 };
 
 struct table {
@@ -40,7 +41,7 @@ struct table {
 #define TEXT .layout = {ALIGN_TEXT, 0}
 #define NUMBER(min_width) .layout = {ALIGN_NUMBER, min_width}
 #define LOAD_COLUMNS \
-    {"REQUESTS", cell_count, "requests", NUMBER(8)}, {"PER S", cell_rate, "requests", NUMBER(5)}, \
+    {"REQUESTS", cell_count, "requests", NUMBER(8)}, {"PER S", cell_rate, "requests", NUMBER(5), .gives_way = true}, \
     {"FAILED", cell_failures, NULL, NUMBER(6)}, \
     {"IN", cell_bytes, "bytes_in", NUMBER(9)}, {"OUT", cell_bytes, "bytes_out", NUMBER(9)}, \
     {"TIME", cell_time_us, "time_us", NUMBER(7)}, {"MEAN", cell_mean_time, NULL, NUMBER(7), .needs_wide_screen = true}
@@ -207,11 +208,20 @@ static void share_lines(struct page *p)
 
 /* ---- the tables ---- */
 
+static bool has_total(const struct page *p, const char *field)
+{
+    return field_number(json_object_get(p->activity, "total"), field) != 0;
+}
+
 static bool is_shown(const struct page *p, const struct column *c)
 {
-    if (c->needs_total && field_number(json_object_get(p->activity, "total"), c->field) == 0)
+    if (c->needs_total && !has_total(p, c->field))
         return false;
-    return !c->needs_wide_screen || p->view->width >= WIDE_WIDTH_MIN;
+    if (p->view->width >= WIDE_WIDTH_MIN)
+        return true;
+    if (c->gives_way && has_total(p, "limited") && has_total(p, "waiting"))
+        return false;
+    return !c->needs_wide_screen;
 }
 
 static void append_headings(const struct page *p, const struct section *s, struct grid *grid)
