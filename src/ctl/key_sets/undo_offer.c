@@ -1,6 +1,7 @@
 #include "ctl/key_sets/undo_offer.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "ctl/client/fields.h"
 #include "ctl/io/output.h"
@@ -50,6 +51,8 @@ static void explain_refusal(const struct ctl *ctl, const char *done, long revisi
         printf(" -to %ld", revision - 1);
     } else if (status == HTTP_GONE) {
         fputs(" This cannot be undone, because the history has no space for it.", stdout);
+    } else if (strcmp(ctl->client.response.code, "prefix_full") == 0) {
+        printf(" This revision, %ld, cannot be undone while its prefix is at its quota.", revision);
     } else if (status == HTTP_INSUFFICIENT_STORAGE) {
         printf(" The undo of this revision, %ld, needs more space than is available.", revision);
     }

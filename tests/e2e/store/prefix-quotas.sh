@@ -82,6 +82,7 @@ check "and rejects puts" put_answers "$new" team/a/4 507
 RAFTD_MAX_PREFIX_SIZE='team/=1M,team/a/=11K' start 1
 eventually "a different quota is reported" 10 says 'has a different -max-prefix-size' status
 
+gives 0 'cannot be undone while its prefix is at its quota' del -prefix team/a/2 -yes
 gives 0 '' undo -prefix team/a/ -to "$deletion" -yes
 eventually "writes resume after an undo that only deletes" 10 put_answers "$new" team/a/4 201
 check "and the condition ends" lacks_condition "$new" prefix_nearly_full
