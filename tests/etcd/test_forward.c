@@ -510,17 +510,32 @@ START_TEST(a_large_change_times_out_if_its_response_may_have_been_lost_with_a_li
 }
 END_TEST
 
+/* A receiver clears the interruption after it has closed its link. */
+static void close_links_to_leader(void)
+{
+    const uint64_t until = clock_now_ms() + TIMEOUT_MS;
+    const struct receiver *receivers = leader->node->receivers;
+    struct shared *s = node_lock(leader->node);
+
+    for (unsigned i = 0; i < NODE_RECEIVERS; i++)
+        if (receivers[i].peer != 0)
+            link_interrupt(receivers[i].link);
+    node_unlock(leader->node, &s);
+    for (unsigned i = 0; i < NODE_RECEIVERS; i++) {
+        while (atomic_load(&receivers[i].own_link->interrupted)) {
+            ck_assert_uint_lt(clock_now_ms(), until);
+            sleep_ms(1);
+        }
+    }
+}
+
 /* In most rounds the write precedes the next heartbeat response, which also reopens the link. */
 START_TEST(a_write_is_not_lost_on_a_link_that_the_leader_had_closed)
 {
     start_follower();
     for (int round = 0; round < 5; round++) {
-        struct shared *s = node_lock(leader->node);
+        close_links_to_leader();
 
-        for (unsigned i = 0; i < NODE_RECEIVERS; i++)
-            if (leader->node->receivers[i].peer != 0)
-                shutdown(leader->node->receivers[i].link->fd, SHUT_RDWR);
-        node_unlock(leader->node, &s);
         const int fd = send_http("PUT /db/a");
         const struct etcd_envelope request = take_request();
 
