@@ -517,6 +517,7 @@ class Pool {
       throwIfCancelled(signal);
       throw error instanceof NotApplied ? error : new Unreachable(Object(error).message);
     }
+    await nextIteration(); // with TLS, the agent may only then regard the connection as idle
   }
 
   /**

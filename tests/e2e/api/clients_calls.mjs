@@ -276,12 +276,20 @@ async function idle() {
   await assert.rejects(mocked.request('DELETE', '/db/key', {timeoutMs: 200}), raftd.NotApplied);
   assert.deepEqual(writes, ['PUT', 'POST', 'DELETE']);
 
-  // A living connection is kept.
-  await client.put('js/idle', '1');
-  await pause();
-  sent.length = 0;
-  assert(await client.delete('js/idle'));
-  assert.deepEqual([sent[0].line, countConnections()], ['GET /livez', 1]);
+  // A living connection is kept, even if the response arrives before TLS reports the request as
+  // written. A process that is descheduled just after the check rightly takes a new connection.
+  requestStarts.subscribe(({request}) => {
+    if (request.path === '/livez') Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 100);
+  });
+  await waitUntil(async () => {
+    client.close();
+    await client.put('js/idle', '1');
+    await pause();
+    sent.length = 0;
+    assert(await client.delete('js/idle'));
+    assert.equal(sent[0].line, 'GET /livez');
+    return countConnections() === 1;
+  });
 }
 
 /** What programs for release 0.7.0 rely on. */
