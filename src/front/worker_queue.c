@@ -24,7 +24,6 @@ void worker_queue_add(struct worker_queue *q, struct client *c, enum request_sta
         TAILQ_INSERT_TAIL(&q->turns, t, turn);
     TAILQ_INSERT_TAIL(&t->queue, c, queued);
     c->queued_for = t;
-    q->length++;
 }
 
 void worker_queue_remove(struct worker_queue *q, struct client *c)
@@ -34,7 +33,6 @@ void worker_queue_remove(struct worker_queue *q, struct client *c)
     TAILQ_REMOVE(&t->queue, c, queued);
     if (TAILQ_EMPTY(&t->queue))
         TAILQ_REMOVE(&q->turns, t, turn);
-    q->length--;
 }
 
 static bool may_take_worker(const struct worker_queue *q, const struct tenant *t)

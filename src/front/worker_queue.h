@@ -21,7 +21,6 @@
 
 struct worker_queue {
     unsigned workers, busy;
-    unsigned length; /* the number of waiting requests */
     struct tenant administration;
     TAILQ_HEAD(tenant_turns, tenant) turns; /* those that wait, least recently served first */
 };

@@ -86,7 +86,8 @@ static void end(void)
             worker_queue_done(&queue, c->queued_for);
         tenants_remove_client(&tenants, c);
     }
-    ck_assert_uint_eq(queue.busy + queue.length, 0);
+    ck_assert_uint_eq(queue.busy, 0);
+    ck_assert(TAILQ_EMPTY(&queue.turns));
     ck_assert(LIST_EMPTY(&tenants.all));
 }
 
