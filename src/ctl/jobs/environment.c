@@ -88,25 +88,8 @@ static struct view without_newline(struct view value)
     return value;
 }
 
-/* Appends the variable's name for a path. `standard` is the name without -separator and -keep-case,
- * and has one character for each byte of the path. */
-static void append_name(struct bytes *out, struct view path, const char *standard, const struct arguments *args)
-{
-    for (size_t i = 0; i < path.size; i++) {
-        const char original = (char)path.data[i];
-
-        if (standard[i] != '_')
-            bytes_append_char(out, (char)(args->keep_case ? original : standard[i]));
-        else if (args->separator == NULL)
-            bytes_append_char(out, '_');
-        else if (original == '/' || original == ':')
-            bytes_append_text(out, args->separator);
-        else
-            bytes_append_char(out, original);
-    }
-}
-
-/* -force skips a key with a colon, as in 0.7.0, so that programs keep their environment. */
+/* -force skips a key with a colon or a list index, as it did in the releases that rejected them, so
+ * that programs keep their environment. */
 static const char *name_error_of(struct view path, const struct arguments *args)
 {
     const char *error = variable_name_error(path, args->separator);
@@ -115,6 +98,8 @@ static const char *name_error_of(struct view path, const struct arguments *args)
         return error;
     if (args->force && memchr(path.data, ':', path.size) != NULL)
         return "a colon is accepted only without -force; a slash gives the same name";
+    if (args->force && memchr(path.data, '[', path.size) != NULL)
+        return "a list index is accepted only without -force; /0 gives the same name as [0]";
     return NULL;
 }
 
@@ -133,7 +118,7 @@ static void set_from_key(struct variable *v, const struct record *r, size_t pref
         return;
     }
     char *name = variable_name_new(path);
-    append_name(&text, path, name, args);
+    variable_name_append(&text, path, (struct variable_spelling){args->separator, args->keep_case});
     if (!is_permitted(name, args)) /* http_proxy is as dangerous as HTTP_PROXY */
         reject(v, "%s would set %s, which controls what programs run or trust: rename the key, or add -allow %s",
                v->key, name, name);

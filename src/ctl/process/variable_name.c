@@ -46,25 +46,74 @@ static bool is_separator(uint8_t c)
     return c == '/' || c == ':' || c == '-' || c == '.' || c == '_';
 }
 
+/* Returns the size of the list index, such as [10], at the start of `rest`, or 0. */
+static size_t measure_index(struct view rest)
+{
+    size_t size = 1;
+
+    if (rest.data[0] != '[')
+        return 0;
+    while (size < rest.size && isdigit(rest.data[size]))
+        size++;
+    if (size == 1 || size == rest.size)
+        return 0;
+    if (rest.data[size] != ']')
+        return 0;
+    size++;
+
+    const bool ends_name = size == rest.size || rest.data[size] == '[' || is_separator(rest.data[size]);
+    return ends_name ? size : 0;
+}
+
+static bool has_only_name_characters(struct view path)
+{
+    for (size_t i = 0; i < path.size; i++) {
+        const size_t index_size = measure_index(view_of(path.data + i, path.size - i));
+
+        if (index_size > 0)
+            i += index_size - 1;
+        else if (!is_separator(path.data[i]) && !isalnum(path.data[i]))
+            return false;
+    }
+    return true;
+}
+
 const char *variable_name_error(struct view path, const char *separator)
 {
     if (view_starts_with(path, view_of_text("/")))
         return "add the trailing slash to the prefix";
     if (path.size == 0 || !isalpha(path.data[0]))
         return "a letter must follow the prefix";
-    for (size_t i = 0; i < path.size; i++)
-        if (!is_separator(path.data[i]) && !isalnum(path.data[i]))
-            return "use only ASCII letters, digits and / - . _";
+    if (!has_only_name_characters(path))
+        return "use only ASCII letters, digits and / - . _, and list indexes such as [0]";
     if (separator == NULL && memchr(path.data, ':', path.size) != NULL)
         return "a colon requires run's option -separator, such as -separator __ for .NET";
     return NULL;
 }
 
+void variable_name_append(struct bytes *out, struct view path, struct variable_spelling spelling)
+{
+    for (size_t i = 0; i < path.size; i++) {
+        const uint8_t c = path.data[i] == '[' ? '/' : path.data[i];
+
+        if (c == ']')
+            continue;
+        if (!is_separator(c))
+            bytes_append_char(out, (char)(spelling.keeps_case ? c : toupper(c)));
+        else if (spelling.separator == NULL)
+            bytes_append_char(out, '_');
+        else if (c == '/' || c == ':')
+            bytes_append_text(out, spelling.separator);
+        else
+            bytes_append_char(out, (char)c);
+    }
+}
+
 char *variable_name_new(struct view path)
 {
-    char *name = xcalloc(path.size + 1, 1);
+    struct bytes name = {.limit = BYTES_NO_LIMIT};
 
-    for (size_t i = 0; i < path.size; i++)
-        name[i] = (char)(is_separator(path.data[i]) ? '_' : toupper(path.data[i]));
-    return name;
+    variable_name_append(&name, path, (struct variable_spelling){.separator = NULL});
+    bytes_append_char(&name, '\0');
+    return (char *)name.data;
 }

@@ -172,7 +172,8 @@ while IFS='|' read -r format regex text; do
 done <<'END'
 json|Jwt:Key: .*-separator __|{"Jwt:Key": "hunter2"}
 yaml|line 2: a/b: .*web/a.b also sets A_B|a.b: 1\na: {b: 2}
-properties|a\[0\]: raftctl run rejects|a[0]=hunter2
+properties|a\[x\]: raftctl run rejects|a[x]=hunter2
+properties|^web/a%5B0%5D|a[0]=1
 env|-allow HTTP_PROXY|http_proxy=hunter2
 consul|1st: raftctl run rejects|[{"key": "1st", "value": "eA=="}]
 properties|^web/server.port|server.port=1

@@ -66,6 +66,13 @@ ctl put net/Jwt/Key slash
 ctl put net/LD:PRELOAD value
 gives 2 'both set JWT_KEY.*-allow LD_PRELOAD' run -prefix net/ -separator _ -- true
 gives 0 $'\nslash$' run -prefix net/ -separator __ -force -- printenv JWT__KEY
+gives 0 '^Done' import -prefix spring/properties/ -format properties - \
+    <<<$'v.origins[0]=a\nv.origins[10]=b\nv.routes[0].uri=c\nv.grid[1][2]=d'
+gives 0 $'^a\nb\nc\nd$' run -prefix spring/properties/ -- printenv V_ORIGINS_0 V_ORIGINS_10 V_ROUTES_0_URI V_GRID_1_2
+gives 0 '^d$' run -prefix spring/properties/ -separator __ -keep-case -- printenv v.grid__1__2
+V_GRID_1_2=inherited gives 0 $'only without -force.*\ninherited$' run -prefix spring/properties/ -force -- printenv V_GRID_1_2
+gives 0 '^Done' import -prefix spring/yaml/ -format yaml - <<<'v: {origins: [y]}'
+gives 0 '^y$' run -prefix spring/properties/ -prefix spring/yaml/ -- printenv V_ORIGINS_0
 ctl put case/http_proxy value
 gives 2 'allow HTTP_PROXY' run -prefix case/ -keep-case -- true
 gives 64 'missing -prefix' run -- true
@@ -80,7 +87,9 @@ rejects() { # NAME REGEX; the value is standard input
 for name in path ld/preload LD_AUDIT bash-env ifs node.options pythonpath perl5opt https_proxy raftctl/servers; do
     rejects $name "bad/$name would set [A-Z]"
 done
-for name in '' 1st a=b a%00b %C3%A4 _java_options; do rejects "$name" 'not a valid variable name' <<<value; done
+for name in '' 1st a=b a%00b %C3%A4 _java_options '[0]' 'a[]' 'a[x]' 'a[0' 'a[0]b' 'a]'; do
+    rejects "$name" 'not a valid variable name' <<<value
+done
 rejects nul 'NUL byte' < <(printf 'a\0b')
 ctl put bad/a/b 1
 rejects a-b 'would both set A_B'
