@@ -20,6 +20,7 @@
 #include "base/text.h"
 #include "ctl/client/fields.h"
 #include "ctl/client/host_names.h"
+#include "ctl/io/visible.h"
 #include "ctl/limits.h"
 
 /* A request while libcurl works on it. */
@@ -241,7 +242,7 @@ static void read_error(const struct transfer *t, struct http_response *response)
     snprintf(response->cause, sizeof response->cause, "%s", header(t, "Raftd-Cause"));
     struct view line = text_cut(&message, '\n');
     (void)text_skip(&line, "raftd: ");
-    why_set(&response->why, 0, "%.*s", (int)line.size, (const char *)line.data);
+    response->why = visible_message(line); /* it may quote a file, or a name that a user has chosen */
 }
 
 static void read_response(const struct transfer *t, const char *address, struct http_response *response)

@@ -87,6 +87,30 @@ void visible_append(struct bytes *out, struct view text)
     }
 }
 
+struct why visible_message(struct view text)
+{
+    struct bytes escaped = {.limit = BYTES_NO_LIMIT};
+    struct why message;
+
+    visible_append(&escaped, view_of(text.data, MIN(text.size, sizeof message.text)));
+    bytes_append_char(&escaped, '\0');
+    why_set(&message, 0, "%s", (const char *)escaped.data);
+    bytes_clear(&escaped);
+    return message;
+}
+
+void visible_print_json(struct view json)
+{
+    while (json.size > 0) {
+        const struct view character = take_character(&json);
+
+        if (is_harmless(character))
+            fwrite(character.data, 1, character.size, stdout);
+        else
+            printf("\\u%04X", (unsigned)code_point_of(character));
+    }
+}
+
 static void print_quoted_character(struct view character)
 {
     const int first = character.data[0];

@@ -14,6 +14,7 @@
 #include "ctl/args/operand.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
+#include "ctl/io/visible.h"
 #include "ctl/jobs/lock_guard.h"
 #include "ctl/jobs/lock_ticket.h"
 #include "ctl/limits.h"
@@ -135,9 +136,8 @@ static enum outcome read_after_change(struct lock *lock, uint64_t deadline_ms)
 static void note_holder(struct why *holder, const struct bytes *value)
 {
     struct view rest = value->size > 0 ? bytes_view(value) : view_of_text("");
-    struct view line = text_cut(&rest, '\n');
 
-    why_set(holder, 0, "%.*s", (int)line.size, (const char *)line.data);
+    *holder = visible_message(text_cut(&rest, '\n'));
 }
 
 /* Returns OUTCOME_DONE when the key has our value, and OUTCOME_UNMET if the time has ended behind

@@ -6,11 +6,13 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/check.h"
 #include "ctl/args/operand.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
+#include "ctl/io/visible.h"
 #include "ctl/limits.h"
 #include "ctl/process/job.h"
 #include "ctl/process/watch_stream.h"
@@ -52,10 +54,14 @@ static void print_as_text(const json_t *change)
     const json_t *value = json_object_get(change, "value");
 
     printf("%s %s %ld", event_of(change), field_text(change, "key"), field_number(change, "etag"));
-    if (value != NULL) {
-        putchar(' ');
-        json_dumpf(value, stdout, JSON_COMPACT | JSON_ENCODE_ANY);
-    }
+    if (value == NULL)
+        return;
+
+    char *quoted = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
+    CHECK_ALLOC(quoted != NULL);
+    putchar(' ');
+    visible_print_json(view_of_text(quoted));
+    free(quoted);
 }
 
 static void deliver(const struct watch *w, const json_t *change)

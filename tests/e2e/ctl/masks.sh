@@ -38,4 +38,30 @@ if command -v node >/dev/null; then
 else
     skip_part "the console's rules need Node.js"
 fi
+
+# ---- terminal escapes in what other users have written ----
+
+hostile=$'\e[2J\xc2\x9b2J\xe2\x80\xae\x7f\r'
+key=lock/$hostile
+
+# shows_no_control STATUS REGEX ARGUMENT...
+shows_no_control() {
+    gives "$@"
+    LC_ALL=C greps_nothing "and prints no control character" -P '[\x1b\x7f\r]|\xc2\x9b|\xe2\x80\xae' <<<"$said"
+}
+
+in_background changes watch lock/
+set_key "$key" "$hostile" -ttl 1h
+eventually "the watch prints the change" 10 grep -q ^put changes
+equals "with JSON's escapes" '"\u001B[2J\u009B2J\u202E\u007F\r"' "$(cut -d ' ' -f 4 changes)"
+shows_no_control 3 'is held by .x1b\[2J' lock "$hostile" -timeout "$slow" -- true
+shows_no_control 0 'x1b' get -prefix lock/
+shows_no_control 0 'x1b' history -prefix lock/ -diff
+shows_no_control 0 '%1B' ls
+shows_no_control 0 '%1B' du lock/
+shows_no_control 0 'x1b' top -once
+printf %s "$hostile" >"files/$hostile"
+shows_no_control 0 'x1b' apply -prefix m/ files -diff -yes
+shows_no_control 0 'x1b' undo "${said##* }" -diff -dry-run
+shows_no_control 2 '%1B' run -prefix m/ -- true
 finish
