@@ -46,6 +46,7 @@ libapi_a_SOURCES = \
 	src/api/kv/listing.c \
 	src/api/kv/listing.h \
 	src/api/kv/sizes.c \
+	src/api/kv/syntax.c \
 	src/api/kv/ttl.c \
 	src/api/kv/txn.c \
 	src/api/kv/watch.c \

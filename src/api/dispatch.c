@@ -115,7 +115,9 @@ static uint64_t kept_body_max(const struct exchange *x)
         return TXN_BYTES_MAX;
     if (x->type == FAMILY_BULK)
         return (uint64_t)BULK_BATCHES * BULK_BATCH_BYTES + x->api->options.max_value_size;
-    return x->type == FAMILY_SET ? x->api->options.max_value_size : 0;
+    if (x->type == FAMILY_SET || x->action->handle == api_syntax_check_yaml)
+        return x->api->options.max_value_size;
+    return 0;
 }
 
 static uint64_t memory_for_body(const struct exchange *x)

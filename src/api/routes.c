@@ -117,6 +117,8 @@ static const struct route raftd_list[] = {
         {ON_READ, api_ttl_get, FOR_USER, .thread = IN_WORKER, .type = FAMILY_GET, .parameters = NONE}}},
     {"/txn", PATH_EXACTLY, ALLOW_POST, .page = PAGE_WRITES, .actions = {
         {ON_POST, api_txn_post, FOR_USER, .thread = IN_LOOP, .type = FAMILY_TXN, .parameters = "prefix, seen"}}},
+    {"/syntax/yaml", PATH_EXACTLY, ALLOW_POST, .actions = {
+        {ON_POST, api_syntax_check_yaml, FOR_USER, .thread = IN_WORKER, .parameters = NONE}}},
     {"/history/", PATH_AND_REST, ALLOW_READ, .page = PAGE_READS, .actions = {
         {ON_READ, api_history_get_key, FOR_USER, .thread = IN_WORKER, .type = FAMILY_HISTORY, .parameters = HISTORY}}},
     {"/history/", PATH_EXACTLY, ALLOW_READ, .page = PAGE_READS, .actions = {

@@ -70,11 +70,13 @@ libbase_a_SOURCES = \
 	src/base/timestamp.c \
 	src/base/timestamp.h \
 	src/base/upload_destination.c \
-	src/base/upload_destination.h
+	src/base/upload_destination.h \
+	src/base/yaml_syntax.c \
+	src/base/yaml_syntax.h
 if YIELDS
 libbase_a_SOURCES += tests/yield.c tests/yield.h
 endif
 if FAILPOINTS
 libbase_a_SOURCES += tests/failpoint.c
 endif
-libbase_a_CFLAGS = $(AM_CFLAGS) $(RAFTD_SRC_CFLAGS)
+libbase_a_CFLAGS = $(AM_CFLAGS) $(YAML_CFLAGS) $(RAFTD_SRC_CFLAGS)

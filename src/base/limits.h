@@ -177,4 +177,13 @@ _Static_assert(SD_NOTIFY_SEND_MS < 1000, "it is given as tv_usec");
 /* Maximum size of a remote's name, in bytes, with the NUL. A longer one's variables are ignored. */
 #define UPLOAD_REMOTE_NAME_SIZE 128u
 
+/* ---- the check of YAML (yaml_syntax.h) ---- */
+
+/* Nesting depth at which the check ends without a result. libyaml's time for each token grows with
+ * the depth. */
+#define YAML_CHECK_DEPTH_MAX 100u
+/* Maximum number of %TAG directives in a text that is checked. libyaml's time grows with the square
+ * of their number. */
+#define YAML_CHECK_DIRECTIVES_MAX 100u
+
 #endif

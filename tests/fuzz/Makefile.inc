@@ -78,7 +78,7 @@ tests_fuzz_fuzz_http_SOURCES = tests/fuzz/fuzz_http.c src/cmd/apis.c \
 	src/server/service/condition.c \
 	src/server/service/service_json.c $(FUZZ_MAIN)
 tests_fuzz_fuzz_http_CPPFLAGS = $(AM_CPPFLAGS) -DVARIED_MAX=1
-tests_fuzz_fuzz_http_LDADD = $(api_layers) $(fuzz_libs) $(CIVETWEB_LIBS) $(NGHTTP2_LIBS) $(CRYPT_LIBS)
+tests_fuzz_fuzz_http_LDADD = $(api_layers) $(fuzz_libs) $(CIVETWEB_LIBS) $(NGHTTP2_LIBS) $(CRYPT_LIBS) $(YAML_LIBS)
 FUZZ_TARGETS += tests/fuzz/fuzz_journal
 tests_fuzz_fuzz_journal_SOURCES = tests/fuzz/fuzz_journal.c src/store/log/log_journal.c $(FUZZ_MAIN)
 tests_fuzz_fuzz_journal_CPPFLAGS = $(AM_CPPFLAGS) -DVARIED_MAX=32 -DJOURNAL_HALF_SIZE=65536u -DJOURNAL_RECORD_MAX=32768u

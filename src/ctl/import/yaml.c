@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/text.h"
+#include "base/yaml_syntax.h"
 #include "ctl/import/definitions.h"
 #include "ctl/import/import.h"
 #include "ctl/limits.h"
@@ -22,25 +23,15 @@ static _Noreturn void refuse(const struct parser *p, const char *message)
     source_refuse(&p->tree->source, p->line, "%s", message);
 }
 
-/* libyaml's messages are constants, so they contain no values. */
 static _Noreturn void refuse_syntax(const struct parser *p)
 {
     const struct source *source = &p->tree->source;
-    const yaml_parser_t *yaml = &p->yaml;
+    const struct yaml_fault fault = yaml_syntax_describe(&p->yaml, view_of_text(source->text));
 
-    CHECK_ALLOC(yaml->error != YAML_MEMORY_ERROR);
-    if (yaml->error == YAML_READER_ERROR) {
-        struct cursor cursor = {.at = source->text, .line = 1};
-
-        cursor_take(&cursor, yaml->problem_offset);
-        source_refuse(source, cursor.line, "invalid YAML: %s: remove the character", yaml->problem);
-    }
-    /* libyaml notices a missing quote or colon only later. The context is where the text began. */
-    const bool is_late =
-        strstr(yaml->problem, "end of stream") != NULL || strstr(yaml->problem, "expected ':'") != NULL;
-    const yaml_mark_t mark = is_late ? yaml->context_mark : yaml->problem_mark;
-    source_refuse(source, mark.line + 1, "invalid YAML: %s: check the quotes and the indentation, and use no tabs",
-                  yaml->problem);
+    if (p->yaml.error == YAML_READER_ERROR)
+        source_refuse(source, fault.line, "invalid YAML: %s: remove the character", fault.problem);
+    source_refuse(source, fault.line, "invalid YAML: %s: check the quotes and the indentation, and use no tabs",
+                  fault.problem);
 }
 
 static yaml_event_type_t next_event(struct parser *p)

@@ -148,6 +148,10 @@ def keys():
         call(name, 412, key="lock/job", if_match='"1"')
     for name in "getKey", "getTtl", "renewKey", "deleteKey":
         call(name, 404, key="none")
+    expect(call("checkYaml", body=b"a: 1\n b: 2").body["line"] == 2, "the error in YAML has no line")
+    expect(call("checkYaml", body=b"a: 1").body == {}, "valid YAML has an error")
+    call("checkYaml", 400, body=b"\xff\xfe")
+    call("checkYaml", 413, body=TOO_LARGE.encode())
     for name in "putKey", "postKey":
         call(name, 400, key="k", ttl="soon")
         call(name, 413, key="k", body=TOO_LARGE.encode())
@@ -285,7 +289,7 @@ def redirects(follower):
     call("setRateLimits", 404, body={"name": "old", "requests": 1}, port=follower)
     call("setAuthentication", body={"on": True}, dry_run=True, port=follower)
     call("addUser", body={"name": "old"})
-    for_any_member = ("invite", "reportArchive", "requestScheduledBackup")
+    for_any_member = ("checkYaml", "invite", "reportArchive", "requestScheduledBackup")
     for o in call.operations:
         if o.name == "getTtl" or (o.method != "GET" and o.name not in for_any_member):
             location = call(o.name, 307, port=follower, **o.example).headers["Location"]
