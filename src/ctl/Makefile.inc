@@ -132,6 +132,7 @@ raftctl_SOURCES = \
 	src/ctl/import/definitions.c \
 	src/ctl/import/definitions.h \
 	src/ctl/import/env.c \
+	src/ctl/import/etcd.c \
 	src/ctl/import/flatten.c \
 	src/ctl/import/import.c \
 	src/ctl/import/import.h \

@@ -114,11 +114,11 @@ static const struct subcommand subcommands[] = {
      .run = run_import,
      .min_operands = 1,
      .max_operands = 1,
-     .options = {OPTION_PREFIX, OPTION_ALL, OPTION_FORMAT, OPTION_DOCUMENT, OPTION_PRUNE, OPTION_YES, OPTION_DRY_RUN,
-                 OPTION_FORCE},
+     .options = {OPTION_PREFIX, OPTION_ALL, OPTION_FORMAT, OPTION_DOCUMENT, OPTION_PRUNE, OPTION_DIFF,
+                 OPTION_SHOW_SECRETS, OPTION_YES, OPTION_DRY_RUN, OPTION_FORCE},
      .usage = "{FILE | -} [-dry-run]\n"
               "                       [{-prefix PREFIX | -all} -format FORMAT [-force]\n"
-              "                       [-document N] [-prune [-yes]]]",
+              "                       [-document N] [-prune [-diff] [-show-secrets] [-yes]]]",
      .summary = "Writes keys from JSON Lines or a configuration file.",
      .example = "raftctl import app.jsonl"},
     {.name = "export",

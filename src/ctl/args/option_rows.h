@@ -41,8 +41,8 @@ OPTION(OPTION_TO, KIND_WHEN, to, "to", "WHEN", .text = "the revision or time to 
 OPTION(OPTION_STALE, KIND_FLAG, stale, "stale", .text = "read from one member; needs no quorum, may be stale",
        .keeps_abbreviations = true)
 OPTION(OPTION_FROM, KIND_TEXT, from, "from", "FILE", .text = "read from this backup instead of the cluster")
-OPTION(OPTION_FORMAT, KIND_WORD, format, "format", "FORMAT", .text = "env, json, yaml, properties or consul",
-       .choices = "env json yaml properties consul")
+OPTION(OPTION_FORMAT, KIND_WORD, format, "format", "FORMAT", .text = "env, json, yaml, properties, consul or etcd",
+       .choices = "env json yaml properties consul etcd")
 OPTION(OPTION_DOCUMENT, KIND_NUMBER, document, "document", "N", .text = "the document to import; the first is 1")
 OPTION(OPTION_GITIGNORE, KIND_FLAG, gitignore, "gitignore", .text = "skip the files that git ignores")
 OPTION(OPTION_EXCLUDE, KIND_LIST, excludes, "exclude", "GLOB",

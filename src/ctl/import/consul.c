@@ -5,23 +5,9 @@
 
 #define ADVICE "use the output of consul kv export, or -format json for other JSON files"
 
-/* Returns NULL unless `entry` is a mapping that has a scalar with this name. */
-static const struct tree_node *find_field(const struct tree_node *entry, const char *name)
-{
-    if (entry->kind != TREE_MAPPING)
-        return NULL;
-    for (size_t i = 0; i < entry->count; i++) {
-        const struct tree_child *field = &entry->children[i];
-
-        if (view_equal(field->name->text, view_of_text(name)) && field->value->kind == TREE_SCALAR)
-            return field->value;
-    }
-    return NULL;
-}
-
 static void add_entry(struct tree *t, struct tree_node *mapping, const struct tree_node *entry)
 {
-    const struct tree_node *key = find_field(entry, "key"), *encoded = find_field(entry, "value");
+    const struct tree_node *key = tree_find_scalar(entry, "key"), *encoded = tree_find_scalar(entry, "value");
     struct bytes decoded = {.limit = BYTES_NO_LIMIT};
 
     if (key == NULL || encoded == NULL)
@@ -40,7 +26,7 @@ static void warn_of_flags(const struct tree *t, const struct tree_node *entries)
     size_t count = 0, first_line = 0;
 
     for (size_t i = 0; i < entries->count; i++) {
-        const struct tree_node *flags = find_field(entries->children[i].value, "flags");
+        const struct tree_node *flags = tree_find_scalar(entries->children[i].value, "flags");
 
         if (flags == NULL || view_equal(flags->text, view_of_text("0")))
             continue;

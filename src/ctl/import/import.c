@@ -27,6 +27,7 @@ static const struct format {
     {.name = "yaml", .parse = import_parse_yaml, .has_documents = true},
     {.name = "properties", .parse = import_parse_properties, .encodings = SOURCE_ALSO_LATIN1, .has_documents = true},
     {.name = "consul", .parse = import_parse_consul},
+    {.name = "etcd", .parse = import_parse_etcd},
 };
 
 static const struct format *find_format(const char *name)
@@ -39,6 +40,15 @@ static const struct format *find_format(const char *name)
     if (strcasecmp(name, "toml") == 0 || strcasecmp(name, "ini") == 0)
         errx(EXIT_USAGE, "-format must be " IMPORT_FORMATS "; for %s, " IMPORT_CONVERSION_ADVICE, name);
     errx(EXIT_USAGE, "-format must be " IMPORT_FORMATS "; for JSON Lines, omit it");
+}
+
+/* As JSON or YAML, etcd's output would give keys such as kvs/0/key, with base64 as their values. */
+static const struct format *correct_format(const struct format *given, const struct source *source)
+{
+    if (given->parse == import_parse_etcd || !import_is_etcd(source))
+        return given;
+    source_warn(source, 1, "this is the output of etcdctl get -w json, and is read as with -format etcd");
+    return find_format("etcd");
 }
 
 static struct operand parse_prefix(const struct arguments *args)
@@ -159,12 +169,15 @@ static uint64_t import_format(struct ctl *ctl)
         errx(EXIT_USAGE, "-document requires -format yaml or properties");
     tree_open(&tree, ctl->args.operands[0], format->encodings);
     tree.document = ctl->args.document;
+    format = correct_format(format, &tree.source);
     const struct tree_node *root = format->parse(&tree);
     const struct tree_node *keys = import_flatten(&tree, root, view_of(prefix.decoded, prefix.decoded_size));
     const uint64_t count = keys->count;
 
     if (count == 0)
         errx(EXIT_UNMET, "%s has no keys", tree.source.name);
+    if (format->parse == import_parse_etcd && !ctl->args.force)
+        import_require_values(&tree.source, keys);
     large_txn_open(&txn, TXN_FORCED);
     fill_transaction(&txn, &tree.source, keys);
     import_warn_of_rejected_names(&tree.source, keys, prefix.decoded_size);
@@ -198,8 +211,11 @@ static bool is_json_lines(const struct arguments *args)
 int run_import(struct ctl *ctl)
 {
     const struct arguments *args = &ctl->args;
-    const uint64_t count = is_json_lines(args) ? import_lines(ctl) : import_format(ctl);
 
+    if ((args->diff || args->show_secrets) && !args->prune)
+        errx(EXIT_USAGE, "-diff and -show-secrets require -prune, because only that has a preview");
+
+    const uint64_t count = is_json_lines(args) ? import_lines(ctl) : import_format(ctl);
     if (args->json)
         printf("{\"keys\":%" PRIu64 "}\n", count);
     else if (!args->prune) /* its preview has the counts */

@@ -7,7 +7,7 @@
 #include "ctl/ctl.h"
 #include "ctl/import/tree.h"
 
-#define IMPORT_FORMATS           "env, json, yaml, properties or consul"
+#define IMPORT_FORMATS           "env, json, yaml, properties, consul or etcd"
 #define IMPORT_CONVERSION_ADVICE "convert it to JSON with the command in raftd-recipes(7), and use -format json"
 
 /* Imports a JSON Lines file, honouring -dry-run. Returns the number of keys. */
@@ -19,6 +19,11 @@ const struct tree_node *import_parse_json(struct tree *t);
 const struct tree_node *import_parse_yaml(struct tree *t);
 const struct tree_node *import_parse_properties(struct tree *t);
 const struct tree_node *import_parse_consul(struct tree *t);
+const struct tree_node *import_parse_etcd(struct tree *t);
+/* Returns whether the source is the output of etcdctl get -w json, with at least one key. */
+bool import_is_etcd(const struct source *s);
+/* Exits if all values are empty, as in the output of etcdctl get --keys-only. */
+void import_require_values(const struct source *s, const struct tree_node *keys);
 /* Returns a message if a supposed .env file seems to have another format, and otherwise NULL. */
 const char *import_guess_other_format(const struct source *s);
 

@@ -85,6 +85,23 @@ void tree_finish_mapping(struct tree *t, struct tree_node *mapping)
     mapping->count = kept;
 }
 
+const struct tree_node *tree_find_child(const struct tree_node *node, const char *name)
+{
+    if (node->kind != TREE_MAPPING)
+        return NULL;
+    for (size_t i = 0; i < node->count; i++)
+        if (view_equal(node->children[i].name->text, view_of_text(name)))
+            return node->children[i].value;
+    return NULL;
+}
+
+const struct tree_node *tree_find_scalar(const struct tree_node *node, const char *name)
+{
+    const struct tree_node *child = tree_find_child(node, name);
+
+    return child != NULL && child->kind == TREE_SCALAR ? child : NULL;
+}
+
 void tree_check_depth(const struct tree *t, const struct tree_node *node, unsigned depth)
 {
     if (depth >= IMPORT_DEPTH_MAX)

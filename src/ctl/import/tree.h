@@ -46,6 +46,9 @@ void tree_add_child(struct tree *t, struct tree_node *parent, struct tree_child 
 /* Sorts a mapping by name. Among children with the same name, only the lowest rank is kept. Two
  * children with the same name and rank are an error. */
 void tree_finish_mapping(struct tree *t, struct tree_node *mapping);
+/* These functions return NULL unless the node is a mapping that has such a child. */
+const struct tree_node *tree_find_child(const struct tree_node *node, const char *name);
+const struct tree_node *tree_find_scalar(const struct tree_node *node, const char *name);
 /* Each recursive function calls this, so that a file cannot overflow the stack. */
 void tree_check_depth(const struct tree *t, const struct tree_node *node, unsigned depth);
 void tree_close(struct tree *t);

@@ -48,8 +48,9 @@ bool json_line_u64(const struct json_line_field *field, uint64_t *out);
  * the cause and a command that repairs the file ---- */
 
 #define JSON_LINE_FOREIGN                                                                                              \
-    "it holds base64, as etcdctl and consul write it: raftd restore reads the file of etcdctl snapshot save, and "     \
-    "raftctl import -format consul reads that of consul kv export"
+    "it holds base64, as etcdctl and consul write it: raftd restore reads the file of etcdctl snapshot save, "         \
+    "raftctl import -format etcd that of etcdctl get -w json, and raftctl import -format consul that of consul kv "    \
+    "export"
 
 #define JSON_LINE_ETCD "it is an etcd snapshot: raftctl restore and PUT /backup replace all keys with its contents"
 

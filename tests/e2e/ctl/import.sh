@@ -263,6 +263,7 @@ equals "no key has been deleted so far" 3 "$(ctl ls web/again/ | wc -l)"
 gives 0 'raftctl undo' "${again[@]}" -prune -yes <<<'é: [z]'
 equals "-prune leaves the keys of the file" '%C3%A9/0="z"' "$(pairs web/again/)"
 gives 64 'add -format' import -prune -
+gives 64 'require -prune' "${again[@]}" -diff
 
 # ---- Consul ----
 
@@ -280,6 +281,36 @@ refuses_each consul <<'END'
 1|lacks "key"|[[1]]
 2|not base64|[{"key": "a",\n"value": "hunter2"}]
 2|also set in line 1|[{"key": "a", "value": ""},\n{"key": "a", "value": ""}]
+END
+
+# ---- etcd ----
+
+cat >etcd.json <<'END'
+{"header":{"cluster_id":14841639068965178418,"member_id":10276657743932975437,"revision":9,"raft_term":2},"kvs":[
+{"key":"ZS9iaW5hcnkA","create_revision":2,"mod_revision":2,"version":1,"value":"/wA="},
+{"key":"ZS9lbXB0eQ==","create_revision":3,"mod_revision":3,"version":1},
+{"key":"ZS9sb2Nr","create_revision":4,"mod_revision":4,"version":1,"value":"eA==","lease":7587892834839424007}
+],"count":3}
+END
+imports etcd 'e/binary%00="/wA=" e/empty=""' <etcd.json
+matches "a key with a lease gets a warning" 'line 4: a key with a lease is skipped.*\(1 ' "$said"
+for format in json yaml env properties consul; do
+    imports $format 'e/binary%00="/wA=" e/empty=""' < <(sed 's/$/\r/' etcd.json | iconv -t UTF-16)
+    matches "etcd's output is recognized" 'is read as with -format etcd' "$said"
+done
+imports json 'kvs/0/key="a" mod_revision="1"' <<<'{"kvs": [{"key": "a"}], "mod_revision": 1}'
+imports etcd 'a="x"' <<<'{"header": {}, "kvs": [{"key": "YQ==", "value": "eA==", "lease": "0"}], "more": true}'
+matches "a partial range gets a warning" 'only the first keys' "$said"
+gives 0 'Imported 1 key' import -prefix web/empty/ -format etcd -force - <<<'{"kvs": [{"key": "YQ=="}]}'
+gives 1 'has no keys' import -prefix web/ -format etcd - <<<'{"header": {"revision": 1}}'
+gives 2 'import -format etcd' import - < <(tr -d '\n' <etcd.json)
+refuses_each etcd <<'END'
+1|no list "kvs"|[]
+1|no list "kvs"|{"kvs": 1}
+1|lacks "key"|{"kvs": [[]]}
+2|value is not base64|{"kvs": [{"key": "YQ==",\n"value": "hunter2"}]}
+1|key is not base64|{"kvs": [{"key": "a/b"}]}
+1|omit etcdctl's --keys-only|{"kvs": [{"key": "YQ=="}]}
 END
 
 # ---- limits ----

@@ -1,0 +1,90 @@
+/* Parses the output of etcdctl get -w json, which is also the response of /v3/kv/range:
+ * {"header":{...},"kvs":[{"key":"YXBwL3BvcnQ=","mod_revision":3,"value":"ODA="}, ...],"count":1}.
+ * etcd omits every field that is empty or zero. */
+#include <jansson.h>
+
+#include "ctl/client/fields.h"
+#include "ctl/import/import.h"
+#include "wire/base64.h"
+
+#define ADVICE "use the output of etcdctl get --prefix PREFIX -w json"
+
+bool import_is_etcd(const struct source *s)
+{
+    if (strstr(s->text, "\"mod_revision\"") == NULL) /* most files are not parsed twice */
+        return false;
+
+    json_auto_t *root = json_loads(s->text, JSON_DECODE_INT_AS_REAL, NULL);
+    const json_t *first = json_array_get(json_object_get(root, "kvs"), 0);
+    return field_exists(root, "header") && field_exists(first, "key") && field_exists(first, "mod_revision");
+}
+
+/* Returns an empty scalar if the entry lacks the field. */
+static const struct tree_node *decode_field(struct tree *t, const struct tree_node *entry, const char *name)
+{
+    const struct tree_node *encoded = tree_find_scalar(entry, name);
+    struct bytes decoded = {.limit = BYTES_NO_LIMIT};
+
+    if (encoded == NULL)
+        return tree_new_node(t, TREE_SCALAR, entry->line);
+    if (!base64_decode(&decoded, encoded->text))
+        source_refuse(&t->source, encoded->line, "a %s is not base64: " ADVICE, name);
+    const struct tree_node *scalar = tree_new_scalar(t, bytes_view(&decoded), encoded->line);
+    bytes_clear(&decoded);
+    return scalar;
+}
+
+static bool has_other_text(const struct tree_node *mapping, const char *name, const char *text)
+{
+    const struct tree_node *field = tree_find_scalar(mapping, name);
+
+    return field != NULL && !view_equal(field->text, view_of_text(text));
+}
+
+/* Without its lease, a lock or a service's registration would never expire. */
+static void add_entries(struct tree *t, struct tree_node *mapping, const struct tree_node *entries)
+{
+    size_t leased = 0, first_line = 0;
+
+    for (size_t i = 0; i < entries->count; i++) {
+        const struct tree_node *entry = entries->children[i].value;
+
+        if (tree_find_scalar(entry, "key") == NULL)
+            source_refuse(&t->source, entry->line, "an entry lacks \"key\": " ADVICE);
+        if (has_other_text(entry, "lease", "0")) {
+            if (leased++ == 0)
+                first_line = entry->line;
+            continue;
+        }
+        const struct tree_node *key = decode_field(t, entry, "key");
+        tree_add_child(t, mapping, (struct tree_child){.name = key, .value = decode_field(t, entry, "value")});
+    }
+    if (leased > 0)
+        source_warn(&t->source, first_line,
+                    "a key with a lease is skipped, as it would never expire (%zu in this file)", leased);
+}
+
+const struct tree_node *import_parse_etcd(struct tree *t)
+{
+    const struct tree_node *root = import_parse_json(t);
+    const struct tree_node *entries = tree_find_child(root, "kvs");
+    struct tree_node *mapping = tree_new_node(t, TREE_MAPPING, root->line);
+
+    if (entries == NULL && tree_find_child(root, "header") != NULL) /* no key has matched */
+        return mapping;
+    if (entries == NULL || entries->kind != TREE_LIST)
+        source_refuse(&t->source, root->line, "the top level has no list \"kvs\": " ADVICE);
+    if (has_other_text(root, "more", "false"))
+        source_warn(&t->source, root->line, "the file has only the first keys of its range: for all, omit --limit");
+    add_entries(t, mapping, entries);
+    tree_finish_mapping(t, mapping);
+    return mapping;
+}
+
+void import_require_values(const struct source *s, const struct tree_node *keys)
+{
+    for (size_t i = 0; i < keys->count; i++)
+        if (keys->children[i].value->text.size > 0)
+            return;
+    source_refuse(s, keys->line, "all values are empty: omit etcdctl's --keys-only, or add -force");
+}
