@@ -31,9 +31,11 @@ console_files = \
 	src/console/recent.js \
 	src/console/route.js \
 	src/console/samples.js \
+	src/console/secrets.js \
 	src/console/session.js \
 	src/console/sign_in.js \
 	src/console/sizes_tab.js \
+	src/console/syntax.js \
 	src/console/table.js \
 	src/console/undo.js \
 	src/console/user_dialogs.js \

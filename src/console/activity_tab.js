@@ -2,8 +2,9 @@
 import {HOME, askJson, asFailure, pause} from './api.js';
 import {decode, shown} from './bytes.js';
 import {choice, el, emptyState, factList, fill, notice} from './dom.js';
-import {dots, isSensitive, revealButton} from './mask.js';
+import {dots, revealButton} from './mask.js';
 import {go, link} from './route.js';
+import {needsMask} from './secrets.js';
 import {user} from './session.js';
 import {table} from './table.js';
 import {age, duration, number, size} from './words.js';
@@ -135,7 +136,7 @@ const revealedLocks = new Set();
 /** @type {(lock: Lock) => Child[]} The holder is the value of the lock's key. */
 function holderOf(lock) {
   const name = decode(lock.name), holder = shown(decode(lock.holder));
-  if (!isSensitive(name)) return [holder];
+  if (!needsMask(name, decode(lock.holder))) return [holder];
   return [revealedLocks.has(name) ? holder : dots(), revealButton(name, revealedLocks, () => holderOf(lock))];
 }
 

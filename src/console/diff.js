@@ -1,7 +1,8 @@
 // The difference between two values, line by line.
 import {toText} from './bytes.js';
 import {el} from './dom.js';
-import {maskable} from './mask.js';
+import {masked} from './mask.js';
+import {needsMask} from './secrets.js';
 import {indent, isJson, toHex} from './value.js';
 import {count} from './words.js';
 
@@ -115,5 +116,7 @@ function linesView(before, after) {
 }
 
 /** @type {(key: Bytes, before: Bytes | null, after: Bytes | null) => HTMLElement} null: the key does not exist. */
-export const diffView = (key, before, after) =>
-  before === after ? el('p', 'soft', 'The value is unchanged.') : maskable(key, () => linesView(before, after));
+export function diffView(key, before, after) {
+  if (before === after) return el('p', 'soft', 'The value is unchanged.');
+  return needsMask(key, before, after) ? masked(key, () => linesView(before, after)) : linesView(before, after);
+}

@@ -4,9 +4,11 @@ import {openDialog} from './dialog.js';
 import {diffView} from './diff.js';
 import {button, choice, el, fill, notice} from './dom.js';
 import {jsonFault} from './json_fault.js';
-import {dots, isSensitive, maskButton} from './mask.js';
+import {dots, maskButton} from './mask.js';
 import {go} from './route.js';
+import {needsMask} from './secrets.js';
 import {mayWrite, user} from './session.js';
+import {findProblem} from './syntax.js';
 import {indent, isJson, looksLikeJson, toHex} from './value.js';
 import {count, size} from './words.js';
 import {readPair, writeKey} from './writes.js';
@@ -14,7 +16,8 @@ import {readPair, writeKey} from './writes.js';
 /**
  * @typedef {import('./bytes.js').Bytes} Bytes
  * @typedef {import('./writes.js').Pair} Pair
- * @typedef {{old: Pair, value: Bytes, ttl: number}} Write A `ttl` of 0 means none.
+ * @typedef {import('./syntax.js').Problem} Problem
+ * @typedef {{old: Pair, value: Bytes, ttl: number, problem: Problem | null}} Write A `ttl` of 0 means none.
  */
 
 const FILE_MAX_BYTES = 8 * 2 ** 20; // of a transaction
@@ -46,7 +49,7 @@ function valueField(pair, initial) {
   const file = el('input', {type: 'file', hidden: true, onchange: takeFile});
   const tools = el('div', 'row'), hint = el('p', {id: 'value-hint', class: 'soft'});
   const cover = el('div', 'value row', dots(), el('span', 'spacer'), button('Replace', replace));
-  const hasSecret = isSensitive(pair.key) && (pair.etag !== 0 || initial !== '');
+  const hasSecret = needsMask(pair.key, initial) && (pair.etag !== 0 || initial !== '');
   let isMasked = hasSecret; // `cover` then takes the place of `area` in the document
   /** @type {'Text' | 'Hex'} */
   let form = 'Text';
@@ -128,18 +131,14 @@ function valueField(pair, initial) {
   return {element, read, isMasked: () => isMasked, focus, selectFault};
 }
 
-/** @type {(value: Bytes) => string | null} Why the value is not JSON; null: it is. */
-function faultOf(value) {
-  const text = toText(value);
-  return text === null ? 'it is not text' : jsonFault(text)?.message ?? null;
+/** @type {(problem: Problem, field: ValueField) => HTMLElement} */
+function syntaxWarning({heading, message, isCertain}, field) {
+  if (!isCertain) return notice('warn', el('b', '', heading), el('p', '', message));
+  // A position would hint at the length of a masked value.
+  const detail = field.isMasked() ? 'Go back and show the value to see the error.'
+    : `The new value is invalid: ${message}.`;
+  return notice('bad', el('b', '', heading), el('p', '', detail));
 }
-
-/** @type {(write: Write) => boolean} */
-const breaksJson = ({old, value}) => faultOf(old.value) === null && faultOf(value) !== null;
-
-/** @type {(fault: string | null) => HTMLElement} null: the value is masked, and a position would hint at its length. */
-const jsonWarning = fault => notice('bad', el('b', '', 'Replace valid JSON with invalid JSON?'),
-  el('p', '', fault ? `The new value is invalid: ${fault}.` : 'Go back and show the value to see the error.'));
 
 /** @type {(write: Write, present: Pair) => boolean} */
 const isResultOf = (write, present) =>
@@ -155,7 +154,7 @@ function conflictWarning(original, present) {
 
 /** @type {(original: Pair, write: Write) => string} */
 function confirmLabel(original, write) {
-  if (breaksJson(write)) return 'Save invalid JSON';
+  if (write.problem?.isCertain) return `Save invalid ${write.problem.format}`;
   if (write.old.etag === original.etag) return 'Save';
   return write.old.etag === 0 ? 'Recreate' : 'Overwrite';
 }
@@ -219,13 +218,13 @@ export function editKey(pair, draft = pair.value) {
     dialog.tell(null);
     dialog.cancel.textContent = write ? 'Back' : 'Cancel';
     dialog.submit.textContent = write ? confirmLabel(pair, write) : 'Save…';
-    dialog.submit.className = write && breaksJson(write) ? 'danger' : 'primary';
+    dialog.submit.className = write?.problem?.isCertain ? 'danger' : 'primary';
   }
 
   /** @param {Write} write */
   function showReview(write) {
     const warnings = [write.old.etag !== pair.etag && conflictWarning(pair, write.old),
-      breaksJson(write) && jsonWarning(field.isMasked() ? null : faultOf(write.value))];
+      write.problem && syntaxWarning(write.problem, field)];
     showStep(write);
     if (warnings.some(Boolean)) dialog.tell(el('div', '', ...warnings));
     else review.focus();
@@ -235,18 +234,21 @@ export function editKey(pair, draft = pair.value) {
     const write = pending;
     if (!write) return false;
     showStep(null);
-    if (breaksJson(write)) field.selectFault();
+    if (write.problem?.format === 'JSON') field.selectFault();
     field.focus();
     return true;
   }
 
-  function propose() {
+  async function propose() {
     const key = typed(name.value), value = field.read();
     if (value === null) return field.focus();
     if (!mayWrite(key))
       return dialog.tell(
         notice('bad', `${user.name} may write only keys that begin with ${user.write.map(shown).join(' or ')}`));
-    showReview({old: key === seen.key ? seen : {key, value: '', etag: 0}, value, ttl: Number(ttl.value)});
+    const old = key === seen.key ? seen : {key, value: '', etag: 0};
+    const problem = await findProblem(old, value);
+    const hasTypedMore = typed(name.value) !== key || field.read() !== value;
+    if (!hasTypedMore) showReview({old, value, ttl: Number(ttl.value), problem});
   }
 
   /** @type {Write | null} */

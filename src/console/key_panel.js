@@ -6,9 +6,10 @@ import {toast} from './dialog.js';
 import {button, choice, el, emptyState, factList, fill} from './dom.js';
 import {saveFile} from './download.js';
 import {editKey} from './editor.js';
-import {dots, isSensitive, maskButton} from './mask.js';
+import {dots, maskButton} from './mask.js';
 import {readUrl} from './members.js';
 import {link} from './route.js';
+import {needsMask} from './secrets.js';
 import {mayWrite} from './session.js';
 import {formsOf, valueView} from './value.js';
 import {duration, moment, size} from './words.js';
@@ -50,7 +51,7 @@ export function keyPanel(root, key, listLink, signal) {
     el('a', {class: 'button', href: listLink}, 'Close'));
   /** @type {import('./value.js').Form | undefined} */
   let chosenForm;
-  let shownEtag = -1, isMasked = isSensitive(key);
+  let shownEtag = -1, isRevealed = false;
 
   /** @type {(pair: Pair, lastChange: string) => void} */
   function draw(pair, lastChange) {
@@ -60,6 +61,7 @@ export function keyPanel(root, key, listLink, signal) {
         el('div', 'row centred', history(), mayWrite(key) && button('Create it', () => editKey(pair))));
       return;
     }
+    const hasSecret = needsMask(key, pair.value), isMasked = hasSecret && !isRevealed;
     const forms = formsOf(pair.value), form = forms.find(f => f === chosenForm) ?? forms[0];
     fill(root, title(),
       el('div', 'row', mayWrite(key) && button('Edit', () => editKey(pair), 'primary'), history(), copyButton(pair),
@@ -75,8 +77,8 @@ export function keyPanel(root, key, listLink, signal) {
       ]), el('span', 'spacer'), el('div', '', !isMasked && choice('Value format', forms, form, name => {
         chosenForm = name;
         draw(pair, lastChange);
-      })), isSensitive(key) && maskButton(isMasked, () => {
-        isMasked = !isMasked;
+      })), hasSecret && maskButton(isMasked, () => {
+        isRevealed = !isRevealed;
         draw(pair, lastChange);
       })),
       ...isMasked ? [el('div', 'value', dots())] : valueView(pair.value, form));

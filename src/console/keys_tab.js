@@ -7,9 +7,10 @@ import {badge, button, el, emptyState, fill, icon, notice} from './dom.js';
 import {editKey} from './editor.js';
 import {keyPanel} from './key_panel.js';
 import {keepFresh} from './live.js';
-import {dots, isSensitive, revealButton} from './mask.js';
+import {dots, revealButton} from './mask.js';
 import {readUrl} from './members.js';
 import {link} from './route.js';
+import {needsMask} from './secrets.js';
 import {mayRead, mayWrite, readableWithin, user} from './session.js';
 import {count, duration, size} from './words.js';
 
@@ -48,16 +49,23 @@ function previewOf(item) {
   return text === null ? el('i', '', 'binary') : text;
 }
 
+/** @param {Item} item A preview may end within the password of a URL, before the at sign. */
+function showsSecret(item) {
+  const bytes = decode(item.preview ?? ''), isCut = bytes.length < (item.size ?? 0);
+  return needsMask(decode(item.key), isCut ? `${bytes}@` : bytes);
+}
+
 /** @type {(place: Place, item: Item, revealed: Set<Bytes>) => import('./dom.js').Child[]} */
 function keyRowParts(place, item, revealed) {
-  const key = decode(item.key), ttl = item.ttl ?? item.lease_ttl, isMasked = isSensitive(key) && !revealed.has(key);
+  const key = decode(item.key), ttl = item.ttl ?? item.lease_ttl;
+  const hasSecret = showsSecret(item), isMasked = hasSecret && !revealed.has(key);
   return [
     el('a', {href: link('keys', {...place, key}), 'aria-current': key === place.key && 'true'},
       icon('key'), el('span', 'name', nameWithin(place, key)),
       el('span', 'preview', isMasked ? dots() : previewOf(item)),
       ttl !== undefined && badge('plain', `${item.ttl ? 'ttl' : 'lease'} ${duration(1000 * ttl)}`),
-      !isSensitive(key) && el('span', 'size', item.size !== undefined && size(item.size))),
-    isSensitive(key) && revealButton(key, revealed, () => keyRowParts(place, item, revealed)),
+      !hasSecret && el('span', 'size', item.size !== undefined && size(item.size))),
+    hasSecret && revealButton(key, revealed, () => keyRowParts(place, item, revealed)),
   ];
 }
 

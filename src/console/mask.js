@@ -1,15 +1,8 @@
-// Keeps the values of sensitive keys out of the document until the user asks for them. This protects
-// a shared screen. It is not access control: the browser has received the values.
+// Keeps secret values (secrets.js) out of the document until the user asks for them. This protects a
+// shared screen. It is not access control: the browser has received the values.
 import {el, fill} from './dom.js';
 
 /** @typedef {import('./bytes.js').Bytes} Bytes */
-
-// raftctl applies the same rules (ctl/key_sets/sensitive.c). tests/e2e/ctl/masks.sh checks both.
-const SENSITIVE = /pass[-_. ]?(word|wd|phrase)|pwd|secret|token|(api|private)[-_. ]?key|\.env/i;
-const SENSITIVE_WORD = /(^|[^a-z])(pass|pw)([^a-z]|$)/i; // DB_PASS and dbPass, but not bypass
-
-/** @param {Bytes} key */
-export const isSensitive = key => SENSITIVE.test(key) || SENSITIVE_WORD.test(key.replace(/([a-z])([A-Z])/g, '$1 $2'));
 
 /** The placeholder is the same for values of every length. */
 export const dots = () => el('span', {class: 'dots', role: 'img', 'aria-label': 'Masked value'}, '••••••••');
@@ -30,13 +23,13 @@ export const revealButton = (key, revealed, parts) => maskButton(!revealed.has(k
 });
 
 /**
- * Returns `view()`, or for a sensitive key a placeholder with a button that reveals the view.
+ * Returns a placeholder, with a button that reveals `view()`.
  * @type {(key: Bytes, view: () => HTMLElement) => HTMLElement}
  */
-export function maskable(key, view) {
+export function masked(key, view) {
   /** @type {Set<Bytes>} */
   const revealed = new Set();
   /** @returns {HTMLElement[]} */
   const parts = () => [revealed.has(key) ? view() : dots(), revealButton(key, revealed, parts)];
-  return isSensitive(key) ? el('div', 'maskable', ...parts()) : view();
+  return el('div', 'maskable', ...parts());
 }

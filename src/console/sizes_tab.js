@@ -4,9 +4,9 @@ import {askJson, asFailure} from './api.js';
 import {decode, folderOf, shown} from './bytes.js';
 import {crumbs} from './crumbs.js';
 import {el, emptyState, fill, notice} from './dom.js';
-import {isSensitive} from './mask.js';
 import {readUrl} from './members.js';
 import {link} from './route.js';
+import {isSensitive} from './secrets.js';
 import {table} from './table.js';
 import {count, number, size} from './words.js';
 

@@ -246,6 +246,26 @@ def review():
     click("Cancel")
 
 
+def named_formats():
+    """A key's name announces its format, even if the old value is no better."""
+    for key, bad, good, warning in [("r/a.yml", "a: 1\n b: 2", "a: 1\nb: 2", "Save invalid YAML.*at line 2"),
+                                    ("r/a.json", "{\n,", "{}", "Save invalid JSON.*at line 2")]:
+        members.put(key, "[old")
+        open_key(key, r"\[old")
+        click("Edit")
+        enter("#value", bad)
+        click("Save…")
+        shows("dialog .notice", warning)
+        assert members.get(key) == b"[old"
+        click("Back")
+        enter("#value", good)
+        click("Save…")
+        shows("#review", "old")
+        assert not has("dialog .notice")
+        submit("")
+        assert members.get(key) == good.encode()
+
+
 def json_faults():
     """The console agrees with JSON.parse on large values, and on every change of one character."""
     sample = r' {"a": [0, -1.5e+3, true, null, {}, [[]]], "\u00e4\n😀": {"b": false}}'
@@ -296,6 +316,21 @@ def masked_list_and_panel():
     is_masked("#panel")
     click("Close")
     fits("masked-list")
+
+
+def masked_by_value():
+    """The list has only the beginning of the long URL, without its @."""
+    members.put("db/url", "postgres://shop:hunter" + "x" * 100 + "@db")
+    go("#/keys?prefix=db/")
+    reveals("#list", "shop:hunter")
+    members.put("db/url", '{"host": "db", "password": "hunter"}')
+    open_key("db/url", "db/url")
+    reveals("#panel", '"password": "hunter"')
+    click("Edit")
+    is_masked("dialog")
+    click("Cancel")
+    go("#/history?key=db/url")
+    reveals("#revisions details:first-child", "shop:hunter")
 
 
 def masked_dialogues():
@@ -375,7 +410,9 @@ with browser():
     writes_that_need_the_leader()
     history()
     review()
+    named_formats()
     json_faults()
+    masked_by_value()
     masked_list_and_panel()
     masked_dialogues()
     masked_history()

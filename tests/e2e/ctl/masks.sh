@@ -31,9 +31,9 @@ gives 0 'undo [0-9]+' apply -prefix m/ files -yes
 equals "undo masks these keys" "$expected" "$(masked_by undo "${said##* }")"
 
 if command -v node >/dev/null; then
-    cp "$top"/src/console/{mask,dom}.js .
+    cp "$top"/src/console/secrets.js .
     echo '{"type": "module"}' >package.json
-    equals "the console masks these keys" "$expected" "$(node -e 'import("./mask.js").then(({isSensitive}) =>
+    equals "the console masks these keys" "$expected" "$(node -e 'import("./secrets.js").then(({isSensitive}) =>
         console.log(process.argv.slice(1).filter(isSensitive).join("\n")))' "${sensitive[@]}" "${ordinary[@]}" | sort)"
 else
     skip_part "the console's rules need Node.js"

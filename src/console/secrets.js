@@ -1,0 +1,57 @@
+// Recognizes secrets by a key's name and by its value. raftctl applies the same rules
+// (sensitive.c and mask.c in ctl/key_sets), and tests/e2e/ctl/masks.sh checks both.
+
+/** @typedef {import('./bytes.js').Bytes} Bytes */
+
+const SENSITIVE = /pass[-_. ]?(word|wd|phrase)|pwd|secret|token|(api|private)[-_. ]?key|\.env/i;
+const SENSITIVE_WORD = /(^|[^a-z])(pass|pw)([^a-z]|$)/i; // DB_PASS and dbPass, but not bypass
+
+// PEM, a key of age, and PEM in base64.
+const PRIVATE_KEY = /-----BEGIN [^-\n]*PRIVATE KEY|AGE-SECRET-KEY-|LS0tLS1CRUdJTi/;
+const SCHEME_END = /:\/\/|:\\\/\\\//;
+const URL_PASSWORD = /^[^ \t\r\n"<>:/[]*:(?!\d+[/\\])[^ \t\r\n"<>]+@/;
+const NAME = /[\w.-]+/g;
+const ASSIGNMENT = /[\\"'\]]*[ \t]*(=>|:=|[=:])[ \t]*/y;
+// Empty quotes, or the end of a line that no indented line or list item follows.
+const NO_VALUE = /(""|'')([ \t\r\n,;)\]}/>]|$)|(\r?\n)*$|(\r?\n)+[^-\s]/y;
+
+/** @param {Bytes} name */
+export const isSensitive = name =>
+  SENSITIVE.test(name) || SENSITIVE_WORD.test(name.replace(/([a-z])([A-Z])/g, '$1 $2'));
+
+/** @type {(pattern: RegExp, text: string, offset: number) => boolean} The pattern must be sticky. */
+function matchesAt(pattern, text, offset) {
+  pattern.lastIndex = offset;
+  return pattern.test(text);
+}
+
+/** @type {(text: string, begin: number, end: number) => boolean} For the name from `begin` to `end`. */
+function hasValue(text, begin, end) {
+  if (text[begin - 1] === '<' && text[end] === '>') return !matchesAt(NO_VALUE, text, end + 1);
+  return matchesAt(ASSIGNMENT, text, end) && !matchesAt(NO_VALUE, text, ASSIGNMENT.lastIndex);
+}
+
+/** @param {string} text */
+function hasSensitiveField(text) {
+  let followsSensitive = false; // as in Kubernetes: {name: DB_PASSWORD, value: x}
+  for (const {0: name, index = 0} of text.matchAll(NAME)) {
+    const isPaired = followsSensitive && name.toLowerCase() === 'value';
+    followsSensitive = isSensitive(name);
+    if ((followsSensitive || isPaired) && hasValue(text, index, index + name.length)) return true;
+  }
+  return false;
+}
+
+/**
+ * Whether the value has a private key, a password in a URL, or a field with a sensitive name.
+ * @param {Bytes} value
+ */
+export function containsSecret(value) {
+  const text = value.split('\0').join(''); // in UTF-16, a NUL separates the letters
+  if (PRIVATE_KEY.test(text)) return true;
+  if (text.split(SCHEME_END).slice(1).some(rest => URL_PASSWORD.test(rest))) return true;
+  return hasSensitiveField(text);
+}
+
+/** @type {(key: Bytes, ...values: (Bytes | null)[]) => boolean} */
+export const needsMask = (key, ...values) => isSensitive(key) || values.some(value => containsSecret(value ?? ''));
