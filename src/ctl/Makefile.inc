@@ -208,12 +208,17 @@ raftctl_SOURCES = \
 	src/ctl/key_sets/large_txn.h \
 	src/ctl/key_sets/listing.c \
 	src/ctl/key_sets/listing.h \
+	src/ctl/key_sets/mask.c \
+	src/ctl/key_sets/mask.h \
 	src/ctl/key_sets/preview.c \
 	src/ctl/key_sets/preview.h \
 	src/ctl/key_sets/sensitive.c \
 	src/ctl/key_sets/sensitive.h \
+	src/ctl/key_sets/syntax.c \
+	src/ctl/key_sets/syntax.h \
 	src/ctl/key_sets/undo_offer.c \
 	src/ctl/key_sets/undo_offer.h \
+	src/ctl/keys/copy.c \
 	src/ctl/keys/du.c \
 	src/ctl/keys/keys.c \
 	src/ctl/keys/prefix.c \

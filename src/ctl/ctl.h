@@ -25,6 +25,8 @@ int run_get_prefix(struct ctl *ctl);    /* prefix.c */
 int run_del_prefix(struct ctl *ctl);    /* prefix.c */
 int run_put(struct ctl *ctl);           /* keys.c */
 int run_del(struct ctl *ctl);           /* keys.c */
+int run_cp(struct ctl *ctl);            /* copy.c */
+int run_mv(struct ctl *ctl);            /* copy.c */
 int run_ls(struct ctl *ctl);            /* keys.c */
 int run_du(struct ctl *ctl);            /* du.c */
 int run_ttl(struct ctl *ctl);           /* ttl.c */

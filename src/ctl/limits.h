@@ -122,8 +122,9 @@ _Static_assert(SERVICE_DEADLINE_MS + NODE_APPLIER_WAIT_MAX_MS < UNDO_RESPONSE_MS
 /* Minimum number of letters in a mistyped word for which raftctl suggests a correction. Shorter
  * words are a prefix of too many names, or one typo away from too many. */
 #define SUGGEST_LETTERS_MIN 3
-/* Maximum input, in MiB, that raftctl keeps in memory if no temporary file can be written. The
- * limit matters because raftctl may run in a member's container, and share its memory limit. */
+/* Maximum size, in MiB, of an input or a listing that raftctl keeps in memory: for cp and mv, or if
+ * no temporary file can be written. The limit matters because raftctl may run in a member's
+ * container, and share its memory limit. */
 #define SPOOL_MEMORY_MAX_MIB 256
 /* Maximum bytes in the body of a request that changes the membership. */
 #define MEMBERS_BODY_MAX_BYTES 1000

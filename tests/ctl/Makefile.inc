@@ -19,6 +19,9 @@ tests_ctl_test_archive_times_LDADD = libstore.a $(wire_test_libs)
 check_PROGRAMS += tests/ctl/test_diff
 tests_ctl_test_diff_SOURCES = tests/ctl/test_diff.c src/ctl/io/diff.c src/ctl/io/visible.c
 tests_ctl_test_diff_LDADD = $(base_test_libs)
+check_PROGRAMS += tests/ctl/test_mask
+tests_ctl_test_mask_SOURCES = tests/ctl/test_mask.c src/ctl/key_sets/mask.c src/ctl/key_sets/sensitive.c
+tests_ctl_test_mask_LDADD = $(base_test_libs)
 check_PROGRAMS += tests/ctl/test_mesh
 tests_ctl_test_mesh_SOURCES = tests/ctl/test_mesh.c src/ctl/cluster/mesh.c
 tests_ctl_test_mesh_LDADD = $(base_test_libs)
@@ -26,6 +29,9 @@ check_PROGRAMS += tests/ctl/test_status_advice
 tests_ctl_test_status_advice_SOURCES = tests/ctl/test_status_advice.c src/ctl/client/fields.c \
 	src/ctl/cluster/status_advice.c src/ctl/io/shell.c
 tests_ctl_test_status_advice_LDADD = $(base_test_libs) $(JANSSON_LIBS)
+check_PROGRAMS += tests/ctl/test_syntax
+tests_ctl_test_syntax_SOURCES = tests/ctl/test_syntax.c src/ctl/io/output.c src/ctl/key_sets/syntax.c
+tests_ctl_test_syntax_LDADD = $(wire_test_libs) $(JANSSON_LIBS) $(YAML_LIBS)
 check_PROGRAMS += tests/ctl/test_top
 tests_ctl_test_top_SOURCES = tests/ctl/test_top.c src/ctl/client/fields.c src/ctl/top/top_cells.c src/ctl/io/grid.c \
 	src/ctl/top/top_tables.c src/ctl/io/output.c src/ctl/io/visible.c

@@ -40,6 +40,8 @@ static const struct {
     {"cat", "get"},
     {"read", "get"},
     {"sync", "apply"},
+    {"copy", "cp"},
+    {"rename", "mv"},
     {"delete", "del"},
     {"remove", "del"},
     {"rm", "del"},

@@ -242,7 +242,7 @@ static void read_error(const struct transfer *t, struct http_response *response)
     snprintf(response->cause, sizeof response->cause, "%s", header(t, "Raftd-Cause"));
     struct view line = text_cut(&message, '\n');
     (void)text_skip(&line, "raftd: ");
-    response->why = visible_message(line); /* it may quote a file, or a name that a user has chosen */
+    response->why = visible_message(line); /* it may quote a user's text */
 }
 
 static void read_response(const struct transfer *t, const char *address, struct http_response *response)

@@ -11,6 +11,7 @@
 #include "ctl/io/output.h"
 #include "ctl/io/visible.h"
 #include "ctl/key_sets/preview.h"
+#include "ctl/key_sets/syntax.h"
 #include "ctl/limits.h"
 #include "wire/base64.h"
 #include "wire/key.h"
@@ -109,10 +110,10 @@ static void print_value(const struct history_table *table, const json_t *change)
     }
 }
 
-static void print_diff(const json_t *change)
+static struct diff_texts values_of(const json_t *change)
 {
-    diff_print((struct diff_texts){.before = field_view(json_object_get(change, "previous"), "value"),
-                                   .after = field_view(change, "value")});
+    return (struct diff_texts){.before = field_view(json_object_get(change, "previous"), "value"),
+                               .after = field_view(change, "value")};
 }
 
 static void print_change(const struct history_table *table, const json_t *change)
@@ -128,28 +129,42 @@ static void print_change(const struct history_table *table, const json_t *change
         printf(", for %ld s", field_number(change, "ttl"));
     putchar('\n');
     if (gets_diff(table, change))
-        print_diff(change);
+        diff_print(values_of(change));
+}
+
+static void print_planned_value(const struct arguments *args, const json_t *change)
+{
+    const struct history_table table = {.rows = HISTORY_OF_KEYS, .with_diffs = true};
+
+    if (field_has_text(change, "value") && !gets_diff(&table, change)) {
+        fputs(": ", stdout);
+        preview_print_value(args, field_view(change, "value"));
+    } else if (!field_is_true(change, "deleted")) {
+        print_value(&table, change);
+    }
+    putchar('\n');
+    if (gets_diff(&table, change))
+        preview_print_diff(args, values_of(change));
 }
 
 void history_table_print_planned(const struct arguments *args, const json_t *change)
 {
-    const struct history_table table = {.rows = HISTORY_OF_KEYS, .with_diffs = true};
     const bool deletes = field_is_true(change, "deleted");
     uint8_t decoded[COMMAND_KEY_MAX];
     struct view key = field_view(change, "key");
+    struct why fault;
 
     (void)key_decode(key, decoded, &key); /* an invalid encoding is examined as it is */
     fputs(deletes ? "delete " : "restore ", stdout);
     visible_print_text(field_text(change, "key"));
-    if (preview_masks(args, key)) {
+    if (preview_masks(args, key))
         puts(": " PREVIEW_MASKED);
+    else
+        print_planned_value(args, change);
+    if (!field_exists(change, "value"))
         return;
-    }
-    if (!deletes)
-        print_value(&table, change);
-    putchar('\n');
-    if (gets_diff(&table, change))
-        print_diff(change);
+    if (syntax_find_fault(&(struct record){.key = key, .value = field_view(change, "value")}, &fault))
+        syntax_warn(key, &fault);
 }
 
 /* ---- the table ---- */

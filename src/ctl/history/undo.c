@@ -132,7 +132,7 @@ static void print_result(struct ctl *ctl, const json_t *result)
 
     snprintf(done, sizeof done, "Done: %ld restored, %ld deleted, %ld skipped.", field_number(result, restored.count),
              field_number(result, deleted.count), field_number(result, skipped.count));
-    undo_offer(ctl, done, field_number(result, "revision"), NULL);
+    (void)undo_offer(ctl, stdout, done, field_number(result, "revision"), NULL);
 }
 
 static _Noreturn void exit_after_conflict(const struct ctl *ctl, const struct undoing *u)

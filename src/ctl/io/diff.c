@@ -19,8 +19,9 @@
 #define INDENT "    "
 
 struct line {
-    struct view text; /* with its newline, if it has one */
-    bool differs;     /* it was removed, or added */
+    struct view text;  /* with its newline, if it has one */
+    struct view shown; /* what is printed in its place */
+    bool differs;      /* it was removed, or added */
 };
 
 struct lines {
@@ -41,7 +42,7 @@ static struct view take_line(struct view *rest)
     return view_of(all.data, all.size - rest->size);
 }
 
-static struct lines lines_new(struct view text)
+static struct lines lines_new(struct view text, struct view shown)
 {
     struct lines lines = {0};
     struct view rest = text;
@@ -51,8 +52,11 @@ static struct lines lines_new(struct view text)
         lines.count++;
     }
     lines.items = xcalloc((size_t)lines.count + 1, sizeof *lines.items);
-    for (long i = 0; i < lines.count; i++)
+    for (long i = 0; i < lines.count; i++) {
         lines.items[i].text = take_line(&text);
+        lines.items[i].shown = take_line(&shown);
+    }
+    CHECK(shown.size == 0);
     return lines;
 }
 
@@ -165,11 +169,17 @@ static bool lacks_last_newline(struct view text)
 
 static void print_line(char sign, const struct line *line)
 {
-    struct view rest = line->text;
+    struct view rest = line->shown;
 
     printf(INDENT "%c", sign);
     visible_print(text_cut(&rest, '\n'));
     putchar('\n');
+}
+
+/* An unchanged line may be a secret in only one of the texts, because of the lines before it. */
+static void print_context(const struct line *before, const struct line *after)
+{
+    print_line(' ', view_equal(after->shown, after->text) ? before : after);
 }
 
 static void print_lines(const struct search *s)
@@ -189,7 +199,7 @@ static void print_lines(const struct search *s)
             print_line('+', &s->after.items[y++]);
         } else {
             if (is_shown)
-                print_line(' ', &s->after.items[y]);
+                print_context(&s->before.items[x], &s->after.items[y]);
             x++;
             y++;
         }
@@ -231,7 +241,12 @@ void diff_print_encoding(struct diff_texts texts)
 
 void diff_print(struct diff_texts texts)
 {
-    struct search s = {.before = lines_new(texts.before), .after = lines_new(texts.after)};
+    diff_print_as(texts, texts);
+}
+
+void diff_print_as(struct diff_texts texts, struct diff_texts shown)
+{
+    struct search s = {.before = lines_new(texts.before, shown.before), .after = lines_new(texts.after, shown.after)};
     const size_t most_edits = (size_t)MIN(s.before.count + s.after.count, DIFF_EDITS_MAX);
     long edits = 0;
 

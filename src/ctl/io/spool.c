@@ -19,6 +19,13 @@
 #define USUAL_DIRECTORY "/tmp"
 #define NO_STREAM       (-1)
 
+static bool avoids_disk;
+
+void spool_avoid_disk(void)
+{
+    avoids_disk = true;
+}
+
 /* NULL: the user has chosen none. */
 static const char *chosen_directory(void)
 {
@@ -36,25 +43,51 @@ static const char *temporary_directory(void)
 
 static _Noreturn void fail_in_temporary_file(const struct spool *s)
 {
+    if (avoids_disk)
+        err(EXIT_LOCAL_ERROR, "a temporary file in memory");
     err(EXIT_LOCAL_ERROR, "a temporary file in %s (set TMPDIR to use another directory)",
         s->is_in_memory ? "memory" : temporary_directory());
 }
 
-void spool_open(struct spool *s)
+static void open_in_memory(struct spool *s)
+{
+    s->fd = memfd_create("raftctl", MFD_CLOEXEC);
+    s->is_in_memory = true;
+}
+
+static void open_on_disk(struct spool *s)
 {
     char path[PATH_MAX];
 
     snprintf(path, sizeof path, "%s/raftctl.XXXXXX", temporary_directory());
-    *s = (struct spool){.name = "the temporary file", .fd = mkstemp(path), .stream = NO_STREAM};
+    s->fd = mkstemp(path);
     if (s->fd >= 0 && unlink(path) != 0)
         fail_in_temporary_file(s);
     /* A container may have no directory that can be written. */
-    if (s->fd < 0 && chosen_directory() == NULL) {
-        s->fd = memfd_create("raftctl", MFD_CLOEXEC);
-        s->is_in_memory = true;
-    }
+    if (s->fd < 0 && chosen_directory() == NULL)
+        open_in_memory(s);
+}
+
+void spool_open(struct spool *s)
+{
+    *s = (struct spool){.name = "the temporary file", .stream = NO_STREAM};
+    if (avoids_disk)
+        open_in_memory(s);
+    else
+        open_on_disk(s);
     if (s->fd < 0)
         fail_in_temporary_file(s);
+}
+
+static _Noreturn void refuse_more_memory(void)
+{
+    if (avoids_disk)
+        errx(EXIT_REFUSED, "nothing was changed: the keys need more than %d MiB of memory. Use a longer prefix",
+             SPOOL_MEMORY_MAX_MIB);
+    errx(EXIT_LOCAL_ERROR,
+         "more than %d MiB need a temporary file, and " USUAL_DIRECTORY
+         " cannot be written: set TMPDIR to a writable directory",
+         SPOOL_MEMORY_MAX_MIB);
 }
 
 void spool_append(void *spool, struct view piece)
@@ -63,10 +96,7 @@ void spool_append(void *spool, struct view piece)
 
     s->appended += piece.size;
     if (s->is_in_memory && s->appended > (uint64_t)SPOOL_MEMORY_MAX_MIB << 20)
-        errx(EXIT_LOCAL_ERROR,
-             "more than %d MiB need a temporary file, and " USUAL_DIRECTORY
-             " cannot be written: set TMPDIR to a writable directory",
-             SPOOL_MEMORY_MAX_MIB);
+        refuse_more_memory();
     while (piece.size > 0) {
         const ssize_t written = write(s->fd, piece.data, piece.size);
 

@@ -13,10 +13,13 @@ struct spool {
     int fd;
     int stream;        /* the descriptor that is still to be copied to `fd`, or -1 */
     uint64_t appended; /* bytes appended so far */
-    bool is_in_memory; /* true if `fd` is in memory because no temporary file was possible */
+    bool is_in_memory; /* true if `fd` is in memory instead of a temporary file */
     /* All the data. It is set when a regular file is opened, and otherwise by spool_map. */
     struct view content;
 };
+
+/* Makes all later spools of this process use memory, so that their data reaches no disk. */
+void spool_avoid_disk(void);
 
 /* Opens the user's file, or standard input for "-". */
 void spool_open_file(struct spool *s, const char *path);

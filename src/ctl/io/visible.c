@@ -125,7 +125,7 @@ static void print_quoted_character(struct view character)
         print_character(character);
 }
 
-void visible_print_quoted(struct view text, size_t max)
+bool visible_print_beginning(struct view text, size_t max)
 {
     struct view rest = text;
     size_t left = max;
@@ -144,6 +144,16 @@ void visible_print_quoted(struct view text, size_t max)
         left -= plain;
     }
     putchar('"');
-    if (rest.size > 0)
-        printf("... (%zu bytes)", text.size);
+    return rest.size > 0;
+}
+
+void visible_print_cut(size_t size)
+{
+    printf("... (%zu bytes)", size);
+}
+
+void visible_print_quoted(struct view text, size_t max)
+{
+    if (visible_print_beginning(text, max))
+        visible_print_cut(text.size);
 }

@@ -6,6 +6,7 @@
 #ifndef CTL_IO_VISIBLE_H
 #define CTL_IO_VISIBLE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/bytes.h"
@@ -15,10 +16,13 @@ void visible_print(struct view text);                     /* prints part of a li
 void visible_print_text(const char *text);                /* like visible_print, for a C string */
 void visible_append(struct bytes *out, struct view text); /* for a table cell; also escapes tabs */
 struct why visible_message(struct view text);             /* like visible_append; may truncate */
-/* Prints valid JSON without line breaks, and uses JSON's own escapes, so its meaning is unchanged. */
+/* Prints one line of valid JSON. It uses JSON's own escapes, so the meaning is unchanged. */
 void visible_print_json(struct view json);
 /* Prints the text in quotes, escaping newlines, tabs, quotes and backslashes as in C. If the text
  * has more than `max` characters, it prints only the beginning, followed by the size. */
 void visible_print_quoted(struct view text, size_t max);
+/* The two steps of visible_print_quoted. The first returns true if it has omitted a part. */
+bool visible_print_beginning(struct view text, size_t max);
+void visible_print_cut(size_t size);
 
 #endif

@@ -23,6 +23,10 @@ struct difference {
     uint64_t max_value_size; /* 0: unknown, as with release 0.4.0 */
     uint64_t seen;           /* the greatest revision of a present key */
     uint64_t shared;         /* keys that both sides have */
+    uint64_t pruned;         /* present keys that are deleted */
+    uint64_t not_copied;     /* originals that are skipped */
+    uint64_t seen_original;  /* the greatest revision of an original */
+    struct bytes original_key;
 
     /* With the prefix "app": whether a key is below app/, and the first name such as app-dev/. */
     bool has_directory;
@@ -50,6 +54,36 @@ static void compare_wanted_key(struct difference *d, const struct record *wanted
     }
 }
 
+/* The result is valid until the next call. */
+static struct record original_of(struct difference *d, const struct record *copy)
+{
+    const size_t prefix_size = d->wanted->prefix->decoded_size;
+
+    bytes_reset(&d->original_key);
+    bytes_append(&d->original_key, d->wanted->originals->decoded, d->wanted->originals->decoded_size);
+    bytes_append(&d->original_key, copy->key.data + prefix_size, copy->key.size - prefix_size);
+    return (struct record){.key = bytes_view(&d->original_key), .revision = copy->revision};
+}
+
+/* An original is deleted only if its copy then has the same value. */
+static void compare_copy(struct difference *d, const struct record *copy, const struct record *present)
+{
+    const struct record original = original_of(d, copy);
+
+    if (record_expires(copy) || record_expires(present)) {
+        preview_skip(&d->preview, record_expires(copy) ? original.key : copy->key, PREVIEW_HAS_TIME);
+        d->not_copied++;
+    } else if (d->wanted->original_fate == ORIGINAL_DELETED) {
+        compare_wanted_key(d, copy, present);
+        preview_move(&d->preview, original.key);
+        large_txn_delete(&d->txn, &original);
+    } else {
+        compare_wanted_key(d, copy, present);
+        large_txn_check(&d->txn, &original);
+    }
+    d->seen_original = MAX(d->seen_original, original.revision);
+}
+
 static void compare_other_key(struct difference *d, const struct record *present)
 {
     const struct wanted_keys *wanted = d->wanted;
@@ -64,6 +98,7 @@ static void compare_other_key(struct difference *d, const struct record *present
         preview_skip(&d->preview, present->key, obstacle);
     } else {
         preview_delete(&d->preview, present);
+        d->pruned++;
         if (!d->args->check)
             large_txn_delete(&d->txn, present);
     }
@@ -112,6 +147,13 @@ static void check_size(const struct difference *d)
              "-max-value-size on all members",
              d->max_value_size);
     }
+    if (d->wanted->originals != NULL && large_txn_omits_checks(&d->txn)) {
+        output_flush();
+        errx(EXIT_REFUSED,
+             "nothing was changed: one revision is limited to %d MiB and %d keys, counting both the originals and the "
+             "copies. Use longer prefixes",
+             TXN_BYTES_MAX_MIB, TXN_LINES_MAX);
+    }
     if (large_txn_needs_parts(&d->txn) && !d->args->in_parts) {
         output_flush();
         large_txn_report_longest(&d->txn);
@@ -134,6 +176,8 @@ static void compare_all(struct difference *d, struct listing *listing)
         note_directory(d, order > 0 ? present.key : wanted.key);
         if (order > 0)
             compare_other_key(d, &present);
+        else if (d->wanted->originals != NULL)
+            compare_copy(d, &wanted, order == 0 ? &present : &absent);
         else
             compare_wanted_key(d, &wanted, order == 0 ? &present : &absent);
         check_size(d);
@@ -150,7 +194,7 @@ static void compare_all(struct difference *d, struct listing *listing)
 
 static void refuse_unrelated_source(const struct difference *d)
 {
-    const uint64_t deleted = d->preview.counts[FATE_DELETED];
+    const uint64_t deleted = d->pruned;
 
     if (d->wanted->has_only_placeholders && deleted > 0)
         errx(EXIT_REFUSED,
@@ -165,14 +209,49 @@ static void refuse_unrelated_source(const struct difference *d)
          d->wanted->source, output_keys(deleted).text);
 }
 
+/* A command that can copy nothing must not succeed. */
+static void report_skipped_originals(const struct difference *d)
+{
+    const uint64_t *counts = d->preview.counts;
+
+    if (d->not_copied == 0)
+        return;
+    if (counts[FATE_CREATED] + counts[FATE_CHANGED] + counts[FATE_UNCHANGED] == 0)
+        errx(EXIT_REFUSED,
+             "nothing was changed: %s neither reads nor overwrites a key with a TTL or a lease, because "
+             "undo could not revert that. Use get and put -ttl",
+             d->args->name);
+    warnx("warning: %s of %s will not be %s, because the original or the destination has a TTL or a lease",
+          output_keys(d->not_copied).text, d->wanted->source,
+          d->wanted->original_fate == ORIGINAL_DELETED ? "moved" : "copied");
+}
+
+/* A key that is written after a listing has a greater revision than all keys in it. A transaction
+ * can test that for one prefix. */
+static void send_changes(const struct difference *d, struct ctl *ctl)
+{
+    const struct wanted_keys *wanted = d->wanted;
+
+    if (wanted->prunes)
+        large_txn_send(&d->txn, ctl, wanted->prefix, MAX(d->seen, 1));
+    else if (wanted->originals != NULL && !wanted->is_one_key)
+        large_txn_send(&d->txn, ctl, wanted->originals, d->seen_original);
+    else
+        large_txn_send(&d->txn, ctl, NULL, 0);
+}
+
 void difference_apply(struct ctl *ctl, const struct wanted_keys *wanted)
 {
-    struct difference d = {.args = &ctl->args, .wanted = wanted, .sibling.limit = BYTES_NO_LIMIT};
+    struct difference d = {
+        .args = &ctl->args, .wanted = wanted, .original_key.limit = BYTES_NO_LIMIT, .sibling.limit = BYTES_NO_LIMIT};
     struct listing listing;
 
-    listing_open(&listing, ctl, wanted->prefix);
+    if (wanted->is_one_key)
+        listing_open_key(&listing, ctl, wanted->prefix);
+    else
+        listing_open(&listing, ctl, wanted->prefix);
     d.max_value_size = ctl->client.response.max_value_size;
-    preview_init(&d.preview, &ctl->args);
+    preview_init(&d.preview, &ctl->args, wanted->originals != NULL ? "an original" : "a file");
     large_txn_open(&d.txn, wanted->conditions);
     compare_all(&d, &listing);
     listing_close(&listing);
@@ -180,6 +259,8 @@ void difference_apply(struct ctl *ctl, const struct wanted_keys *wanted)
     output_flush();
     warn_of_sibling(&d);
     bytes_clear(&d.sibling);
+    bytes_clear(&d.original_key);
+    report_skipped_originals(&d);
     if (ctl->args.check && preview_changes(&d.preview) > 0)
         errx(EXIT_UNMET, "the cluster differs from %s in %s; -check changes nothing", wanted->source,
              output_keys(preview_changes(&d.preview)).text);
@@ -191,8 +272,7 @@ void difference_apply(struct ctl *ctl, const struct wanted_keys *wanted)
         if (parts > 1 && !ctl->args.json)
             printf("This takes %zu revisions, and clients will see the states between them.\n", parts);
         confirm_or_exit(&ctl->args, "%s", wanted->question);
-        /* A key that is written after the listing has a greater revision than all of those. */
-        large_txn_send(&d.txn, ctl, wanted->prunes ? wanted->prefix : NULL, MAX(d.seen, 1));
+        send_changes(&d, ctl);
     }
     large_txn_close(&d.txn);
     preview_clear(&d.preview);

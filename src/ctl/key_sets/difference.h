@@ -1,6 +1,6 @@
-/* difference.h -- makes the keys of a prefix equal to those of a backup, directory or file. It
- * compares the wanted keys with the current keys, shows the difference, asks for confirmation, and
- * sends the changes as one transaction.
+/* difference.h -- makes the keys of a prefix equal to those of a backup, a directory, a file or
+ * another prefix. It compares the wanted keys with the current keys, shows the difference, asks for
+ * confirmation, and sends the changes as one transaction.
  *
  * A key is skipped and reported if it has a TTL or a lease, either in the cluster or in the source.
  * raftctl undo skips such keys too. */
@@ -14,8 +14,11 @@
 #include "ctl/key_sets/large_txn.h"
 #include "wire/record.h"
 
+enum original_fate { ORIGINAL_STAYS, ORIGINAL_DELETED };
+
 struct wanted_keys {
     const struct operand *prefix;
+    bool is_one_key;      /* if true, `prefix` and `originals` are whole keys */
     const char *source;   /* the name of the backup or directory, for messages */
     const char *question; /* the confirmation prompt before the keys are written */
 
@@ -23,6 +26,12 @@ struct wanted_keys {
      * valid until the next call. */
     bool (*next)(void *context, struct record *out);
     void *context;
+
+    /* For cp and mv; otherwise NULL. Each wanted key is then a copy of the key that has this prefix
+     * in place of `prefix`, and its record has the revision of that original. The change requires
+     * that all originals are unchanged, and is never split into parts. */
+    const struct operand *originals;
+    enum original_fate original_fate;
 
     enum txn_conditions conditions;
     bool only_missing; /* if true, only keys that are missing from the cluster are written */

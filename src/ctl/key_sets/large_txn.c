@@ -130,6 +130,13 @@ bool large_txn_needs_parts(const struct large_txn *t)
     return count_parts(t) > 0;
 }
 
+bool large_txn_omits_checks(const struct large_txn *t)
+{
+    if (t->changes.size.lines == 0)
+        return false;
+    return large_txn_needs_parts(t) || !fits(sum_of(t->changes.size, t->checks.size));
+}
+
 void large_txn_report_longest(const struct large_txn *t)
 {
     if (t->longest > 0)
@@ -141,7 +148,7 @@ size_t large_txn_finish(struct large_txn *t)
 {
     if (t->changes.size.lines == 0)
         return 0;
-    if (count_parts(t) == 0 && fits(sum_of(t->changes.size, t->checks.size))) {
+    if (!large_txn_omits_checks(t)) {
         lines_flush(&t->changes);
         lines_flush(&t->checks);
         spool_map(&t->checks.spool);
@@ -215,7 +222,7 @@ static void print_done(const struct large_txn *t, size_t number, struct ctl *ctl
         snprintf(done, sizeof done, "Part %zu of %zu is done, at revision %ld.", number + 1, count_parts(t), revision);
     else
         snprintf(done, sizeof done, "Done, at revision %ld.", revision);
-    undo_offer(ctl, done, revision, NULL);
+    (void)undo_offer(ctl, stdout, done, revision, NULL);
     output_flush();
 }
 

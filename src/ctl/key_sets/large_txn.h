@@ -54,6 +54,8 @@ void large_txn_delete(struct large_txn *t, const struct record *r);
 void large_txn_check(struct large_txn *t, const struct record *r);
 /* Returns whether the changes so far exceed the limits of one transaction. */
 bool large_txn_needs_parts(const struct large_txn *t);
+/* Returns whether there are changes so far, and they leave no space for all the conditions. */
+bool large_txn_omits_checks(const struct large_txn *t);
 /* Prints the key and size of the longest value among the changes to standard error, if there is
  * such a value. */
 void large_txn_report_longest(const struct large_txn *t);

@@ -8,6 +8,7 @@
 #include <sys/param.h>
 
 #include "base/check.h"
+#include "ctl/client/fields.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/visible.h"
 #include "ctl/limits.h"
@@ -47,6 +48,48 @@ enum outcome listing_open_at(struct listing *l, struct ctl *ctl, const struct op
     spool_map(&l->lines);
     l->reader = reader_of_view(l->lines.content);
     return OUTCOME_DONE;
+}
+
+/* Returns false if there is no such key. */
+static bool ask_about_key(struct client *client, const char *route, const struct operand *key)
+{
+    struct request r = {.at_most_once = false};
+
+    http_set_path(&r.http, "%s%s", route, key->encoded);
+    const enum outcome outcome = client_request(client, &r);
+    http_request_clear(&r.http);
+    if (outcome != OUTCOME_DONE && outcome != OUTCOME_UNMET)
+        client_exit(client, outcome);
+    return outcome == OUTCOME_DONE;
+}
+
+/* Appends the key's line, if it exists. Giving a key a TTL changes its revision, so a condition on
+ * the revision of the first response also covers the second. */
+static void read_key(struct client *client, const struct operand *key, struct bytes *line)
+{
+    if (!ask_about_key(client, "/ttl/", key))
+        return;
+
+    json_auto_t *expiry = fields_parse(&client->body);
+    if (!ask_about_key(client, "/db/", key))
+        return;
+    jsonl_append(line, &(struct record){.key = view_of(key->decoded, key->decoded_size),
+                                        .value = bytes_view(&client->body),
+                                        .revision = (uint64_t)field_number(expiry, "etag"),
+                                        .ttl_ms = (uint64_t)field_number(expiry, "ttl") * 1000});
+}
+
+void listing_open_key(struct listing *l, struct ctl *ctl, const struct operand *key)
+{
+    struct bytes line = {.limit = BYTES_NO_LIMIT};
+
+    *l = (struct listing){0};
+    read_key(&ctl->client, key, &line);
+    spool_open(&l->lines);
+    spool_append(&l->lines, bytes_view(&line));
+    bytes_clear(&line);
+    spool_map(&l->lines);
+    l->reader = reader_of_view(l->lines.content);
 }
 
 /* The changes of one key stay in the order of their places in the snapshot. */

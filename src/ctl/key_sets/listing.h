@@ -29,6 +29,9 @@ void listing_open(struct listing *l, struct ctl *ctl, const struct operand *pref
  * function returns the outcome instead of exiting. It still exits if the listing is interrupted
  * partway. The listing is open only if the result is OUTCOME_DONE. */
 enum outcome listing_open_at(struct listing *l, struct ctl *ctl, const struct operand *prefix, const struct when *at);
+/* Opens a listing of this key alone, which is empty if the key does not exist. Unlike a prefix, it
+ * needs no permission for other keys. */
+void listing_open_key(struct listing *l, struct ctl *ctl, const struct operand *key);
 /* Like listing_open, but sends no request if the mirror of the prefix is current. */
 void listing_open_mirrored(struct listing *l, struct ctl *ctl, const struct operand *prefix, struct mirror *mirror);
 /* Sets *out to the next key, in key order, or returns false at the end. The record is valid until

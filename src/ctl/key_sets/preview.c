@@ -1,6 +1,7 @@
-/* The preview of apply and of restore -prefix, as text or as one line of JSON. */
+/* The preview, as text or as one line of JSON. */
 #include "ctl/key_sets/preview.h"
 
+#include <err.h>
 #include <inttypes.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -9,7 +10,9 @@
 #include "ctl/io/diff.h"
 #include "ctl/io/output.h"
 #include "ctl/io/visible.h"
+#include "ctl/key_sets/mask.h"
 #include "ctl/key_sets/sensitive.h"
+#include "ctl/key_sets/syntax.h"
 #include "ctl/limits.h"
 #include "wire/key.h"
 
@@ -26,9 +29,37 @@ bool preview_masks(const struct arguments *args, struct view key)
     return !args->show_secrets && sensitive_key(key);
 }
 
-void preview_init(struct preview *p, const struct arguments *args)
+/* Returns the value as the preview may show it, which is valid until `buffer` is cleared. */
+static struct view shown_value(const struct arguments *args, struct view value, struct bytes *buffer)
 {
-    *p = (struct preview){.args = args, .key.limit = BYTES_NO_LIMIT};
+    if (args->show_secrets)
+        return value;
+    mask_append(buffer, value);
+    return bytes_view(buffer);
+}
+
+void preview_print_diff(const struct arguments *args, struct diff_texts values)
+{
+    struct bytes before = {.limit = BYTES_NO_LIMIT}, after = {.limit = BYTES_NO_LIMIT};
+
+    diff_print_as(values, (struct diff_texts){.before = shown_value(args, values.before, &before),
+                                              .after = shown_value(args, values.after, &after)});
+    bytes_clear(&after);
+    bytes_clear(&before);
+}
+
+void preview_print_value(const struct arguments *args, struct view value)
+{
+    struct bytes buffer = {.limit = BYTES_NO_LIMIT};
+
+    if (visible_print_beginning(shown_value(args, value, &buffer), HISTORY_VALUE_CHARACTERS_MAX))
+        visible_print_cut(value.size);
+    bytes_clear(&buffer);
+}
+
+void preview_init(struct preview *p, const struct arguments *args, const char *counterpart)
+{
+    *p = (struct preview){.args = args, .counterpart = counterpart, .key.limit = BYTES_NO_LIMIT};
     for (enum fate fate = 0; fate < FATE_UNCHANGED; fate++)
         bytes_init(&p->named[fate], BYTES_NO_LIMIT);
 }
@@ -84,11 +115,11 @@ static void show_change(struct preview *p, enum fate fate, struct view key, stru
         puts(": " PREVIEW_MASKED);
     } else if (fate != FATE_CHANGED && !p->args->diff) {
         putchar(' ');
-        visible_print_quoted(fate == FATE_DELETED ? values.before : values.after, HISTORY_VALUE_CHARACTERS_MAX);
+        preview_print_value(p->args, fate == FATE_DELETED ? values.before : values.after);
         putchar('\n');
     } else if (shows_lines(p, values)) {
         putchar('\n');
-        diff_print(values);
+        preview_print_diff(p->args, values);
         return;
     } else {
         printf(": from %zu to %zu bytes\n", values.before.size, values.after.size);
@@ -98,13 +129,26 @@ static void show_change(struct preview *p, enum fate fate, struct view key, stru
 
 void preview_set(struct preview *p, const struct record *next, const struct record *current)
 {
+    struct why fault;
+
     show_change(p, record_exists(current) ? FATE_CHANGED : FATE_CREATED, next->key,
                 (struct diff_texts){.before = current->value, .after = next->value});
+    if (!syntax_find_fault(next, &fault))
+        return;
+    p->invalid_count++;
+    if (p->args->diff || p->invalid_count <= PREVIEW_KEYS_MAX)
+        syntax_warn(next->key, &fault);
 }
 
 void preview_delete(struct preview *p, const struct record *current)
 {
     show_change(p, FATE_DELETED, current->key, (struct diff_texts){.before = current->value});
+}
+
+void preview_move(struct preview *p, struct view key)
+{
+    if (begin_line(p, FATE_DELETED, key))
+        puts(": it is moved");
 }
 
 void preview_skip(struct preview *p, struct view key, const char *reason)
@@ -146,7 +190,7 @@ static void print_text(const struct preview *p)
                output_keys(counts[FATE_CREATED]).text, counts[FATE_CHANGED], counts[FATE_DELETED]);
     printf("%" PRIu64 " unchanged, %" PRIu64 " skipped.\n", counts[FATE_UNCHANGED], counts[FATE_SKIPPED]);
     if (counts[FATE_KEPT] > 0)
-        printf("-prune would delete %s without a file.\n", output_keys(counts[FATE_KEPT]).text);
+        printf("-prune would delete %s without %s.\n", output_keys(counts[FATE_KEPT]).text, p->counterpart);
 }
 
 void preview_end(const struct preview *p)
@@ -155,4 +199,9 @@ void preview_end(const struct preview *p)
         print_json(p);
     else
         print_text(p);
+    if (p->invalid_count == 0)
+        return;
+    /* The warnings themselves may have scrolled off the screen. */
+    output_flush();
+    warnx("warning: %s would get a value that does not parse", output_keys(p->invalid_count).text);
 }

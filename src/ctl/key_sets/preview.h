@@ -1,5 +1,5 @@
-/* preview.h -- shows the changes that raftctl apply, or the restore of a prefix, is about to make
- * (difference.h). Each key's change is printed as the key is processed, and the totals follow.
+/* preview.h -- shows the changes that raftctl apply, cp, mv or the restore of a prefix is about to
+ * make (difference.h). Each key's change is printed as the key is processed, and the totals follow.
  * Without -diff, the preview lists at most PREVIEW_KEYS_MAX keys for each kind of change, and omits
  * long values. */
 #ifndef CTL_KEY_SETS_PREVIEW_H
@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "ctl/args/arguments.h"
+#include "ctl/io/diff.h"
 #include "wire/record.h"
 
 #define PREVIEW_HAS_TIME "it has a TTL or a lease"
@@ -30,7 +31,9 @@ enum fate {
 
 struct preview {
     const struct arguments *args;
+    const char *counterpart; /* what a kept key lacks, such as "a file" */
     uint64_t counts[FATES];
+    uint64_t invalid_count; /* new values that do not parse (syntax.h) */
     /* For -json: the listed keys as the items of a JSON array, one buffer for each kind of
      * change. */
     struct bytes named[FATE_UNCHANGED];
@@ -39,12 +42,18 @@ struct preview {
 
 /* Returns whether a preview must hide the value of this key, because its name suggests a secret. */
 bool preview_masks(const struct arguments *args, struct view key);
+/* These functions print the changed lines, or the beginning of a value in quotes. They mask the
+ * secrets within the values (mask.h), unless -show-secrets is given. */
+void preview_print_diff(const struct arguments *args, struct diff_texts values);
+void preview_print_value(const struct arguments *args, struct view value);
 
-void preview_init(struct preview *p, const struct arguments *args);
+void preview_init(struct preview *p, const struct arguments *args, const char *counterpart);
 /* Shows a created or changed key. `current` is its current record, or all zero if the key is
- * new. */
+ * new. Warns if the new value does not parse. */
 void preview_set(struct preview *p, const struct record *next, const struct record *current);
 void preview_delete(struct preview *p, const struct record *current);
+/* Shows the deletion of a key whose value lives on under another name. */
+void preview_move(struct preview *p, struct view key);
 void preview_skip(struct preview *p, struct view key, const char *reason);
 void preview_count(struct preview *p, enum fate fate);
 uint64_t preview_changes(const struct preview *p); /* keys created, changed or deleted */

@@ -1,6 +1,6 @@
-/* sensitive.h -- recognizes key names that suggest a secret value.
+/* sensitive.h -- recognizes names of keys and fields that suggest a secret value.
  *
- * The console applies the same rules (console/mask.js). tests/e2e/ctl/masks.sh checks both. */
+ * The console applies the same rules (console/secrets.js). tests/e2e/ctl/masks.sh checks both. */
 #ifndef CTL_KEY_SETS_SENSITIVE_H
 #define CTL_KEY_SETS_SENSITIVE_H
 

@@ -7,67 +7,69 @@
 #include "ctl/io/output.h"
 #include "ctl/limits.h"
 
-static void print_command(const struct arguments *args, const char *subcommand, const struct operand *prefix)
+static void print_command(FILE *out, const struct arguments *args, const char *subcommand, const struct operand *prefix)
 {
     struct bytes command = {.limit = BYTES_NO_LIMIT};
 
     bytes_printf(&command, "%s %s ", args->invocation, subcommand);
     operand_quote_prefix(&command, prefix);
-    output_write(&command);
+    fwrite(command.data, 1, command.size, out);
     bytes_clear(&command);
 }
 
-static void offer_plan(const struct ctl *ctl, const char *done, long revision, const struct operand *prefix)
+static bool offer_plan(const struct ctl *ctl, FILE *out, const char *done, long revision, const struct operand *prefix)
 {
     json_auto_t *plan = fields_parse(&ctl->client.body);
     const long skipped = field_number(plan, "skipped");
 
     if (field_number(plan, "restored") + field_number(plan, "deleted") > 0) {
         if (skipped > 0)
-            printf("An undo will skip %s with a TTL or a lease.\n", output_keys((uint64_t)skipped).text);
-        printf("%s To take this back: %s undo %ld\n", done, ctl->args.invocation, revision);
-        return;
+            fprintf(out, "An undo will skip %s with a TTL or a lease.\n", output_keys((uint64_t)skipped).text);
+        fprintf(out, "%s To take this back: %s undo %ld\n", done, ctl->args.invocation, revision);
+        return true;
     }
     if (skipped > 0)
-        printf("%s Undo cannot restore a key with a TTL or a lease.\n", done);
+        fprintf(out, "%s Undo cannot restore a key with a TTL or a lease.\n", done);
     else
-        printf("%s No value has changed.\n", done);
+        fprintf(out, "%s No value has changed.\n", done);
     if (prefix == NULL)
-        return;
-    fputs("To see what they were: ", stdout);
-    print_command(&ctl->args, "get", prefix);
-    printf(" -at %ld\n", revision - 1);
+        return false;
+    fputs("To see what they were: ", out);
+    print_command(out, &ctl->args, "get", prefix);
+    fprintf(out, " -at %ld\n", revision - 1);
+    return false;
 }
 
-static void explain_refusal(const struct ctl *ctl, const char *done, long revision, const struct operand *prefix)
+static void explain_refusal(const struct ctl *ctl, FILE *out, const char *done, long revision,
+                            const struct operand *prefix)
 {
     json_auto_t *refusal = fields_parse(&ctl->client.body);
     const long status = ctl->client.response.status;
 
-    fputs(done, stdout);
+    fputs(done, out);
     if (status == HTTP_CONFLICT && prefix != NULL && field_exists(refusal, "to")) {
-        fputs(" Some have been written again. To take both back: ", stdout);
-        print_command(&ctl->args, "undo", prefix);
-        printf(" -to %ld", revision - 1);
+        fputs(" Some have been written again. To take both back: ", out);
+        print_command(out, &ctl->args, "undo", prefix);
+        fprintf(out, " -to %ld", revision - 1);
     } else if (status == HTTP_GONE) {
-        fputs(" This cannot be undone, because the history has no space for it.", stdout);
+        fputs(" This cannot be undone, because the history has no space for it.", out);
     } else if (strcmp(ctl->client.response.code, "prefix_full") == 0) {
-        printf(" This revision, %ld, cannot be undone while its prefix is at its quota.", revision);
+        fprintf(out, " This revision, %ld, cannot be undone while its prefix is at its quota.", revision);
     } else if (status == HTTP_INSUFFICIENT_STORAGE) {
-        printf(" The undo of this revision, %ld, needs more space than is available.", revision);
+        fprintf(out, " The undo of this revision, %ld, needs more space than is available.", revision);
     }
-    putchar('\n');
+    fputc('\n', out);
 }
 
-void undo_offer(struct ctl *ctl, const char *done, long revision, const struct operand *prefix)
+bool undo_offer(struct ctl *ctl, FILE *out, const char *done, long revision, const struct operand *prefix)
 {
     struct request r = {.http.method = "POST", .response_ms = UNDO_OFFER_MS};
 
     http_set_path(&r.http, "/undo?revision=%ld&dry-run", revision);
     const enum outcome outcome = client_request(&ctl->client, &r);
     http_request_clear(&r.http);
-    if (outcome != OUTCOME_DONE)
-        explain_refusal(ctl, done, revision, prefix);
-    else
-        offer_plan(ctl, done, revision, prefix);
+    if (outcome == OUTCOME_DONE)
+        return offer_plan(ctl, out, done, revision, prefix);
+    explain_refusal(ctl, out, done, revision, prefix);
+    return false;
 }

@@ -10,7 +10,10 @@
 #include "ctl/ctl.h"
 #include "ctl/io/exit_status.h"
 #include "ctl/io/output.h"
+#include "ctl/io/shell.h"
 #include "ctl/key_sets/from.h"
+#include "ctl/key_sets/syntax.h"
+#include "ctl/key_sets/undo_offer.h"
 #include "ctl/limits.h"
 #include "wire/jsonl/jsonl.h"
 #include "wire/record.h"
@@ -205,6 +208,47 @@ static void prompt_for_value(const char *key)
         warnx("type the value and then Ctrl-D, or cancel with Ctrl-C");
 }
 
+/* The write has succeeded, so a failure of these requests is no error. If the old value cannot be
+ * read, for lack of permission or history, it is assumed not to have been empty. */
+static void warn_of_emptied_key(struct ctl *ctl, const struct operand *key, uint64_t revision)
+{
+    struct request get = {.reads_past = true};
+    struct bytes text = {.limit = BYTES_NO_LIMIT};
+
+    http_set_path(&get.http, "/db/%s?at=%" PRIu64, key->encoded, revision - 1);
+    const bool has_old_value = client_request(&ctl->client, &get) == OUTCOME_DONE;
+    http_request_clear(&get.http);
+    if (has_old_value && ctl->client.body.size == 0)
+        return;
+    bytes_printf(&text, "raftctl: warning: the input was empty, and has replaced the value of %s.", key->encoded);
+    bytes_append_char(&text, '\0');
+    const bool can_undo = undo_offer(ctl, stderr, (const char *)text.data, (long)revision, NULL);
+
+    if (has_old_value && !can_undo) {
+        bytes_reset(&text);
+        shell_quote(&text, key->encoded);
+        fprintf(stderr, "To see the old value: %s get -at %" PRIu64 " -- %.*s\n", ctl->args.invocation, revision - 1,
+                (int)text.size, text.data);
+    }
+    bytes_clear(&text);
+}
+
+/* A failed filter in "get KEY | filter | put KEY" gives empty input. An empty operand is assumed to
+ * be deliberate. */
+static void warn_of_broken_value(struct ctl *ctl, const char *operand, struct view value)
+{
+    struct operand key = operand_parse(ctl->args.operands[0]);
+    const struct record pair = {.key = view_of(key.decoded, key.decoded_size), .value = value};
+    const bool has_replaced = ctl->client.response.status != HTTP_CREATED;
+    struct why fault;
+
+    if (syntax_find_fault(&pair, &fault))
+        syntax_warn(pair.key, &fault);
+    if (value.size == 0 && has_replaced && strcmp(operand, "-") == 0)
+        warn_of_emptied_key(ctl, &key, ctl->client.response.etag);
+    operand_clear(&key);
+}
+
 int run_put(struct ctl *ctl)
 {
     const char *operand = ctl->args.operand_count > 1 ? ctl->args.operands[1] : "-";
@@ -218,9 +262,11 @@ int run_put(struct ctl *ctl)
     else
         bytes_append_text(&value, operand);
     write_key(ctl, "PUT", bytes_view(&value));
-    bytes_clear(&value);
     if (ctl->args.json)
         printf("{\"etag\":%" PRIu64 "}\n", ctl->client.response.etag);
+    output_flush();
+    warn_of_broken_value(ctl, operand, bytes_view(&value));
+    bytes_clear(&value);
     return EXIT_DONE;
 }
 

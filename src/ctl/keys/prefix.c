@@ -110,7 +110,7 @@ static void print_deleted(struct ctl *ctl, uint64_t count, long revision, const 
     char done[sizeof "Deleted ." + sizeof output_keys(count).text];
 
     snprintf(done, sizeof done, "Deleted %s.", output_keys(count).text);
-    undo_offer(ctl, done, revision, prefix);
+    (void)undo_offer(ctl, stdout, done, revision, prefix);
 }
 
 int run_del_prefix(struct ctl *ctl)

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# raftctl's previews and the console mask the values of the same keys.
+# raftctl's previews and the console mask the same secrets, and raftctl prints no terminal escapes.
+# tests/ctl/test_mask has the exact extent of each secret within a value.
 . "$(dirname "$0")/../lib.sh"
 begin 31
 . "$top/tests/e2e/ctl/lib.sh"
@@ -30,11 +31,63 @@ equals "apply masks these keys" "$expected" "$(masked_by apply -prefix m/ files)
 gives 0 'undo [0-9]+' apply -prefix m/ files -yes
 equals "undo masks these keys" "$expected" "$(masked_by undo "${said##* }")"
 
+# ---- secrets within values ----
+
+# Each line is the content of a file, with printf's escapes. Those with "hunter2" have a secret.
+mkdir values
+n=10
+while read -r text; do
+    printf %b "$text" >values/$n
+    n=$((n + 1))
+done <<'END'
+-----BEGIN PRIVATE KEY-----\nhunter2\n-----END PRIVATE KEY-----
+AGE-SECRET-KEY-1hunter2
+key: LS0tLS1CRUdJTihunter2
+postgres://shop:hunter2@db/shop
+"redis:\\/\\/:hunter2@db"
+{"host": "db", "password": "hunter2"}
+DB_PASS=hunter2\r\n
+tokens:\n- hunter2
+secrets:\n  a: hunter2
+- {name: API_KEY, value: hunter2}
+<password>hunter2</password>
+-----BEGIN CERTIFICATE-----\nabc\n-----END CERTIFICATE-----
+http://host:8080/a@b ssh://git@host:22
+{"password": "", "bypass": 1}
+password=\nuser=u
+a token expires
+END
+printf 'pw=hunter2' | iconv -t UTF-16LE >values/$n
+secrets=$(cd values && grep -alP 'hunter2|h\x00u' -- * | paste -sd ' ')
+
+# hides ARGUMENT...: that preview prints the secrets only with -show-secrets.
+hides() {
+    lacks "$* masks the secrets" 'hunter2|h.x00u' ctl "$@" -dry-run
+    gives 0 'shop:hunter2@db' "$@" -dry-run -show-secrets
+}
+
+hides apply -prefix v/ values
+hides apply -prefix v/ values -diff
+equals "apply masks parts of these values" "$secrets" "$(ctl apply -prefix v/ values -diff -dry-run |
+    awk '$1 == "create" { name = substr($2, 3) } index($0, "********") { print name }' | uniq | paste -sd ' ')"
+gives 0 'undo [0-9]+' apply -prefix v/ values -yes
+hides undo "${said##* }" -diff
+hides mv -prefix v/ w/ -diff
+echo A=1 >a.env
+hides import -prefix v/ -format env -prune -force -diff a.env
+ctl backup dump >/dev/null 2>&1
+ctl put v/15 '{"host": "db", "password": "hunter2 and more"}'
+ctl del v/13
+hides restore -prefix v/ dump
+gives 0 $'v/15\n +-\\{"host": "db", "password": "\\*{8}"\\}\n +\\+\\{"host"' restore -prefix v/ dump -dry-run
+
 if command -v node >/dev/null; then
     cp "$top"/src/console/secrets.js .
     echo '{"type": "module"}' >package.json
     equals "the console masks these keys" "$expected" "$(node -e 'import("./secrets.js").then(({isSensitive}) =>
         console.log(process.argv.slice(1).filter(isSensitive).join("\n")))' "${sensitive[@]}" "${ordinary[@]}" | sort)"
+    equals "and these values" "$secrets" "$(node -e 'import("./secrets.js").then(({containsSecret}) => console.log(
+        fs.readdirSync("values").filter(name => containsSecret(fs.readFileSync("values/" + name, "latin1"))).join(" ")))')"
 else
     skip_part "the console's rules need Node.js"
 fi

@@ -1,0 +1,151 @@
+/* The secrets that a preview hides within a value. */
+#include <stdlib.h>
+
+#include "../suite.h"
+#include "base/bytes.h"
+#include "ctl/key_sets/mask.h"
+
+#define M "********"
+
+static struct bytes masked(struct view value)
+{
+    struct bytes out = {.limit = BYTES_NO_LIMIT};
+
+    mask_append(&out, value);
+    bytes_append_char(&out, '\0');
+    return out;
+}
+
+static void assert_masked(struct view value, const char *expected)
+{
+    struct bytes out = masked(value);
+
+    ck_assert_str_eq((const char *)out.data, expected);
+    bytes_clear(&out);
+}
+
+START_TEST(secrets_are_masked_and_the_rest_is_kept)
+{
+    static const char *const rows[][2] = {
+        {"a\n-----BEGIN EC PRIVATE KEY-----\nx\nyy\n-----END EC PRIVATE KEY-----\nb",
+         "a\n-----BEGIN EC PRIVATE KEY-----\n" M "\n" M "\n-----END EC PRIVATE KEY-----\nb"},
+        {"-----BEGIN PGP PRIVATE KEY BLOCK-----\r\nx\r\n", "-----BEGIN PGP PRIVATE KEY BLOCK-----\r\n" M "\r\n"},
+        {"{\"k\":\"-----BEGIN PRIVATE KEY-----\\nx\\n-----END PRIVATE KEY-----\"}",
+         "{\"k\":\"-----BEGIN PRIVATE KEY-----" M "-----END PRIVATE KEY-----\"}"},
+        {"private_key: -----BEGIN PRIVATE KEY-----\nx\n-----END ", "private_key: " M "\n" M "\n-----END "},
+        {"# key\nAGE-SECRET-KEY-1X\n", "# key\n" M "\n"},
+        {"tls.key: LS0tLS1CRUdJTiB+/==\nb: 1", "tls.key: " M "\nb: 1"},
+
+        {"postgres://shop:x@db/shop", "postgres://shop:" M "@db/shop"},
+        {"redis://:x@db:6379", "redis://:" M "@db:6379"},
+        {"a://u:x/y@z@h b@c", "a://u:" M "@h b@c"},
+        {"a://u@corp:123@h", "a://u@corp:" M "@h"},
+        {"a://u:x@h,a://v:y@i", "a://u:" M "@h,a://v:" M "@i"},
+        {"\"a:\\/\\/u:x@h\"", "\"a:\\/\\/u:" M "@h\""},
+        {"jdbc:a://h/db?user=u&password=x&y", "jdbc:a://h/db?user=u&password=" M},
+
+        {"{\"host\": \"db\", \"password\": \"x\", \"port\": 1}",
+         "{\"host\": \"db\", \"password\": \"" M "\", \"port\": 1}"},
+        {"{\"apiKey\":\"x\\\", y\"}", "{\"apiKey\":\"" M "\"}"},
+        {"{\n \"secrets\": {\n  \"a\": 1\n },\n \"b\": 2\n}", "{\n \"secrets\": " M "\n  " M "\n },\n \"b\": 2\n}"},
+        {"\"{\\\"token\\\":\\\"x\\\"}\"", "\"{\\\"token\\\":" M},
+        {"export DB_PASS=x y\r\nHOST=db\r\n", "export DB_PASS=" M "\r\nHOST=db\r\n"},
+        {"db.password = x\\\ny\nb = 1", "db.password = " M "\n" M "\nb = 1"},
+        {"TOKEN='x\ny'\nB=1", "TOKEN='" M "\n" M "'\nB=1"},
+        {"token: 'x''y' # c", "token: '" M "' # c"},
+        {"token: \"x\nb: 1", "token: \"" M "\n" M},
+        {"token = \"\"\"\nx\" y\n\"\"\"\nb = 1", "token = \"\"\"\n" M "\n\"\"\"\nb = 1"},
+        {"a:\n  secret: |\n    x\n\n    y\n  b: 1", "a:\n  secret: " M "\n    " M "\n\n    " M "\n  b: 1"},
+        {"tokens:\n- x\n- y\nb: 1", "tokens:\n" M "\n" M "\nb: 1"},
+        {"- pass: x\n  user: u\n- user: v", "- pass: " M "\n  user: u\n- user: v"},
+        {"- name: DB_PASSWORD\n  value: x\n- name: A\n  value: b",
+         "- name: DB_PASSWORD\n  value: " M "\n- name: A\n  value: b"},
+        {"<add key=\"Password\" value=\"x\"/>", "<add key=\"Password\" value=\"" M "\"/>"},
+        {"<password>x</password>\n<b/>", "<password>" M "\n<b/>"},
+        {"$c['pwd'] => 'x';", "$c['pwd'] => '" M "';"},
+    };
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
+        assert_masked(view_of_text(rows[i][0]), rows[i][1]);
+}
+END_TEST
+
+START_TEST(other_values_are_unchanged)
+{
+    static const char *const rows[] = {
+        "",
+        "-----BEGIN CERTIFICATE-----\nx\n-----END CERTIFICATE-----\n",
+        "ssh://git@host:22/a",
+        "http://host:8080/a@b",
+        "http://[::1]:80/a@b",
+        "http://host/a:b@c",
+        "bypass: 1\nproxy_pass http://a;",
+        "a token expires",
+        "password=\nuser=u",
+        "{\"password\": \"\", \"user\": \"u\"}",
+    };
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
+        assert_masked(view_of_text(rows[i]), rows[i]);
+}
+END_TEST
+
+START_TEST(utf16_with_a_secret_is_masked_as_a_whole)
+{
+    static const char value[] = "p\0w\0=\0x\0";
+
+    assert_masked(view_of(value, sizeof value - 1), M);
+}
+END_TEST
+
+static size_t count_newlines(struct view text)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < text.size; i++)
+        count += text.data[i] == '\n';
+    return count;
+}
+
+/* A diff prints the masked line that has the number of the real line. */
+START_TEST(masking_keeps_the_lines)
+{
+    static const char *const pieces[] = {"pw",
+                                         "value",
+                                         ":",
+                                         "=",
+                                         " ",
+                                         "\n",
+                                         "\r\n",
+                                         "\r",
+                                         "\"",
+                                         "'",
+                                         "\\",
+                                         "- ",
+                                         "://",
+                                         "@",
+                                         "<",
+                                         ">",
+                                         "x",
+                                         "-----END ",
+                                         "-----BEGIN PRIVATE KEY"};
+    unsigned seed = 1;
+
+    for (int round = 0; round < 20000; round++) {
+        struct bytes value = {.limit = BYTES_NO_LIMIT};
+
+        for (int count = rand_r(&seed) % 12; count >= 0; count--)
+            bytes_append_text(&value, pieces[(size_t)rand_r(&seed) % (sizeof pieces / sizeof pieces[0])]);
+        struct bytes out = masked(bytes_view(&value));
+        if (count_newlines(bytes_view(&out)) != count_newlines(bytes_view(&value)))
+            ck_abort_msg("%.*s", (int)value.size, value.data);
+        if ((out.data[out.size - 2] == '\n') != (value.data[value.size - 1] == '\n'))
+            ck_abort_msg("the last line of %.*s", (int)value.size, value.data);
+        bytes_clear(&out);
+        bytes_clear(&value);
+    }
+}
+END_TEST
+
+TEST_MAIN("mask", secrets_are_masked_and_the_rest_is_kept, other_values_are_unchanged,
+          utf16_with_a_secret_is_masked_as_a_whole, masking_keeps_the_lines)
