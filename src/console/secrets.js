@@ -10,14 +10,22 @@ const SENSITIVE_WORD = /(^|[^a-z])(pass|pw)([^a-z]|$)/i; // DB_PASS and dbPass, 
 const PRIVATE_KEY = /-----BEGIN [^-\n]*PRIVATE KEY|AGE-SECRET-KEY-|LS0tLS1CRUdJTi/;
 const SCHEME_END = /:\/\/|:\\\/\\\//;
 const URL_PASSWORD = /^[^ \t\r\n"<>:/[]*:(?!\d+[/\\])[^ \t\r\n"<>]+@/;
-const NAME = /[\w.-]+/g;
+const MYSQL_PASSWORD = /:([^ \t\r\n"<>:]+|:)@tcp\(/;
+
+const NAME = /[\w.[\]-]+/g;
+const FIELD_ONLY = /^authorization$|[^a-z]key$/i; // APP_KEY and signingKey
+const REST_OF_TAG = /[^<>]*>/y, ATTRIBUTE_END = /">/y, OPTION_END = / [ \t]*/y;
 const ASSIGNMENT = /[\\"'\]]*[ \t]*(=>|:=|[=:])[ \t]*/y;
-// Empty quotes, or the end of a line that no indented line or list item follows.
-const NO_VALUE = /(""|'')([ \t\r\n,;)\]}/>]|$)|(\r?\n)*$|(\r?\n)+[^-\s]/y;
+// Within a line, token-service:8080 is a port, or the tag of an image.
+const JOINED_COLON = /:([^ \t\r\n"'=]|$)/y;
+// Empty quotes, a keyword, or the end of a line that no indented line or list item follows.
+const NO_VALUE = /(""|'')([ \t\r\n,;)\]}/>]|$)|(true|false|null)([,}\r\n]|$)|(\r?\n)*$|(\r?\n)+[^-\s]/y;
+
+/** @param {string} name */
+const withWordsApart = name => name.replace(/([a-z])([A-Z])/g, '$1 $2');
 
 /** @param {Bytes} name */
-export const isSensitive = name =>
-  SENSITIVE.test(name) || SENSITIVE_WORD.test(name.replace(/([a-z])([A-Z])/g, '$1 $2'));
+export const isSensitive = name => SENSITIVE.test(name) || SENSITIVE_WORD.test(withWordsApart(name));
 
 /** @type {(pattern: RegExp, text: string, offset: number) => boolean} The pattern must be sticky. */
 function matchesAt(pattern, text, offset) {
@@ -25,18 +33,30 @@ function matchesAt(pattern, text, offset) {
   return pattern.test(text);
 }
 
+/** @type {(text: string, offset: number) => boolean} */
+function beginsLine(text, offset) {
+  let before = offset - 1;
+  while (text[before] === ' ' || text[before] === '\t') before--;
+  return before < 0 || text[before] === '\n';
+}
+
 /** @type {(text: string, begin: number, end: number) => boolean} For the name from `begin` to `end`. */
 function hasValue(text, begin, end) {
-  if (text[begin - 1] === '<' && text[end] === '>') return !matchesAt(NO_VALUE, text, end + 1);
-  return matchesAt(ASSIGNMENT, text, end) && !matchesAt(NO_VALUE, text, ASSIGNMENT.lastIndex);
+  if (matchesAt(JOINED_COLON, text, end) && !beginsLine(text, begin)) return false;
+  const separators = [text[begin - 1] === '<' ? REST_OF_TAG : ATTRIBUTE_END, ASSIGNMENT];
+  if (text.startsWith('--', begin)) separators.push(OPTION_END);
+  const separator = separators.find(pattern => matchesAt(pattern, text, end));
+  return separator !== undefined && !matchesAt(NO_VALUE, text, separator.lastIndex);
 }
 
 /** @param {string} text */
 function hasSensitiveField(text) {
   let followsSensitive = false; // as in Kubernetes: {name: DB_PASSWORD, value: x}
   for (const {0: name, index = 0} of text.matchAll(NAME)) {
+    const isClosingTag = text[index - 1] === '/' && text[index + name.length] === '>';
+    if (isClosingTag) continue;
     const isPaired = followsSensitive && name.toLowerCase() === 'value';
-    followsSensitive = isSensitive(name);
+    followsSensitive = isSensitive(name) || FIELD_ONLY.test(withWordsApart(name));
     if ((followsSensitive || isPaired) && hasValue(text, index, index + name.length)) return true;
   }
   return false;
@@ -48,7 +68,7 @@ function hasSensitiveField(text) {
  */
 export function containsSecret(value) {
   const text = value.split('\0').join(''); // in UTF-16, a NUL separates the letters
-  if (PRIVATE_KEY.test(text)) return true;
+  if (PRIVATE_KEY.test(text) || MYSQL_PASSWORD.test(text)) return true;
   if (text.split(SCHEME_END).slice(1).some(rest => URL_PASSWORD.test(rest))) return true;
   return hasSensitiveField(text);
 }

@@ -107,10 +107,10 @@ static const struct subcommand subcommands[] = {
      .min_operands = 1,
      .max_operands = 1,
      .options = {OPTION_PREFIX, OPTION_PRUNE, OPTION_DIFF, OPTION_SHOW_SECRETS, OPTION_YES, OPTION_DRY_RUN,
-                 OPTION_FORCE},
-     .traits = NEEDS_PREFIX,
+                 OPTION_CHECK, OPTION_FORCE},
+     .traits = NEEDS_PREFIX | PREFIX_COMES_FIRST,
      .usage = "-prefix FROM TO [-prune] [-diff] [-show-secrets]\n"
-              "                   [-yes | -dry-run] [-force]",
+              "                   [-yes | -dry-run | -check] [-force]",
      .summary = "Copies many keys at one revision, after a preview.",
      .example = "raftctl cp -prefix app/ staging/"},
     {.name = "mv",
@@ -127,7 +127,7 @@ static const struct subcommand subcommands[] = {
      .max_operands = 1,
      .options = {OPTION_PREFIX, OPTION_PRUNE, OPTION_DIFF, OPTION_SHOW_SECRETS, OPTION_YES, OPTION_DRY_RUN,
                  OPTION_FORCE},
-     .traits = NEEDS_PREFIX,
+     .traits = NEEDS_PREFIX | PREFIX_COMES_FIRST,
      .usage = "-prefix FROM TO [-prune] [-diff] [-show-secrets]\n"
               "                   [-yes | -dry-run] [-force]",
      .summary = "Renames many keys at one revision, after a preview.",

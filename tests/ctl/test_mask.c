@@ -62,6 +62,17 @@ START_TEST(secrets_are_masked_and_the_rest_is_kept)
          "- name: DB_PASSWORD\n  value: " M "\n- name: A\n  value: b"},
         {"<add key=\"Password\" value=\"x\"/>", "<add key=\"Password\" value=\"" M "\"/>"},
         {"<password>x</password>\n<b/>", "<password>" M "\n<b/>"},
+        {"<password a=\"b\">x</password>", "<password a=\"b\">" M},
+        {"<entry key=\"a.pwd\">x</entry>", "<entry key=\"a.pwd\">" M},
+        {"<name>pwd</name><value>x</value>", "<name>pwd</name><value>" M},
+        {"{\"token_ttl\":30,\"replicas\":3}", "{\"token_ttl\":" M ",\"replicas\":3}"},
+        {"secret.keys[1].a=x\n token:y", "secret.keys[1].a=" M "\n " M},
+        {"a=1\ntoken:y", "a=1\ntoken:" M},
+        {"pw=trueX", "pw=" M},
+        {"run --password x", "run --password " M},
+        {"Authorization: Bearer x", "Authorization: " M},
+        {"APP_KEY=x\nsigningKey=y", "APP_KEY=" M "\nsigningKey=" M},
+        {"dsn: u:x@y@tcp(h:1)/d", "dsn: u:" M "@tcp(h:1)/d"},
         {"$c['pwd'] => 'x';", "$c['pwd'] => '" M "';"},
     };
 
@@ -81,6 +92,8 @@ START_TEST(other_values_are_unchanged)
         "http://host/a:b@c",
         "bypass: 1\nproxy_pass http://a;",
         "a token expires",
+        "{\"use_token\":true,\"pw\":null, \"key\": 1, \"monkey\": 2}",
+        "image: vault/secrets-operator:1.2\nurl: http://token-service:80",
         "password=\nuser=u",
         "{\"password\": \"\", \"user\": \"u\"}",
     };
@@ -110,25 +123,11 @@ static size_t count_newlines(struct view text)
 /* A diff prints the masked line that has the number of the real line. */
 START_TEST(masking_keeps_the_lines)
 {
-    static const char *const pieces[] = {"pw",
-                                         "value",
-                                         ":",
-                                         "=",
-                                         " ",
-                                         "\n",
-                                         "\r\n",
-                                         "\r",
-                                         "\"",
-                                         "'",
-                                         "\\",
-                                         "- ",
-                                         "://",
-                                         "@",
-                                         "<",
-                                         ">",
-                                         "x",
-                                         "-----END ",
-                                         "-----BEGIN PRIVATE KEY"};
+    static const char *const pieces[] = {"pw", "value", "--pw", "@tcp(",     "1",
+                                         ",",  "true",  "/",    ":",         "=",
+                                         " ",  "\n",    "\r\n", "\r",        "\"",
+                                         "'",  "\\",    "- ",   "://",       "@",
+                                         "<",  ">",     "x",    "-----END ", "-----BEGIN PRIVATE KEY"};
     unsigned seed = 1;
 
     for (int round = 0; round < 20000; round++) {

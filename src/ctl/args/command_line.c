@@ -325,6 +325,15 @@ static void check_prefix_count(const struct subcommand *s, const struct argument
         warnx("%s takes one -prefix, so only the last is used", s->name);
 }
 
+static void check_prefix_position(const struct subcommand *s, const struct user_input *typed)
+{
+    if ((s->traits & PREFIX_COMES_FIRST) == 0)
+        return;
+    for (int i = 0; i < typed->use_count; i++)
+        if (typed->uses[i].id == OPTION_PREFIX && typed->uses[i].words_before > words_in_name(s))
+            errx(EXIT_USAGE, "the direction is unclear: write %s -prefix FROM TO", s->name);
+}
+
 static void check_from(const struct user_input *typed)
 {
     if (!option_is_given(typed, OPTION_FROM))
@@ -485,6 +494,7 @@ const struct subcommand *command_line_parse(int argc, char **argv, const struct 
     args->invocation = quote_invocation(&typed);
     arguments_collect_prefixes(args, &typed);
     check_prefix_count(form, args);
+    check_prefix_position(form, &typed);
 
     options_add_defaults(&typed);
     arguments_store(args, form, &typed, STAGE_BEFORE_CLIENT);

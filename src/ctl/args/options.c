@@ -113,7 +113,8 @@ static enum option_error read_option(char ***rest, struct user_input *typed)
         typed->values[id] = *(*rest)++;
     else
         return OPTION_ERROR_LACKS_VALUE;
-    typed->uses[typed->use_count++] = (struct option_use){.id = id, .value = typed->values[id]};
+    typed->uses[typed->use_count++] =
+        (struct option_use){.id = id, .value = typed->values[id], .words_before = typed->word_count};
     return OPTION_ERROR_NONE;
 }
 

@@ -64,6 +64,7 @@ enum option_error { OPTION_ERROR_NONE, OPTION_ERROR_UNKNOWN, OPTION_ERROR_LACKS_
 struct option_use {
     enum option_id id;
     const char *value;
+    int words_before; /* the number of non-option words that precede it */
 };
 
 /* The user's unvalidated input. The strings point into argv and the environment. */

@@ -26,7 +26,9 @@ enum trait {
     NAMES_SERVERS = 1 << 6,        /* the operands, if there are any, replace -servers */
     /* -before takes a revision or a time, as -at does. */
     BEFORE_IS_WHEN = 1 << 7,
-    REPEATS_PREFIX = 1 << 8 /* -prefix may be given several times */
+    REPEATS_PREFIX = 1 << 8, /* -prefix may be given several times */
+    /* The operand is a prefix too, so only the order shows the direction of the change. */
+    PREFIX_COMES_FIRST = 1 << 9
 };
 
 /* A row without a name ends the table. Rows with the same name are adjacent, and differ in their

@@ -11,12 +11,15 @@
 
 bool import_is_etcd(const struct source *s)
 {
-    if (strstr(s->text, "\"mod_revision\"") == NULL) /* most files are not parsed twice */
+    if (strstr(s->text, "\"raft_term\"") == NULL) /* most files are not parsed twice */
         return false;
 
     json_auto_t *root = json_loads(s->text, JSON_DECODE_INT_AS_REAL, NULL);
-    const json_t *first = json_array_get(json_object_get(root, "kvs"), 0);
-    return field_exists(root, "header") && field_exists(first, "key") && field_exists(first, "mod_revision");
+    const json_t *header = json_object_get(root, "header");
+
+    if (!field_exists(header, "cluster_id") || !field_exists(header, "raft_term"))
+        return false;
+    return field_exists(root, "kvs") || json_object_size(root) == 1;
 }
 
 /* Returns an empty scalar if the entry lacks the field. */
@@ -52,6 +55,7 @@ static void add_entries(struct tree *t, struct tree_node *mapping, const struct 
         if (tree_find_scalar(entry, "key") == NULL)
             source_refuse(&t->source, entry->line, "an entry lacks \"key\": " ADVICE);
         if (has_other_text(entry, "lease", "0")) {
+            t->is_partial = true;
             if (leased++ == 0)
                 first_line = entry->line;
             continue;
@@ -74,8 +78,10 @@ const struct tree_node *import_parse_etcd(struct tree *t)
         return mapping;
     if (entries == NULL || entries->kind != TREE_LIST)
         source_refuse(&t->source, root->line, "the top level has no list \"kvs\": " ADVICE);
-    if (has_other_text(root, "more", "false"))
+    if (has_other_text(root, "more", "false")) {
         source_warn(&t->source, root->line, "the file has only the first keys of its range: for all, omit --limit");
+        t->is_partial = true;
+    }
     add_entries(t, mapping, entries);
     tree_finish_mapping(t, mapping);
     return mapping;

@@ -178,9 +178,13 @@ static uint64_t import_format(struct ctl *ctl)
         errx(EXIT_UNMET, "%s has no keys", tree.source.name);
     if (format->parse == import_parse_etcd && !ctl->args.force)
         import_require_values(&tree.source, keys);
+    if (tree.is_partial && ctl->args.prune && !ctl->args.force)
+        errx(EXIT_REFUSED, "nothing was written: -prune would also delete the keys that the warning describes. Omit "
+                           "-prune, or add -force");
     large_txn_open(&txn, TXN_FORCED);
     fill_transaction(&txn, &tree.source, keys);
-    import_warn_of_rejected_names(&tree.source, keys, prefix.decoded_size);
+    if (format->parse != import_parse_etcd) /* its keys are rarely meant as variables */
+        import_warn_of_rejected_names(&tree.source, keys, prefix.decoded_size);
     if (format->parse == import_parse_env)
         import_warn_of_converted_names(&tree.source, root);
     if (ctl->args.prune) {

@@ -20,7 +20,7 @@ const struct tree_node *import_parse_yaml(struct tree *t);
 const struct tree_node *import_parse_properties(struct tree *t);
 const struct tree_node *import_parse_consul(struct tree *t);
 const struct tree_node *import_parse_etcd(struct tree *t);
-/* Returns whether the source is the output of etcdctl get -w json, with at least one key. */
+/* Returns whether the source is the output of etcdctl get -w json. */
 bool import_is_etcd(const struct source *s);
 /* Exits if all values are empty, as in the output of etcdctl get --keys-only. */
 void import_require_values(const struct source *s, const struct tree_node *keys);

@@ -145,6 +145,8 @@ const struct tree_node *import_parse_json(struct tree *t)
 
     skip_space(&p.cursor);
     if (*p.cursor.at != '\0')
-        refuse(&p, "remove the text after the document; for JSON Lines, omit -format and the prefix");
+        refuse(
+            &p,
+            "remove the text after the document, or import it separately; for JSON Lines, omit -format and the prefix");
     return root;
 }

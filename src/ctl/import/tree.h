@@ -32,6 +32,7 @@ struct tree_node {
 struct tree {
     struct source source;
     uint64_t document; /* the document to parse, counted from 1; 0 for the only one */
+    bool is_partial;   /* set by a parser whose result lacks some keys of the file's origin */
     struct tree_node *newest;
     size_t child_count, text_bytes; /* totals of all nodes, for the limits */
 };

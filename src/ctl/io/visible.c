@@ -147,13 +147,8 @@ bool visible_print_beginning(struct view text, size_t max)
     return rest.size > 0;
 }
 
-void visible_print_cut(size_t size)
-{
-    printf("... (%zu bytes)", size);
-}
-
 void visible_print_quoted(struct view text, size_t max)
 {
     if (visible_print_beginning(text, max))
-        visible_print_cut(text.size);
+        printf("... (%zu bytes)", text.size);
 }

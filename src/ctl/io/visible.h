@@ -21,8 +21,7 @@ void visible_print_json(struct view json);
 /* Prints the text in quotes, escaping newlines, tabs, quotes and backslashes as in C. If the text
  * has more than `max` characters, it prints only the beginning, followed by the size. */
 void visible_print_quoted(struct view text, size_t max);
-/* The two steps of visible_print_quoted. The first returns true if it has omitted a part. */
+/* Like visible_print_quoted, but without the size. Returns true if it has omitted a part. */
 bool visible_print_beginning(struct view text, size_t max);
-void visible_print_cut(size_t size);
 
 #endif

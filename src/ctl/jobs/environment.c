@@ -285,7 +285,9 @@ struct bytes environment_read(struct ctl *ctl)
     reject_duplicates(&all);
     const size_t unusable = remove_unusable(&all);
     if (unusable > 0 && !ctl->args.force)
-        errx(EXIT_REFUSED, "%s cannot be used; -force skips such keys, but also accepts an empty prefix",
+        errx(EXIT_REFUSED,
+             "%s cannot be used; -force skips such keys, but also accepts an empty prefix, and skips names "
+             "with a colon or a list index",
              output_keys(unusable).text);
     if (unusable > 0)
         warnx("skipping %s because of -force", output_keys(unusable).text);

@@ -60,7 +60,10 @@ static void print_as_text(const json_t *change)
     char *quoted = json_dumps(value, JSON_COMPACT | JSON_ENCODE_ANY);
     CHECK_ALLOC(quoted != NULL);
     putchar(' ');
-    visible_print_json(view_of_text(quoted));
+    if (isatty(STDOUT_FILENO))
+        visible_print_json(view_of_text(quoted));
+    else /* a script may compare the bytes */
+        fputs(quoted, stdout);
     free(quoted);
 }
 

@@ -70,6 +70,7 @@ static void compare_copy(struct difference *d, const struct record *copy, const 
 {
     const struct record original = original_of(d, copy);
 
+    d->preview.original = original.key;
     if (record_expires(copy) || record_expires(present)) {
         preview_skip(&d->preview, record_expires(copy) ? original.key : copy->key, PREVIEW_HAS_TIME);
         d->not_copied++;
@@ -81,6 +82,7 @@ static void compare_copy(struct difference *d, const struct record *copy, const 
         compare_wanted_key(d, copy, present);
         large_txn_check(&d->txn, &original);
     }
+    d->preview.original = view_of_text("");
     d->seen_original = MAX(d->seen_original, original.revision);
 }
 

@@ -156,6 +156,25 @@ static void mark_url_passwords(const struct scan *s)
     }
 }
 
+/* Go's MySQL driver has no scheme: user:password@tcp(host). */
+static void mark_mysql_passwords(const struct scan *s)
+{
+    size_t previous = 0;
+    size_t at = find_word(s, 0, "@tcp(");
+
+    while (at < s->text.size) {
+        size_t begin = at;
+
+        while (begin > previous && !is_one_of(s, begin - 1, WORD_ENDS))
+            begin--;
+        const uint8_t *colon = memchr(s->text.data + begin, ':', at - begin);
+        if (colon != NULL)
+            mark(s, (struct span){(size_t)(colon + 1 - s->text.data), at});
+        previous = at;
+        at = find_word(s, at + 1, "@tcp(");
+    }
+}
+
 /* ---- fields ---- */
 
 /* A value in quotes, which may span lines. TOML also has triple quotes. */
@@ -213,24 +232,83 @@ static struct span find_unquoted(const struct scan *s, size_t begin)
     return (struct span){begin, end};
 }
 
-/* Returns where the value begins, or 0 if no assignment follows the name. */
-static size_t find_value(const struct scan *s, struct span name)
+/* In JSON on one line, a number must not hide the fields after it. */
+static struct span find_value(const struct scan *s, struct span name, size_t begin)
 {
-    const bool is_element = name.begin > 0 && s->text.data[name.begin - 1] == '<';
+    const size_t number_end = skip_any(s, begin, DIGITS "-.");
 
-    if (is_element && is_one_of(s, name.end, ">"))
-        return name.end + 1;
+    if (is_one_of(s, begin, "\"'"))
+        return find_quoted(s, begin);
+    if (is_one_of(s, name.end, "\"") && number_end > begin && is_one_of(s, number_end, ",}"))
+        return (struct span){begin, number_end};
+    return find_unquoted(s, begin);
+}
 
-    const size_t sign = skip_any(s, skip_any(s, name.end, "\\\"']"), BLANKS);
-    if (!is_one_of(s, sign, "=:"))
+/* A setting such as use_token: true is no secret. */
+static bool is_keyword(const struct scan *s, size_t at)
+{
+    static const char *const keywords[] = {"true", "false", "null"};
+
+    for (size_t i = 0; i < sizeof keywords / sizeof keywords[0]; i++) {
+        const size_t end = at + strlen(keywords[i]);
+
+        if (has_at(s, at, keywords[i]))
+            return end == s->text.size || is_one_of(s, end, ",}\r\n");
+    }
+    return false;
+}
+
+static bool follows(const struct scan *s, struct span name, uint8_t character)
+{
+    return name.begin > 0 && s->text.data[name.begin - 1] == character;
+}
+
+static bool begins_line(const struct scan *s, struct span name)
+{
+    while (name.begin > 0 && is_one_of(s, name.begin - 1, BLANKS))
+        name.begin--;
+    return name.begin == 0 || follows(s, name, '\n');
+}
+
+/* XML: <password a="b">x and <entry key="password">x. Returns where the content begins, or 0. */
+static size_t skip_tag(const struct scan *s, struct span name)
+{
+    size_t end = 0;
+
+    if (follows(s, name, '<'))
+        end = find_any(s, name.end, "<>");
+    else if (has_at(s, name.end, "\">"))
+        end = name.end + 1;
+    else
         return 0;
-    const bool is_double = has_at(s, sign, "=>") || has_at(s, sign, ":=");
-    return skip_any(s, sign + (is_double ? 2 : 1), BLANKS);
+    return is_one_of(s, end, ">") ? end + 1 : 0;
+}
+
+/* Returns where the value begins, or 0 if no assignment follows the name. */
+static size_t skip_assignment(const struct scan *s, struct span name)
+{
+    const size_t content = skip_tag(s, name);
+    const size_t sign = skip_any(s, skip_any(s, name.end, "\\\"']"), BLANKS);
+
+    if (content != 0)
+        return content;
+    if (has_at(s, sign, "=>") || has_at(s, sign, ":="))
+        return skip_any(s, sign + 2, BLANKS);
+
+    /* Within a line, token-service:8080 is a port, or the tag of an image. */
+    const bool is_joined = has_at(s, name.end, ":") && !is_one_of(s, name.end + 1, BLANKS "\r\n\"'");
+    if (is_joined && !begins_line(s, name))
+        return 0;
+    if (is_one_of(s, sign, "=:"))
+        return skip_any(s, sign + 1, BLANKS);
+
+    const bool is_option = has_at(s, name.begin, "--") && is_one_of(s, name.end, " ");
+    return is_option ? sign : 0;
 }
 
 static bool is_in_name(const struct scan *s, size_t at)
 {
-    return at < s->text.size && (isalnum(s->text.data[at]) || is_one_of(s, at, "_.-"));
+    return at < s->text.size && (isalnum(s->text.data[at]) || is_one_of(s, at, "_.-[]"));
 }
 
 /* Returns an empty span at the end of the text. */
@@ -255,15 +333,17 @@ static void mark_fields(const struct scan *s)
         const struct view word = view_of(s->text.data + name.begin, name.end - name.begin);
         const bool is_paired = follows_sensitive && text_equals_in_any_case(word, "value");
 
-        follows_sensitive = sensitive_key(word);
         at = name.end;
+        if (follows(s, name, '/') && is_one_of(s, name.end, ">")) /* a closing tag */
+            continue;
+        follows_sensitive = sensitive_field(word);
         if (!follows_sensitive && !is_paired)
             continue;
 
-        const size_t begin = find_value(s, name);
-        if (begin == 0)
+        const size_t begin = skip_assignment(s, name);
+        if (begin == 0 || is_keyword(s, begin))
             continue;
-        const struct span value = is_one_of(s, begin, "\"'") ? find_quoted(s, begin) : find_unquoted(s, begin);
+        const struct span value = find_value(s, name, begin);
         mark(s, value);
         follows_sensitive = false;
         at = value.end;
@@ -280,6 +360,7 @@ static struct scan scan_new(struct view text)
     mark_words(&s, "AGE-SECRET-KEY-");
     mark_words(&s, "LS0tLS1CRUdJTi"); /* PEM in base64, as in Kubernetes */
     mark_url_passwords(&s);
+    mark_mysql_passwords(&s);
     mark_fields(&s);
     return s;
 }

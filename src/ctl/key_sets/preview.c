@@ -51,9 +51,12 @@ void preview_print_diff(const struct arguments *args, struct diff_texts values)
 void preview_print_value(const struct arguments *args, struct view value)
 {
     struct bytes buffer = {.limit = BYTES_NO_LIMIT};
+    const struct view shown = shown_value(args, value, &buffer);
 
-    if (visible_print_beginning(shown_value(args, value, &buffer), HISTORY_VALUE_CHARACTERS_MAX))
-        visible_print_cut(value.size);
+    if (view_equal(shown, value))
+        visible_print_quoted(value, HISTORY_VALUE_CHARACTERS_MAX);
+    else if (visible_print_beginning(shown, HISTORY_VALUE_CHARACTERS_MAX))
+        fputs("...", stdout); /* the size would reveal the secret's length */
     bytes_clear(&buffer);
 }
 
@@ -111,7 +114,7 @@ static void show_change(struct preview *p, enum fate fate, struct view key, stru
 {
     if (!begin_line(p, fate, key))
         return;
-    if (preview_masks(p->args, key)) {
+    if (preview_masks(p->args, key) || preview_masks(p->args, p->original)) {
         puts(": " PREVIEW_MASKED);
     } else if (fate != FATE_CHANGED && !p->args->diff) {
         putchar(' ');

@@ -32,6 +32,8 @@ enum fate {
 struct preview {
     const struct arguments *args;
     const char *counterpart; /* what a kept key lacks, such as "a file" */
+    /* For cp and mv: the key from which preview_set's value comes. Its name can also mask it. */
+    struct view original;
     uint64_t counts[FATES];
     uint64_t invalid_count; /* new values that do not parse (syntax.h) */
     /* For -json: the listed keys as the items of a JSON array, one buffer for each kind of

@@ -59,3 +59,16 @@ bool sensitive_key(struct view key)
             return true;
     return false;
 }
+
+bool sensitive_field(struct view name)
+{
+    const size_t size = strlen("key");
+
+    if (sensitive_key(name))
+        return true;
+    if (text_equals_in_any_case(name, "authorization"))
+        return true;
+    if (name.size <= size || !is_word_boundary(name, name.size - size))
+        return false;
+    return text_equals_in_any_case(view_of(name.data + name.size - size, size), "key");
+}

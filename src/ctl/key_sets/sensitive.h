@@ -9,5 +9,7 @@
 #include "base/bytes.h"
 
 bool sensitive_key(struct view key);
+/* For a field within a value. A few more names count there, such as APP_KEY. */
+bool sensitive_field(struct view name);
 
 #endif

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/text.h"
 #include "ctl/args/operand.h"
 #include "ctl/client/fields.h"
 #include "ctl/ctl.h"
@@ -208,6 +209,12 @@ static void prompt_for_value(const char *key)
         warnx("type the value and then Ctrl-D, or cancel with Ctrl-C");
 }
 
+/* echo "$unset" gives a newline. */
+static bool is_blank(struct view value)
+{
+    return text_trim(value, " \t\r\n").size == 0;
+}
+
 /* The write has succeeded, so a failure of these requests is no error. If the old value cannot be
  * read, for lack of permission or history, it is assumed not to have been empty. */
 static void warn_of_emptied_key(struct ctl *ctl, const struct operand *key, uint64_t revision)
@@ -218,9 +225,9 @@ static void warn_of_emptied_key(struct ctl *ctl, const struct operand *key, uint
     http_set_path(&get.http, "/db/%s?at=%" PRIu64, key->encoded, revision - 1);
     const bool has_old_value = client_request(&ctl->client, &get) == OUTCOME_DONE;
     http_request_clear(&get.http);
-    if (has_old_value && ctl->client.body.size == 0)
+    if (has_old_value && is_blank(bytes_view(&ctl->client.body)))
         return;
-    bytes_printf(&text, "raftctl: warning: the input was empty, and has replaced the value of %s.", key->encoded);
+    bytes_printf(&text, "raftctl: warning: the input was empty, and has overwritten %s.", key->encoded);
     bytes_append_char(&text, '\0');
     const bool can_undo = undo_offer(ctl, stderr, (const char *)text.data, (long)revision, NULL);
 
@@ -244,7 +251,7 @@ static void warn_of_broken_value(struct ctl *ctl, const char *operand, struct vi
 
     if (syntax_find_fault(&pair, &fault))
         syntax_warn(pair.key, &fault);
-    if (value.size == 0 && has_replaced && strcmp(operand, "-") == 0)
+    if (is_blank(value) && has_replaced && strcmp(operand, "-") == 0)
         warn_of_emptied_key(ctl, &key, ctl->client.response.etag);
     operand_clear(&key);
 }

@@ -36,6 +36,7 @@ staging=$(pairs staging/) prod=$(pairs prod/)
 
 gives 0 $'change prod/db\n +-host = b\n +\\+host = a.*create 1 key, change 1 and delete 0: 1 unchanged.*1 key without an original' \
     cp -prefix staging/ prod/ -dry-run -diff
+gives 1 'differs from staging/ in 3 keys' cp -prefix staging/ prod/ -prune -check
 gives 3 'give -yes' cp -prefix staging/ prod/
 equals "a preview changes nothing" "$prod" "$(pairs prod/)"
 TMPDIR=/nonexistent gives 0 'raftctl undo [0-9]+$' cp -prefix staging/ prod/ -prune -yes
@@ -113,6 +114,7 @@ done <<'END'
 64|both arguments are the key|mv staging/db staging/db
 64|does not take -prune|cp staging/db prod/db -prune
 64|missing TO|cp staging/db
+64|write mv -prefix FROM TO|mv staging/ -prefix prod/
 1|no such key: staging/d;|cp staging/d prod/d
 1|no key begins with stage/|cp -prefix stage/ prod/ -prune
 2|staging/ contains none of the existing keys|mv -prefix staging/ timed/ -prune
@@ -132,6 +134,7 @@ for prefix in from to; do
 done
 gives 0 '^Nothing to change: 8500 unchanged' cp -prefix long/from/ long/to/ -yes
 ctl put long/from/new 1
+gives 1 'differs from long/from/ in 1 key' cp -prefix long/from/ long/to/ -check
 gives 2 'one revision is limited.*longer prefixes' cp -prefix long/from/ long/to/ -yes
 
 # ---- broken values ----
@@ -139,10 +142,12 @@ gives 2 'one revision is limited.*longer prefixes' cp -prefix long/from/ long/to
 gives 0 '^$' put app/a
 gives 0 '^$' put app/a -
 ctl put app/a value
-gives 0 '^raftctl: warning: the input was empty, and has replaced the value of app/a. .*raftctl undo [0-9]+$' put app/a
+gives 0 '^raftctl: warning: the input was empty, and has overwritten app/a. .*raftctl undo [0-9]+$' put app/a
 undoes
 equals "that undo restores the value" value "$(ctl get app/a)"
 matches "the warning goes to standard error" '^\{"etag":[0-9]+\}$' "$(ctl put app/a -json 2>/dev/null)"
+ctl put app/a value
+gives 0 'input was empty' put app/a <<<''
 ctl put app/a value
 gives 0 '^$' put app/a ''
 ctl put 'app/a b' value -ttl 1h

@@ -298,11 +298,14 @@ for format in json yaml env properties consul; do
     imports $format 'e/binary%00="/wA=" e/empty=""' < <(sed 's/$/\r/' etcd.json | iconv -t UTF-16)
     matches "etcd's output is recognized" 'is read as with -format etcd' "$said"
 done
-imports json 'kvs/0/key="a" mod_revision="1"' <<<'{"kvs": [{"key": "a"}], "mod_revision": 1}'
+imports json 'kvs/0/key="a" raft_term="1"' <<<'{"kvs": [{"key": "a"}], "raft_term": 1}'
 imports etcd 'a="x"' <<<'{"header": {}, "kvs": [{"key": "YQ==", "value": "eA==", "lease": "0"}], "more": true}'
 matches "a partial range gets a warning" 'only the first keys' "$said"
 gives 0 'Imported 1 key' import -prefix web/empty/ -format etcd -force - <<<'{"kvs": [{"key": "YQ=="}]}'
-gives 1 'has no keys' import -prefix web/ -format etcd - <<<'{"header": {"revision": 1}}'
+gives 1 'has no keys' import -prefix web/ -format json - <<<'{"header": {"cluster_id": 1, "raft_term": 2}}'
+gives 2 'lease is skipped.*-prune would also delete' import -prefix web/refused/ -format etcd -prune -yes etcd.json
+gives 2 'first keys.*-prune would also delete' import -prefix web/refused/ -format etcd -prune -yes - \
+    <<<'{"kvs": [{"key": "YQ==", "value": "eA=="}], "more": true}'
 gives 2 'import -format etcd' import - < <(tr -d '\n' <etcd.json)
 refuses_each etcd <<'END'
 1|no list "kvs"|[]

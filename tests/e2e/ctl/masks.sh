@@ -50,7 +50,17 @@ DB_PASS=hunter2\r\n
 tokens:\n- hunter2
 secrets:\n  a: hunter2
 - {name: API_KEY, value: hunter2}
-<password>hunter2</password>
+<password encrypted="false">hunter2</password>
+<entry key="db.password">hunter2</entry>
+<name>db.password</name><value>hunter2</value>
+passwords[0]=hunter2
+a: 1\n token:hunter2
+run --password hunter2
+Authorization: Bearer hunter2
+APP_KEY=hunter2
+shop:hunter2@tcp(db)/shop
+{"use_token":true, "key": "a", "monkey": 1}
+image: vault/secrets-operator:1.2
 -----BEGIN CERTIFICATE-----\nabc\n-----END CERTIFICATE-----
 http://host:8080/a@b ssh://git@host:22
 {"password": "", "bypass": 1}
@@ -75,6 +85,8 @@ hides undo "${said##* }" -diff
 hides mv -prefix v/ w/ -diff
 echo A=1 >a.env
 hides import -prefix v/ -format env -prune -force -diff a.env
+ctl put m/secrets/db hunter2
+lacks "the name of the original masks its copy" hunter2 ctl cp m/secrets/db m/plain -dry-run
 ctl backup dump >/dev/null 2>&1
 ctl put v/15 '{"host": "db", "password": "hunter2 and more"}'
 ctl del v/13
@@ -103,10 +115,10 @@ shows_no_control() {
     LC_ALL=C greps_nothing "and prints no control character" -P '[\x1b\x7f\r]|\xc2\x9b|\xe2\x80\xae' <<<"$said"
 }
 
-in_background changes watch lock/
+script -qfc "$raftctl watch lock/" changes >/dev/null &
+helpers+=($!)
 set_key "$key" "$hostile" -ttl 1h
-eventually "the watch prints the change" 10 grep -q ^put changes
-equals "with JSON's escapes" '"\u001B[2J\u009B2J\u202E\u007F\r"' "$(cut -d ' ' -f 4 changes)"
+eventually "on a terminal, a watch uses JSON's escapes" 10 grep -qsF '"\u001B[2J\u009B2J\u202E\u007F\r"' changes
 shows_no_control 3 'is held by .x1b\[2J' lock "$hostile" -timeout "$slow" -- true
 shows_no_control 0 'x1b' get -prefix lock/
 shows_no_control 0 'x1b' history -prefix lock/ -diff
