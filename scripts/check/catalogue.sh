@@ -4,7 +4,7 @@
 set -eu
 cd "${top_srcdir:-$(dirname "$0")/../..}"
 
-lines="A1-13 B1-12 C1-12 D1-10 E1-8 F1-10 G1-16 H1-12"
+lines="A1-13 B1-12 C1-12 D1-10 E1-8 F1-10 G1-16 H1-15"
 layers='raft|sim|wire|store|net|server|http|front|api|etcd|e2e|nemesis|fuzz'
 
 # All names that a line may contain: programs and scripts of tests/RUNS, and with a colon the tests

@@ -7,6 +7,7 @@ from client import Gateway, Grpc, below, fails, fresh
 
 ROOT_TOKEN = Grpc(leader()).authenticate(name="root", password="confidential-2").token
 STATUS_HEADERS["Authorization"] = "Bearer " + ROOT_TOKEN
+DENIED = "rpc error: code = PermissionDenied desc = etcdserver: permission denied"
 
 
 def root(port=None):
@@ -49,14 +50,28 @@ def a_member_that_lags_takes_a_new_user_at_once(client):
 
 
 @case(Grpc, Gateway)
+def a_permission_for_one_key_admits_no_watch_from_that_key_on(client):
+    """GHSA-xg4h-6gfc-h4m8: etcd checked only the first key of a range without an end."""
+    key = fresh()
+    name, token = new_user(fresh())
+    root().role_grant(name=name, perm=dict(key=key, permType="READ"))
+    user = client(follower(), token=token)
+    with user.stream("watch", dict(create_request=dict(key=key, range_end=b"\0"))) as watch:
+        same(next(watch).body, dict(created=True, canceled=True, watch_id=-1, cancel_reason=DENIED))
+    with user.watch(key=key, range_end=b"") as watch:
+        root().set(key + b"secret")
+        root().set(key)
+        same(watch.events(1)[0].kv.key, key)
+
+
+@case(Grpc, Gateway)
 def an_open_watch_ends_with_its_permission_or_its_token(client):
     prefix = fresh()
     name, token = new_user(prefix)
     with client(follower(), token=token).watch(**below(prefix)) as watch:
         root().user_revoke(name=name, role=name)
         root().set(prefix + b"a")
-        same(next(watch).body, dict(
-            canceled=True, cancel_reason="rpc error: code = PermissionDenied desc = etcdserver: permission denied"))
+        same(next(watch).body, dict(canceled=True, cancel_reason=DENIED))
     root().user_grant(user=name, role=name)
     with client(follower(), token=token).watch(**below(prefix)) as watch:
         root().user_password(name=name, password="confidential-5")

@@ -17,7 +17,7 @@ from configurations_table import EVERYONE, ROWS
 
 HOME = pathlib.Path(os.environ["DIR"])
 ETCD, RAFTD = [os.environ.get("TAKEOVER_ETCD", "etcd")], [os.environ["PROGRAM"], "etcd"]
-ETCD_VERSION = tuple(map(int, re.search(rb"(\d+)\.(\d+)", subprocess.check_output([*ETCD, "--version"])).groups()))
+ETCD_VERSION = tuple(map(int, re.findall(rb"\d+", subprocess.check_output([*ETCD, "--version"]))[:3]))
 MANUAL = " ".join(pathlib.Path(os.environ["MANUAL"]).read_text().split())
 SETTINGS = {"name": "m", "data-dir": "DATA", "listen-client-urls": "http://CLIENT",
             "advertise-client-urls": "http://CLIENT", "listen-peer-urls": "http://PEER",

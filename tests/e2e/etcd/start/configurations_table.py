@@ -143,6 +143,10 @@ ROWS = [
     Row("auto-tls without https", "--auto-tls --peer-auto-tls"),
     Row("revocation list", USERS + "--client-crl-file=crl.der", urls=tls(SIGNED - REVOKED)),
     Row("revocation list in PEM", CA + "--client-crl-file=crl.pem", urls=tls(SIGNED - REVOKED)),
+    Row("revocation list beside an HTTP URL",  # GHSA-3wh4-j44w-pg92: etcd's gRPC port ignored the list
+        CA + "--client-crl-file=crl.der --listen-client-http-urls=https://A", since=(3, 5, 32),
+        urls={"https://CLIENT": (SIGNED - REVOKED, NOBODY, NOBODY), "https://A": only(SIGNED - REVOKED)},
+        raftd=tls(SIGNED - REVOKED) | {"https://A": only(SIGNED - REVOKED)}, manual=SERVES_HTTP),
     Row("revocation list without a CA", CERT + "--client-crl-file=crl.der", urls=tls(EVERYONE), conditions=NO_EFFECT),
     Row("missing revocation list", USERS + "--client-crl-file=missing", urls=tls(NOBODY), raftd=None,
         refusal="cannot read the revocation list", manual="whereas etcd starts and rejects every certificate"),

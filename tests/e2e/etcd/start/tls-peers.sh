@@ -150,6 +150,36 @@ eventually "a corrupt list is reported" 20 logs 1 'old certificates stay in use.
 check "and the old list stays in force" fails curl -s --cacert ca.pem --cert caller.pem --key caller.key "$(url 1)/health"
 wipe 1 2 3 4
 
+# ---- unfinished handshakes, for which etcd waited without a limit (GHSA-6vch-q96h-7gc3) ----
+
+# is_closed PORT OPENING DRIP: whether the server closes a connection that sends OPENING, and then
+# DRIP five times a second.
+is_closed() {
+    local socket round status
+    exec {socket}<>"/dev/tcp/127.0.0.1/$1" || return
+    printf %b "$2" >&"$socket"
+    for ((round = 0; round < 5 * patience; round++)); do
+        status=0
+        read -r -t 0.2 -u "$socket" _ 2>/dev/null || status=$?
+        [ "$status" != 1 ] || break
+        (printf %b "$3" >&"$socket") 2>/dev/null
+    done
+    exec {socket}>&-
+    [ "$status" = 1 ]
+}
+
+record='\x16\x03\x01\x3f\x00' # the header of a handshake record of 16128 bytes
+peer_scheme=https
+peer_tls=(--{,peer-}cert-file=peer.pem --{,peer-}key-file=peer.key --{,peer-}trusted-ca-file=ca.pem)
+RAFTD_IDLE_TIMEOUT=1000 as_etcd 1 --listen-metrics-urls="$(url 2)"
+eventually "a member serves clients, metrics and peers over TLS" 20 at 1 put a 1
+for listener in "client:$(port 1)" "metrics:$(port 2)" "peer:$(peer_port 1)"; do
+    check "its ${listener%:*} port closes a silent connection" is_closed "${listener#*:}" '' ''
+    check "and a handshake that arrives byte by byte" is_closed "${listener#*:}" "$record" '\x01'
+done
+wipe 1
+peer_scheme=http
+
 # ---- --auto-tls keeps etcd's certificate ----
 
 peer_tls=(--auto-tls)
