@@ -127,10 +127,6 @@ _Static_assert(FEED_TRIMMED_MIN_BYTES <= FEED_HELD_BYTES, "holds can reach the s
 
 _Static_assert(ACTIVITY_WINDOW_MS % TALLY_SLICES == 0, "the window consists of whole slices");
 
-/* The etcd release that raftd reports. Clients use it to decide which calls to make. */
-#define ETCD_CLUSTER_VERSION "3.5"
-#define ETCD_VERSION         ETCD_CLUSTER_VERSION ".30"
-
 /* ---- the log and the audit log ---- */
 
 /* Maximum size of the reason of a denial, in bytes. The rest, a list of the user's permissions, is

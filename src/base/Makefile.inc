@@ -26,6 +26,8 @@ libbase_a_SOURCES = \
 	src/base/codec.h \
 	src/base/err.c \
 	src/base/err.h \
+	src/base/etcd_release.c \
+	src/base/etcd_release.h \
 	src/base/eventcount.c \
 	src/base/eventcount.h \
 	src/base/failpoint.h \

@@ -4,6 +4,7 @@
 #define BASE_OPTIONS_H
 
 #include "base/address.h"
+#include "base/etcd_release.h"
 #include "base/limits.h"
 #include "base/logger.h"
 #include "base/profile.h"
@@ -76,6 +77,7 @@ struct etcd_conventions {
         uint64_t ms;   /* 0 if they do not expire */
         bool is_fixed; /* true if it counts from the login, and false if from the last use */
     } token_ttl;
+    enum etcd_series series; /* from -etcd-version */
 };
 
 /* Mutual TLS between members. */
@@ -135,6 +137,7 @@ struct options {
     bool verbose, debug, trace;
     const char *log_format_name;
     const char *snapshot_format; /* "raftd" or "etcd"; NULL means the default */
+    const char *etcd_version;    /* "3.5" or "3.6"; NULL in other profiles */
     const char *bootstrap;       /* "all" or "majority"; NULL means the default */
     const char *env_file;        /* NULL: none */
     bool version, help, check;

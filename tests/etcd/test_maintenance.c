@@ -47,7 +47,7 @@ START_TEST(the_status_tells_the_leader_and_the_log)
     post("maintenance/status", "{}");
     ck_assert_int_gt(number_at("dbSize"), 0);
     ck_assert_int_gt(number_at("dbSizeInUse"), 0);
-    expect("{'header':{'revision':%ld}, 'version':'3.5.30', 'leader':101, 'raftIndex':%ld, 'raftAppliedIndex':%ld,"
+    expect("{'header':{'revision':%ld}, 'version':'3.5.33', 'leader':101, 'raftIndex':%ld, 'raftAppliedIndex':%ld,"
            " 'raftTerm':%ld, 'dbSize':%ld, 'dbSizeInUse':%ld}",
            revision, revision, revision, number_at("header.raft_term"), number_at("dbSize"), number_at("dbSizeInUse"));
     post("health", "{}");

@@ -18,6 +18,7 @@
 #include "auth/users.h"
 #include "base/audit_log.h"
 #include "base/check.h"
+#include "base/etcd_release.h"
 #include "base/histogram.h"
 #include "base/logger.h"
 #include "front/loop.h"
@@ -43,14 +44,14 @@ static void append_raft(struct bytes *out, const struct service_status *s)
     metric_counter(out, "etcd_server_leader_changes_seen_total", s->counters.leader_changes, "Leader changes.");
 }
 
-static void append_identity(struct bytes *out, const struct service_status *s)
+static void append_identity(struct bytes *out, const struct service_status *s, const struct etcd_release *release)
 {
     metric_family(out, "etcd_server_id", "gauge", "The ID of this member, in hexadecimal; always 1.");
     metric_sample(out, "etcd_server_id", metric_labels("server_id=\"%" PRIx64 "\"", s->id).text, 1);
     metric_family(out, "etcd_server_version", "gauge", "The etcd release whose API is served; always 1.");
-    metric_sample(out, "etcd_server_version", "server_version=\"" ETCD_VERSION "\"", 1);
+    metric_sample(out, "etcd_server_version", metric_labels("server_version=\"%s\"", release->server).text, 1);
     metric_family(out, "etcd_cluster_version", "gauge", "The etcd cluster version that is reported; always 1.");
-    metric_sample(out, "etcd_cluster_version", "cluster_version=\"" ETCD_CLUSTER_VERSION "\"", 1);
+    metric_sample(out, "etcd_cluster_version", metric_labels("cluster_version=\"%s\"", release->series).text, 1);
     metric_gauge(out, "etcd_server_is_learner", strcmp(s->role, "learner") == 0, "Whether this member is a learner.");
 }
 
@@ -446,7 +447,7 @@ void api_metrics_get(struct exchange *x)
     access_mask_hash(x, &status);
     bytes_reset(out);
     append_raft(out, &status);
-    append_identity(out, &status);
+    append_identity(out, &status, etcd_release_of(x->api->options.etcd.series));
     append_proposals(out, &status);
     append_log(out, &status);
     append_store(out, &status);

@@ -5,9 +5,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "api_common/limits.h"
 #include "base/advice.h"
 #include "base/check.h"
+#include "base/etcd_release.h"
 #include "base/logger.h"
 #include "base/text.h"
 #include "cmd/as_etcd/etcd_takeover.h"
@@ -141,11 +141,24 @@ void as_etcd_print_help(void)
     }
 }
 
+/* --version succeeds even if a variable is invalid. */
+static enum etcd_series read_series(void)
+{
+    struct options *o = xcalloc(1, sizeof *o);
+    enum etcd_series series = ETCD_3_5;
+    struct why ignored;
+
+    (void)read_raftd_variables(o, &ignored);
+    (void)etcd_release_parse_series(o->etcd_version, &series);
+    free(o);
+    return series;
+}
+
 /* Installers parse the first line. */
 void as_etcd_print_version(void)
 {
-    printf("etcd Version: %s\nThis is raftd %s, which implements the API of that release.\n", ETCD_VERSION,
-           PACKAGE_VERSION);
+    printf("etcd Version: %s\nThis is raftd %s, which implements the API of that release.\n",
+           etcd_release_of(read_series())->server, PACKAGE_VERSION);
 }
 
 static void log_names(const char *event, const struct bytes *names)

@@ -10,6 +10,7 @@
 #include "base/address.h"
 #include "base/advice.h"
 #include "base/err.h"
+#include "base/etcd_release.h"
 #include "base/options.h"
 #include "base/profile.h"
 #include "base/text.h"
@@ -546,6 +547,8 @@ int options_complete(struct options *o, struct why *why)
         return ERR_INVALID;
     if (o->snapshot_format != NULL && take_snapshot_format(o, why) != 0)
         return ERR_INVALID;
+    if (o->etcd_version != NULL && !etcd_release_parse_series(o->etcd_version, &o->etcd.series))
+        return why_set(why, ERR_INVALID, "-etcd-version must be 3.5 or 3.6, not \"%s\"", o->etcd_version);
     if (o->bootstrap != NULL && take_bootstrap(o, why) != 0)
         return ERR_INVALID;
     if (o->max_prefix_size != NULL && options_parse_quotas(o->max_prefix_size, &o->quotas, why) != 0)

@@ -144,6 +144,8 @@ static const struct option options[] = {
      .text = "interval of progress notifications for idle etcd watches"},
     {RAFTD, KIND_TEXT, "snapshot-format", AT(snapshot_format), "raftd|etcd",
      .text = "format of etcdctl snapshot save; by default raftd, or etcd if started as etcd"},
+    {RAFTD, KIND_TEXT, "etcd-version", AT(etcd_version), "3.5|3.6", .text = "etcd version that is reported to clients",
+     .default_text = "3.5"},
     {ALL, KIND_TIME, "slow-request", AT(slow_request_ms), "MS", 0, 86400000, 100,
      .text = "log requests that take at least this long, with a latency breakdown; 0 disables"},
     {ALL, KIND_FLAG, "v", AT(verbose), .text = "same as -debug"},

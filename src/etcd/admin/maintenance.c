@@ -10,6 +10,7 @@
 
 #include "auth/users.h"
 #include "base/check.h"
+#include "base/etcd_release.h"
 #include "base/log_limit.h"
 #include "etcd/limits.h"
 #include "etcd/rpc/forward.h"
@@ -26,12 +27,22 @@
 
 #define NEVER_COMPACTED (-1) /* as etcd's compact_revision */
 
+static const struct etcd_release *release_of(const struct rpc *r)
+{
+    return etcd_release_of(r->api->options.etcd.series);
+}
+
+static bool reports_3_6(const struct rpc *r)
+{
+    return r->api->options.etcd.series >= ETCD_3_6;
+}
+
 /* Returns the value for a field that etcd 3.6 added; 0 omits the field. Protobuf decoders skip
- * unknown fields, but JSON decoders may reject them, so the gateway has only those of
- * ETCD_VERSION. */
+ * unknown fields, but JSON decoders may reject them, so the gateway has only those of the
+ * reported version. */
 static int64_t newer_field(const struct rpc *r, uint64_t value)
 {
-    return r->caller.transport->has_json ? 0 : (int64_t)value;
+    return r->caller.transport->has_json && !reports_3_6(r) ? 0 : (int64_t)value;
 }
 
 /* ---- Status ---- */
@@ -46,7 +57,7 @@ static void respond_with_status(struct rpc *r)
     const uint64_t in_use = s.store_used + s.history_bytes + s.store_queued;
     /* The file lacks the uncommitted changes, and its file system may compress it. */
     const uint64_t size = MAX(s.store_file, in_use);
-    rpc_respond(r, &(struct etcd_status_response){.version = view_of_text(ETCD_VERSION),
+    rpc_respond(r, &(struct etcd_status_response){.version = view_of_text(release_of(r)->server),
                                                   .dbSize = (int64_t)size,
                                                   .leader = (int64_t)s.leader,
                                                   .raftIndex = (int64_t)s.commit,
@@ -55,7 +66,11 @@ static void respond_with_status(struct rpc *r)
                                                   .errors = view_of_text(not_ready.text),
                                                   .dbSizeInUse = (int64_t)in_use,
                                                   .isLearner = strcmp(s.role, "learner") == 0,
+                                                  .storageVersion = view_of_text(release_of(r)->storage),
                                                   .dbSizeQuota = newer_field(r, s.store_quota)});
+    /* etcd always sends this message, but pb_encode would omit it because it is empty. */
+    if (reports_3_6(r))
+        pb_put_length(&r->response, pb_field(etcd_status_response, "downgradeInfo"), 0);
 }
 
 void maintenance_handle_status(struct rpc *r)
@@ -301,7 +316,8 @@ static void respond_with_seal(struct rpc *r, struct backup_stream *s)
     CHECK(padding < DUMP_SEAL_BLOCK);
     CHECK(EVP_DigestUpdate(s->sha256, seal, padding) == 1);
     CHECK(EVP_DigestFinal(s->sha256, seal + padding, NULL) == 1);
-    rpc_respond(r, &(struct etcd_snapshot_response){.blob = view_of(seal, padding + DUMP_SEAL_SIZE)});
+    rpc_respond(r, &(struct etcd_snapshot_response){.blob = view_of(seal, padding + DUMP_SEAL_SIZE),
+                                                    .version = view_of_text(release_of(r)->storage)});
 }
 
 static void respond_with_blob(struct rpc *r, struct backup_stream *s, struct view blob)
@@ -309,7 +325,9 @@ static void respond_with_blob(struct rpc *r, struct backup_stream *s, struct vie
     CHECK(blob.size <= s->unsent_bytes);
     CHECK(EVP_DigestUpdate(s->sha256, blob.data, blob.size) == 1);
     s->unsent_bytes -= blob.size;
-    rpc_respond(r, &(struct etcd_snapshot_response){.remaining_bytes = (int64_t)s->unsent_bytes, .blob = blob});
+    rpc_respond(r, &(struct etcd_snapshot_response){.remaining_bytes = (int64_t)s->unsent_bytes,
+                                                    .blob = blob,
+                                                    .version = view_of_text(release_of(r)->storage)});
 }
 
 /* Makes one response. The next waits until the client has taken it, so a slow client holds neither

@@ -272,7 +272,9 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
       F(8, TEXT, errors, .repeated = true) \
       F(9, INT, dbSizeInUse, ) \
       F(10, BOOL, isLearner, ) \
-      F(12, INT, dbSizeQuota, )) \
+      F(11, TEXT, storageVersion, ) \
+      F(12, INT, dbSizeQuota, ) \
+      F(13, MESSAGE, downgradeInfo, .fields = etcd_empty)) /* no downgrade is ever enabled */ \
     M(move_leader_request, \
       F(1, INT, targetID, )) \
     M(alarm_request, \
@@ -295,7 +297,8 @@ enum etcd_health_status { ETCD_HEALTH_UNKNOWN, ETCD_HEALTH_SERVING, ETCD_HEALTH_
     M(snapshot_response, \
       ETCD_HEADER(F) \
       F(2, INT, remaining_bytes, ) \
-      F(3, BYTES, blob, ))
+      F(3, BYTES, blob, ) \
+      F(4, TEXT, version, ))               /* the storage version */
 
 /* A name_request serves UserGet, UserDelete and RoleAdd, and a role_request serves RoleGet and
  * RoleDelete. Some messages differ only in a field's name, but are separate because JSON uses the

@@ -9,6 +9,7 @@
 #include "api_common/response.h"
 #include "api_common/screening.h"
 #include "base/check.h"
+#include "base/etcd_release.h"
 #include "base/text.h"
 #include "etcd/admin/health.h"
 #include "etcd/etcd.h"
@@ -433,9 +434,13 @@ static bool claims(struct view path)
 
 static void respond_with_version(struct http_request *request)
 {
-    response_send_json(request, 200,
-                       json_pack("{s:s, s:s}", "etcdserver", ETCD_VERSION, "etcdcluster", ETCD_CLUSTER_VERSION ".0"),
-                       NULL);
+    const struct etcd *e = request->context;
+    const struct etcd_release *release = etcd_release_of(e->api->options.etcd.series);
+    const char *storage = release->storage[0] != '\0' ? release->storage : NULL;
+    json_t *body = json_pack("{s:s, s:s, s:s*}", "etcdserver", release->server, "etcdcluster", release->cluster,
+                             "storage", storage);
+
+    response_send_json(request, 200, body, NULL);
 }
 
 static void respond_with_health(struct http_request *request)

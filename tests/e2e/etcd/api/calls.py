@@ -1,6 +1,8 @@
 """The services KV, Lease, Cluster and Maintenance in a healthy cluster, mostly through a follower."""
 import concurrent.futures
 import hashlib
+import json
+import os
 import random
 import time
 
@@ -239,6 +241,23 @@ def a_lease_expires_a_full_time_after_its_renewal():
 
 
 @case(Grpc, Gateway)
+def responses_have_the_fields_of_the_reported_version(client):
+    c, series = client(follower()), os.environ.get("RAFTD_ETCD_VERSION", "3.5")
+    server, storage, downgrade = {"3.5": ("3.5.33", None, None), "3.6": ("3.6.14", "3.6.0", {})}[series]
+    revision = c.set(fresh())
+    answer = c.status()
+    same((answer.version, answer.storageVersion, answer.downgradeInfo), (server, storage, downgrade))
+    newer = (False, None) if (client, series) == (Gateway, "3.5") else (True, revision)
+    same(("dbSizeQuota" in answer, c.hashkv(revision=revision).hash_revision), newer)
+    same({part.version for part in c.stream("snapshot", {})}, {storage})
+    versions = dict(etcdserver=server, etcdcluster=series + ".0") | (dict(storage=storage) if storage else {})
+    same(json.loads(plain(follower(), "GET", "/version").body), versions)
+    metrics = plain(follower(), "GET", "/metrics").body.decode().splitlines()
+    assert f'etcd_server_version{{server_version="{server}"}} 1' in metrics
+    assert f'etcd_cluster_version{{cluster_version="{series}"}} 1' in metrics
+
+
+@case(Grpc, Gateway)
 def members_agree_on_the_cluster_and_the_hash(client):
     clients = [client(port) for port in PORTS]
     expected = {status(port)["id"]: [f"http://localhost:{port}"] for port in PORTS}
@@ -247,7 +266,7 @@ def members_agree_on_the_cluster_and_the_hash(client):
     for c in clients:
         same({member.ID: member.clientURLs for member in c.members().members}, expected)
         until(lambda: c.status().raftAppliedIndex >= revision)
-        same((c.status().version, c.status().leader, c.status().errors), ("3.5.30", status(leader())["id"], None))
+        same((c.status().version, c.status().leader, c.status().errors), ("3.5.33", status(leader())["id"], None))
         same(c.alarm().body, {})
         same(failure(c.alarm, action="ACTIVATE")[0], 12)
     hashes = {c.hashkv(revision=revision).hash for c in clients}

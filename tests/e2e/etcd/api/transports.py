@@ -59,7 +59,7 @@ class Http2:
 
 @case()
 def version_and_health_are_answered():
-    same(json.loads(plain(follower(), "GET", "/version").body), dict(etcdserver="3.5.30", etcdcluster="3.5.0"))
+    same(json.loads(plain(follower(), "GET", "/version").body), dict(etcdserver="3.5.33", etcdcluster="3.5.0"))
     same(json.loads(plain(follower(), "GET", "/health").body), dict(health="true", reason=""))
     same(Grpc(follower()).raw("/grpc.health.v1.Health/Check", b""), b"\x08\x01")
 

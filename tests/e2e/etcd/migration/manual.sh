@@ -32,7 +32,7 @@ run_example 'Migrating with a snapshot'
 start_cluster 3
 check "the move brings all keys" cmp "$dir/expected" <(pairs 3)
 
-matches "etcdctl" $'^OK\nblueonly one at a time(\nlocalhost:[0-9]+, [0-9a-f]+, 3.5.30, [^\n]*){3}$' "$(run_example etcdctl)"
+matches "etcdctl" $'^OK\nblueonly one at a time(\nlocalhost:[0-9]+, [0-9a-f]+, 3.5.33, [^\n]*){3}$' "$(run_example etcdctl)"
 equals "the gateway with curl" blue "$(run_example 'The gateway with curl' | jq -r '.kvs[0].value | @base64d')"
 
 # copy_example N: runs that block of COPYING AND IMPORTING KEYS in raftd-recipes(7).

@@ -38,6 +38,9 @@ lists() { # N EXPECTED
 # ---- without a server ----
 
 matches "--version names both programs" $'^etcd Version: 3\\.5\\.[0-9]+\n.*raftd' "$(ETCD_VERSION=v3.6.1 bin/etcd --version)"
+matches "--version follows RAFTD_ETCD_VERSION" $'^etcd Version: 3\\.6\\.[0-9]+\n' "$(RAFTD_ETCD_VERSION=3.6 bin/etcd --version)"
+matches "and ignores an invalid one" '^etcd Version: 3\.5\.' "$(RAFTD_ETCD_VERSION=3.7 bin/etcd --version)"
+RAFTD_ETCD_VERSION=3.6.14 refuses 'RAFTD_ETCD_VERSION must be 3.5 or 3.6' --name a
 matches "raftd etcd -h lists the flags" '--cert-file +-tls-cert.*--snapshot-count' "$("$raftd" etcd -h)"
 matches "--client-cert-file is listed as supported" '--client-cert-file.*have no effect' "$("$raftd" etcd -h)"
 ETCD_PROXY=on refuses 'load balancer'

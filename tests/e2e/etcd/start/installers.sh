@@ -66,6 +66,7 @@ nodeRegistration: {name: alpha, criSocket: "unix:///none.sock"}
 apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
 kubernetesVersion: $(kubeadm version -o short)
+$(example 'Reporting etcd 3.6')
 END
 for phase in 'certs all' 'etcd local'; do
     # shellcheck disable=SC2086 # two words
@@ -86,6 +87,8 @@ equals "the API server's certificate writes" OK "$(etcdctl put b 2)"
 matches "the member has the manifest's name and URLs" 'alpha, https://192.0.2.1:2380, https://192.0.2.1:2379' \
     "$(etcdctl member list)"
 kill9 1
-serves bin/etcd "${flags[@]}"
+variable=$(sed -n '/^ *env:/ { n; s/.*name: //; N; s/\n *value: "\(.*\)"/=\1/; p; }' etc/kubernetes/manifests/etcd.yaml)
+serves env "$variable" bin/etcd "${flags[@]}"
+matches "the manifest's variable selects etcd 3.6" ', 3\.6\.[0-9]+, ' "$(etcdctl endpoint status)"
 equals "the key survives kill -9" 2 "$(ETCDCTL_ENDPOINTS=https://192.0.2.1:2379 etcdctl get b --print-value-only)"
 finish
