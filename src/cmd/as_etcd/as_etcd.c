@@ -252,6 +252,8 @@ int as_etcd_prepare(struct as_etcd *e, struct options *o, struct why *why)
     log_names("etcd flags without effect", &e->ignored);
     log_names("unknown etcd settings ignored", &e->flags.unknown);
     report_warnings(e, o);
+    if (as_etcd_only_verifies_jwts(e))
+        log_warn("clients may be locked out: problem=\"%s\"", AS_ETCD_FOREIGN_JWTS);
     if (o->check)
         return check_etcd_files(e, o, why);
     return prepare_directory(e, o, why);

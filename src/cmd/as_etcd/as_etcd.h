@@ -36,6 +36,12 @@ void as_etcd_free(struct as_etcd *e);
 /* Parses etcd's arguments `words`, and translates them into the server's options, *o. Changes no
  * files. */
 int as_etcd_parse(struct as_etcd *e, char *const *words, struct options *o, struct why *why);
+/* Returns whether the parsed flags make etcd accept only JWTs that another service signs. raftd
+ * starts with such flags, and AS_ETCD_FOREIGN_JWTS describes the consequence. */
+bool as_etcd_only_verifies_jwts(const struct as_etcd *e);
+#define AS_ETCD_FOREIGN_JWTS                                                                                           \
+    "--auth-token has a pub-key but no priv-key, and raftd rejects JWTs that another service signs; give those "       \
+    "clients passwords or client certificates, and remove the flag"
 void as_etcd_print_help(void);
 void as_etcd_print_version(void);
 /* Logs the settings that have no effect, and carries out steps 1 and 2 of the plan and any takeover

@@ -180,18 +180,32 @@ static void translate_log_outputs(const struct as_etcd *e, struct options *o)
         o->log_format = LOG_FORMAT_ETCD_JSON;
 }
 
-/* Returns the value of the last ttl= in a list of options, or an empty view. */
-static struct view find_ttl(struct view options)
+/* Returns the value after the last `prefix`, such as "ttl=", in a list of options, or an empty
+ * view. */
+static struct view find_token_option(struct view options, const char *prefix)
 {
-    struct view ttl = view_of_text("");
+    struct view value = view_of_text("");
 
     while (options.size > 0) {
         struct view option = text_cut(&options, ',');
 
-        if (text_skip(&option, "ttl="))
-            ttl = option;
+        if (text_skip(&option, prefix))
+            value = option;
     }
-    return ttl;
+    return value;
+}
+
+/* Without a private key, etcd issues no tokens, so its clients must get them elsewhere. */
+bool as_etcd_only_verifies_jwts(const struct as_etcd *e)
+{
+    const char *provider = flags_get(&e->flags, "auth-token");
+    struct view options = view_of_text(provider != NULL ? provider : "simple");
+
+    if (!view_equal(text_cut(&options, ','), view_of_text("jwt")))
+        return false;
+    if (find_token_option(options, "priv-key=").size > 0)
+        return false;
+    return find_token_option(options, "pub-key=").size > 0;
 }
 
 /* Returns 0 for an invalid duration, or one without a unit. etcd ignores it for simple tokens. */
@@ -216,7 +230,7 @@ static int translate_token_ttl(struct as_etcd *e, struct options *o, struct why 
     const char *provider = flags_get(&e->flags, "auth-token");
     struct view options = view_of_text(provider != NULL ? provider : "simple");
     const bool is_jwt = view_equal(text_cut(&options, ','), view_of_text("jwt"));
-    const struct view ttl = find_ttl(options);
+    const struct view ttl = find_token_option(options, "ttl=");
     const uint64_t option_ms = parse_ttl_ms(ttl);
     uint64_t flag_s = 0;
 

@@ -50,8 +50,11 @@ static void report_differences(struct preflight *p)
         rehearsal_report(&p->rehearsal, FINDING_DIFFERENT, "members report ineffective_protection: %.*s",
                          (int)line.size, (const char *)line.data);
     }
-    if (strncmp(flag_value(p, "auth-token"), "jwt", strlen("jwt")) == 0)
-        rehearsal_report(&p->rehearsal, FINDING_DIFFERENT, "login tokens are not JWTs");
+    if (as_etcd_only_verifies_jwts(p->etcd))
+        report_refusal(p, AS_ETCD_FOREIGN_JWTS);
+    else if (strncmp(flag_value(p, "auth-token"), "jwt", strlen("jwt")) == 0)
+        rehearsal_report(&p->rehearsal, FINDING_DIFFERENT,
+                         "login tokens are not JWTs, and JWTs that another service signs are rejected");
     if (strcmp(flag_value(p, "enable-v2"), "true") == 0)
         rehearsal_report(&p->rehearsal, FINDING_DIFFERENT, "the v2 API is not served");
     if (o->has_force_flag)

@@ -14,7 +14,7 @@
 #include "etcd_files/etcd_dir.h"
 
 enum finding {
-    FINDING_REFUSED,   /* the takeover would fail, or the member would accept no writes */
+    FINDING_REFUSED,   /* the takeover would fail, or clients could not write afterwards */
     FINDING_TOO_LARGE, /* a refusal that rests only on an estimate of the data's size */
     FINDING_SKIPPED,   /* data that the import leaves out */
     FINDING_IGNORED,   /* settings without effect */

@@ -122,4 +122,14 @@ stop 1
 start_member 1 --auth-token-ttl=3600 "--auth-token=$jwt,ttl=+${ttl}000000us"
 eventually "member 1 issues JWTs" 20 can_log_in 1
 eventually "which expire although they are used" 20 rejects 1 "$token"
+
+# ---- JWTs that another service signs ----
+
+if [ "$server" = as_etcd ]; then
+    greps_nothing "a member with a private key does not warn of them" 'locked out' node.1.log
+    stop 1
+    start_member 1 --auth-token=jwt,pub-key=issuer.pub,sign-method=RS256
+    eventually "a member with only a public key starts, and accepts passwords" 20 can_log_in 1
+    check "it warns that it rejects those JWTs" logs 1 'clients may be locked out: .*--auth-token .*JWTs'
+fi
 finish

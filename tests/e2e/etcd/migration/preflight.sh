@@ -51,6 +51,19 @@ printf '%s\n' "name: m1" "data-dir: m1" "listen-client-urls: $(url 1)" "listen-p
 matches "the manual's commands work" 'A takeover would work' \
     "$(PATH=${raftd%/*}:$PATH ETCDCTL_ENDPOINTS=$(url 1) bash -ec "$(example 'Checking a takeover in advance')" 2>&1)"
 
+# ---- JWTs ----
+
+for options in pub-key=a.pub,sign-method=RS256 sign-method=ES256,priv-key=,pub-key=priv-key.pub; do
+    preflight 1 1 --auth-token=jwt,$options
+    finds '^refused: --auth-token has a pub-key but no priv-key'
+    refuses 1
+done
+for options in pub-key=a.pub,priv-key=a.key,sign-method=RS256 priv-key=a.key,sign-method=HS256; do
+    preflight 0 1 --auth-token=jwt,$options
+    finds '^different: login tokens are not JWTs'
+done
+preflight 0 1 --auth-token=simple,pub-key=a.pub
+
 # ---- all errors in the flags, in one run ----
 
 use_peer_tls
