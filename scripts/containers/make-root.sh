@@ -32,8 +32,8 @@ packages_of() {
         grep -v '^diversion' | sed 's/: .*//' | sort -u
 }
 
-# Record the library versions where vulnerability scanners look for them, and the licences.
-mapfile -t packages < <(packages_of "${libraries[@]}")
+# Record the package versions where vulnerability scanners look for them, and the licences.
+mapfile -t packages < <(packages_of "$@" "${libraries[@]}")
 dpkg-query --status "${packages[@]}" |
     awk -v RS= -v directory="$root/var/lib/dpkg/status.d" '{ print >(directory "/" $2) }'
 for package in "${packages[@]}"; do
