@@ -1,10 +1,13 @@
 # A pod with the volumes of raftd-0, in which "raftd restore" fills the data directory before the
 # StatefulSet starts; raftd-containers(7) lists the commands. The claims are as in kubernetes.yaml,
 # whose StatefulSet adopts them by name.
+# make-manifests.sh generates this file from the chart.
+---
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
   name: data-raftd-0
+  annotations: {helm.sh/resource-policy: keep}
 spec:
   accessModes: [ReadWriteOnce]
   resources:
@@ -14,6 +17,7 @@ apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
   name: backups-raftd-0
+  annotations: {helm.sh/resource-policy: keep}
 spec:
   accessModes: [ReadWriteOnce]
   resources:
@@ -27,12 +31,13 @@ spec:
   automountServiceAccountToken: false
   enableServiceLinks: false
   securityContext:
-    runAsNonRoot: true
-    runAsUser: 4001
-    runAsGroup: 4001
     fsGroup: 4001
     fsGroupChangePolicy: OnRootMismatch
-    seccompProfile: {type: RuntimeDefault}
+    runAsGroup: 4001
+    runAsNonRoot: true
+    runAsUser: 4001
+    seccompProfile:
+      type: RuntimeDefault
   containers:
     - name: raftd
       image: raftd:0.9.0

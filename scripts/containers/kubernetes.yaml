@@ -1,6 +1,17 @@
 # Three members with TLS, a cluster secret and users, in any namespace. They need the Secrets
 # raftd and raftd-admin; raftd-containers(7) lists the commands.
-
+# make-manifests.sh generates this file from the chart.
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: raftd
+  labels: {app.kubernetes.io/name: raftd}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app.kubernetes.io/name: raftd}
+---
 # The Service for clients, which routes to the members that are ready.
 apiVersion: v1
 kind: Service
@@ -26,16 +37,6 @@ spec:
     - {name: client, port: 4001}
     - {name: peer, port: 14001}
 ---
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: raftd
-  labels: {app.kubernetes.io/name: raftd}
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: {app.kubernetes.io/name: raftd}
----
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -50,18 +51,20 @@ spec:
     matchLabels: {app.kubernetes.io/name: raftd}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: raftd}
+      labels:
+        app.kubernetes.io/name: raftd
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       securityContext:
-        runAsNonRoot: true
-        runAsUser: 4001
-        runAsGroup: 4001
         fsGroup: 4001
         fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
-      # Anti-affinity is only preferred, so that this file also works on a single node.
+        runAsGroup: 4001
+        runAsNonRoot: true
+        runAsUser: 4001
+        seccompProfile:
+          type: RuntimeDefault
+      # Anti-affinity is only preferred, so that the members also run on a single node.
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -82,8 +85,8 @@ spec:
             - {name: RAFTD_HOST, value: "$(RAFTD_NAME).$(DOMAIN)"}
             - name: RAFTD_CLUSTER
               value: https://raftd-0.$(DOMAIN),raftd-1.$(DOMAIN),raftd-2.$(DOMAIN)
+            - {name: RAFTD_JOIN_TIMEOUT, value: "10m"}
             - {name: RAFTD_REJOIN, value: "1"}
-            - {name: RAFTD_JOIN_TIMEOUT, value: 10m}
             - {name: RAFTD_SECRET, value: /etc/raftd/secret}
             - {name: RAFTD_USERS, value: /etc/raftd/users}
             - {name: RAFTD_TLS_CERT, value: /etc/raftd/cert.pem}
@@ -114,7 +117,9 @@ spec:
             timeoutSeconds: 2
             failureThreshold: 3
           resources:
-            requests: {cpu: 100m, memory: 256Mi}
+            requests:
+              cpu: 100m
+              memory: 256Mi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true

@@ -1,0 +1,111 @@
+{{/* The name also selects the pods, so that several releases can share a namespace. */}}
+{{- define "raftd.name" -}}
+{{- $default := ternary .Release.Name (print .Release.Name "-raftd") (contains "raftd" .Release.Name) -}}
+{{- .Values.fullnameOverride | default $default -}}
+{{- end }}
+
+{{- define "raftd.memberSecret" -}}
+{{- .Values.credentials.memberSecret | default (include "raftd.name" .) -}}
+{{- end }}
+
+{{- define "raftd.adminSecret" -}}
+{{- .Values.credentials.adminSecret | default (print (include "raftd.name" .) "-admin") -}}
+{{- end }}
+
+{{- define "raftd.tlsSecret" -}}
+{{- .Values.credentials.tlsSecret | default (print (include "raftd.name" .) "-tls") -}}
+{{- end }}
+
+{{- define "raftd.tag" -}}
+{{- .Values.image.tag | default .Chart.AppVersion -}}
+{{- end }}
+
+{{/* The members' URLs, for a container that has the variables of raftd.domainEnv. */}}
+{{- define "raftd.servers" -}}
+https://{{ range $n := until (int .Values.replicas) }}{{ if $n }},{{ end }}{{ include "raftd.name" $ }}-{{ $n }}.$(DOMAIN){{ end }}
+{{- end }}
+
+{{- define "raftd.domainEnv" -}}
+- name: NAMESPACE
+  valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+- {name: DOMAIN, value: "{{ include "raftd.name" . }}-members.$(NAMESPACE).svc"}
+{{- end }}
+
+{{/* For a container that mounts raftd.adminVolume at /etc/raftctl. */}}
+{{- define "raftd.adminEnv" -}}
+- {name: RAFTCTL_CA, value: /etc/raftctl/ca.pem}
+- {name: RAFTCTL_CERT, value: /etc/raftctl/cert.pem}
+{{- if eq .Values.credentials.source "cert-manager" }}
+- {name: RAFTCTL_KEY, value: /etc/raftctl/key.pem}
+{{- end }}
+{{- end }}
+
+{{/* The CA's key is not among these, even if the Secret has it. */}}
+{{- define "raftd.tlsItems" -}}
+[{key: tls.crt, path: cert.pem}, {key: tls.key, path: key.pem}, {key: ca.crt, path: ca.pem}]
+{{- end }}
+
+{{- define "raftd.adminVolume" -}}
+{{- if eq .Values.credentials.source "cert-manager" -}}
+- name: admin
+  secret:
+    secretName: {{ include "raftd.adminSecret" . }}
+    defaultMode: 288
+    items: {{ include "raftd.tlsItems" . }}
+{{- else -}}
+- {name: admin, secret: {secretName: {{ include "raftd.adminSecret" . }}, defaultMode: 288}}
+{{- end }}
+{{- end }}
+
+{{/* The settings that all pods share. */}}
+{{- define "raftd.pod" -}}
+automountServiceAccountToken: false
+enableServiceLinks: false
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - {name: {{ quote . }}}
+  {{- end }}
+{{- end }}
+securityContext:
+  {{- toYaml .Values.podSecurityContext | nindent 2 }}
+{{- end }}
+
+{{/* The settings that all containers share. */}}
+{{- define "raftd.container" -}}
+{{- with .Values.image.pullPolicy -}}
+imagePullPolicy: {{ . }}
+{{ end -}}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+{{- end }}
+
+{{/* Takes .Values or .Values.archiver, and prints the placement settings that are not empty. */}}
+{{- define "raftd.placement" -}}
+{{- range $key, $value := pick . "affinity" "nodeSelector" "priorityClassName" "tolerations" "topologySpreadConstraints" }}
+{{- if $value }}
+{{ toYaml (dict $key $value) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* Takes a volume's values. */}}
+{{- define "raftd.claim" -}}
+accessModes: [ReadWriteOnce]
+{{- with .storageClass }}
+storageClassName: {{ quote . }}
+{{- end }}
+resources:
+  requests: {storage: {{ .size }}}
+{{- end }}
+
+{{/* Takes an option's value. Helm reads the numbers of a values file as floating point, and
+     Kubernetes would expand "$(NAME)" and "$$". */}}
+{{- define "raftd.optionValue" -}}
+{{- if kindIs "string" . }}{{ replace "$" "$$" . | quote }}
+{{- else if kindIs "bool" . }}{{ ternary 1 0 . | quote }}
+{{- else }}{{ int64 . | quote }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,42 @@
+{{/* Refuses the values that would harm a cluster, and that the schema cannot describe. */}}
+{{- $name := include "raftd.name" . }}
+{{- $namespace := .Release.Namespace }}
+
+{{/* A StatefulSet's name can have 52 characters, of which "-archiver" takes 9. */}}
+{{- if not (regexMatch "^[a-z]([-a-z0-9]{0,41}[a-z0-9])?$" $name) }}
+{{- fail (printf "the name %s must begin with a letter, and have at most 43 lower-case letters, digits and hyphens: set fullnameOverride" $name) }}
+{{- end }}
+
+{{- range list "admin" "backup-dir" "bind" "bootstrap" "cluster" "datadir" "host" "join" "learner" "metrics" "name" "peer-port" "port" "secret" "tls-ca" "tls-cert" "tls-client-ca" "tls-key" "users" }}
+{{- if hasKey $.Values.options . }}
+{{- fail (printf "options.%s cannot be set, because the chart depends on this option" .) }}
+{{- end }}
+{{- end }}
+
+{{- if hasKey .Values.podLabels "app.kubernetes.io/name" }}
+{{- fail "podLabels cannot set app.kubernetes.io/name, which selects the members" }}
+{{- end }}
+
+{{- if and .Values.archiver.upload.remote (not .Values.archiver.enabled) }}
+{{- fail "archiver.upload.remote needs archiver.enabled=true" }}
+{{- end }}
+
+{{/* The claims show the former members, even after "helm uninstall". */}}
+{{- $steps := list }}
+{{- $dropped := list }}
+{{- range $n := until 7 }}
+{{- $pod := printf "%s-%d" $name $n }}
+{{- if lt $n (int $.Values.replicas) }}
+{{- if has $pod $.Values.removedMembers }}
+{{- fail (printf "%s is in removedMembers. To add it again, delete its two claims, take it off that list, and upgrade with options.rejoin=false. When it is ready, upgrade with options.rejoin=true." $pod) }}
+{{- end }}
+{{- else if lookup "v1" "PersistentVolumeClaim" $namespace (print "data-" $pod) }}
+{{- $dropped = append $dropped $pod }}
+{{- if not (has $pod $.Values.removedMembers) }}
+{{- $steps = append $steps (printf "    kubectl -n %s exec %s-0 -- raftctl members remove %s -yes\n" $namespace $name $pod) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- if $steps }}
+{{- fail (printf "replicas=%d would stop members that still vote. Keep the former number, or remove them from the running cluster:\n%sThen repeat this command with --set 'removedMembers={%s}', and delete their claims." (int .Values.replicas) (join "" $steps) (join "," $dropped)) }}
+{{- end }}

@@ -1,0 +1,66 @@
+{{/* Creates the Secrets that are missing. They are hooks, and so not part of the release: no upgrade,
+     rollback or uninstallation changes them, and an administrator can edit the users file. */}}
+{{- define "raftd.secret" }}
+---
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ .name }}
+  annotations:
+    helm.sh/hook: pre-install,pre-upgrade
+    helm.sh/hook-weight: {{ quote .order }}
+type: {{ .type | default "Opaque" }}
+data:
+  {{- range $key, $value := .files }}
+  {{ $key }}: {{ b64enc $value }}
+  {{- end }}
+{{- end }}
+
+{{- if and (eq .Values.credentials.source "chart") (not .Values.restorePod) }}
+{{- $name := include "raftd.name" . }}
+{{- $namespace := .Release.Namespace }}
+{{- $days := 3650 }}
+{{- $memberName := include "raftd.memberSecret" . }}
+{{- $adminName := include "raftd.adminSecret" . }}
+{{- $caName := print $name "-ca" }}
+{{- $member := lookup "v1" "Secret" $namespace $memberName }}
+{{- $admin := lookup "v1" "Secret" $namespace $adminName }}
+{{- if not (and $member $admin) }}
+
+{{- $ca := dict }}
+{{- with lookup "v1" "Secret" $namespace $caName }}
+{{- $ca = buildCustomCert (index .data "tls.crt") (index .data "tls.key") }}
+{{- else }}
+{{- if or $member $admin }}
+{{- fail (printf "the Secret %s is missing, and cannot be created without the CA in the Secret %s: restore either, or delete %s to replace all credentials" (ternary $memberName $adminName (empty $member)) $caName (ternary $adminName $memberName (empty $member))) }}
+{{- end }}
+
+{{/* Without a connection, every lookup finds nothing. The second lookup needs more permissions, and
+     is for a namespace that Helm has yet to create. */}}
+{{- if not (or .Values.credentials.offline (lookup "v1" "ServiceAccount" $namespace "default")) }}
+{{- if not (lookup "v1" "Namespace" "" "kube-system") }}
+{{- fail "Helm cannot look for existing credentials, and would replace them in every run. For Argo CD, set credentials.source to existing or cert-manager. For a preview, use --dry-run=server, or set credentials.offline=true." }}
+{{- end }}
+{{- end }}
+{{- $ca = genCA (print $name " CA") $days }}
+{{- include "raftd.secret" (dict "name" $caName "order" 0 "type" "kubernetes.io/tls" "files" (dict "tls.crt" $ca.Cert "tls.key" $ca.Key)) }}
+{{- end }}
+
+{{- if not $member }}
+{{- $hosts := concat (list "localhost" $name (print $name "." $namespace)) .Values.credentials.hosts }}
+{{- range list (printf "%s.%s.svc" $name $namespace) (printf "*.%s-members.%s.svc" $name $namespace) }}
+{{- $hosts = concat $hosts (list . (print . "." $.Values.credentials.clusterDomain)) }}
+{{- end }}
+{{/* Helm's certificates are also valid for clients, so the common name must not be that of a user. */}}
+{{- $cert := genSignedCert (print $name " member") (list "127.0.0.1" "::1") $hosts $days $ca }}
+{{- $files := dict "ca.pem" $ca.Cert "cert.pem" (print $cert.Cert $cert.Key) "secret" (print (randBytes 32 | sha256sum) "\n") "users" "admin admin\n" }}
+{{- include "raftd.secret" (dict "name" $memberName "order" 1 "files" $files) }}
+{{- end }}
+
+{{- if not $admin }}
+{{- $cert := genSignedCert "admin" nil nil $days $ca }}
+{{- include "raftd.secret" (dict "name" $adminName "order" 1 "files" (dict "ca.pem" $ca.Cert "cert.pem" (print $cert.Cert $cert.Key))) }}
+{{- end }}
+
+{{- end }}
+{{- end }}

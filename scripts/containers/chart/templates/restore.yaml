@@ -1,0 +1,36 @@
+{{- if .Values.restorePod }}
+{{- $name := include "raftd.name" . }}
+{{- range $volume := list "data" "backups" }}
+---
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: {{ $volume }}-{{ $name }}-0
+  annotations: {helm.sh/resource-policy: keep}
+spec:
+  {{- include "raftd.claim" (get $.Values.volumes $volume) | nindent 2 }}
+{{- end }}
+---
+apiVersion: v1
+kind: Pod
+metadata:
+  name: {{ $name }}-restore
+spec:
+  {{- include "raftd.pod" . | nindent 2 }}
+  {{- with include "raftd.placement" .Values }}{{ trim . | nindent 2 }}{{ end }}
+  containers:
+    - name: raftd
+      image: {{ .Values.image.repository }}:{{ include "raftd.tag" . }}
+      # The image has no sleep command. An empty server on loopback keeps the pod running.
+      env:
+        - {name: RAFTD_DATADIR, value: /idle}
+      {{- include "raftd.container" . | nindent 6 }}
+      volumeMounts:
+        - {name: data, mountPath: /var/lib/raftd}
+        - {name: backups, mountPath: /var/backups/raftd, readOnly: true}
+        - {name: idle, mountPath: /idle}
+  volumes:
+    - {name: data, persistentVolumeClaim: {claimName: data-{{ $name }}-0}}
+    - {name: backups, persistentVolumeClaim: {claimName: backups-{{ $name }}-0}}
+    - {name: idle, emptyDir: {}}
+{{- end }}

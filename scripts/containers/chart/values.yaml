@@ -1,0 +1,104 @@
+# The chart's settings. raftd-containers(7) describes the procedures that use them.
+
+# The name of the Service and the StatefulSet, and the prefix of all other names. The default is
+# RELEASE-raftd, or RELEASE if that contains "raftd". Another name means another cluster.
+fullnameOverride: ""
+
+image:
+  repository: raftd
+  tag: "" # by default the chart's appVersion
+  pullPolicy: ""
+  pullSecrets: [] # names of Secrets
+
+# The number of members: 1, 3, 5 or 7.
+replicas: 3
+# The pods that "raftctl members remove" has removed. The chart drops no other pod.
+removedMembers: []
+
+credentials:
+  # chart         Create the Secrets that are missing, and never change or delete them.
+  # existing      Use Secrets with the files from "raftctl init".
+  # cert-manager  Use Secrets with tls.crt, tls.key and ca.crt for the certificates.
+  source: chart
+  # The keys secret and users; except with cert-manager, also cert.pem and ca.pem. By default NAME.
+  memberSecret: ""
+  # The certificate of the user admin. By default NAME-admin.
+  adminSecret: ""
+  # With cert-manager, the members' certificate. By default NAME-tls.
+  tlsSecret: ""
+  # For the certificate that the chart creates: the cluster's DNS domain, and further DNS names.
+  clusterDomain: cluster.local
+  hosts: []
+  # Create the Secrets although Helm cannot look for existing ones, as in "helm template". Each run
+  # then prints new credentials, so never set this for Argo CD.
+  offline: false
+
+# Kubernetes does not allow changes to these settings of an existing StatefulSet.
+volumes:
+  data:
+    size: 10Gi
+    storageClass: ""
+  backups:
+    size: 20Gi
+    storageClass: ""
+
+# Further options of raftd(8), without the dash, such as {max-db-size: 8GiB, forward: true}.
+options: {}
+
+resources:
+  requests: {cpu: 100m, memory: 256Mi}
+
+# The members' placement. Without an affinity, they prefer different nodes.
+affinity: {}
+nodeSelector: {}
+tolerations: []
+topologySpreadConstraints: []
+priorityClassName: ""
+
+podAnnotations: {}
+podLabels: {}
+# For all pods. Where the platform assigns the IDs, set the three numbers to null.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 4001
+  runAsGroup: 4001
+  fsGroup: 4001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+
+# For the Prometheus Operator.
+monitoring:
+  # This also serves the metrics on port 4002, without TLS or authentication.
+  serviceMonitor: false
+  # The alert rules cover all releases, so one release per Prometheus is enough.
+  rules: false
+  interval: 15s
+  # The labels by which Prometheus selects both objects.
+  labels: {}
+
+# A pod that runs "raftctl archive".
+archiver:
+  enabled: false
+  keep: 30d
+  every: 1m
+  volume:
+    size: 20Gi
+    storageClass: ""
+  upload:
+    # An rclone remote, such as s3:backups/raftd. Without it, nothing is uploaded.
+    remote: ""
+    # The keys recipients and rclone.conf. By default NAME-offsite.
+    secret: ""
+    # The tag of the Containerfile's target "offsite". By default the members' tag with -offsite.
+    imageTag: ""
+  serviceAccountName: ""
+  resources:
+    requests: {cpu: 50m, memory: 128Mi}
+  affinity: {}
+  nodeSelector: {}
+  tolerations: []
+  topologySpreadConstraints: []
+  priorityClassName: ""
+
+# For "helm template": print only a pod in which to restore the first member's volume.
+restorePod: false
