@@ -17,14 +17,15 @@ set -eu
 mkdir -p "$1/unpacked"
 cd "$1/unpacked"
 shift
-declare -A conda_versions=([coredns]=1 [docker-compose]=5 [kubernetes-client]=1.34 [kubernetes-node]=1.34
-    [kubernetes-server]=1.34 [minio-server]=2025 [opentofu]=1 [rclone]=1 [vault]=1.21)
+declare -A conda_versions=([coredns]=1 [docker-compose]=5 [kubernetes-client]=1.34 [kubernetes-helm]=4
+    [kubernetes-node]=1.34 [kubernetes-server]=1.34 [minio-server]=2025 [opentofu]=1 [rclone]=1 [vault]=1.21)
 for_ci=(etcd-client etcd-server jq python3-grpcio python3-etcd3 python3-etcd3gw prometheus promtool age zstd
-    debian/rclone)
+    debian/rclone kubernetes-helm)
 [ $# -gt 0 ] || set -- "${for_ci[@]}" python3-etcd patroni postgresql kubernetes-server kubernetes-client \
     minio-server opentofu rclone
 [ "$*" != ci ] || set -- "${for_ci[@]}"
-[ "$*" != machine ] || set -- coredns docker-compose kubernetes-{client,node,server} minio-server
+[ "$*" != machine ] || set -- coredns docker-compose kubernetes-{client,helm,node,server} minio-server \
+    etcd-client age zstd debian/rclone
 [ "$*" != soak ] || set -- etcd-client etcd-server jq python3-grpcio golang-go golang-etcd-server-dev vault
 
 # unpack PACKAGE: leaves an empty file with the name of each package that is complete.

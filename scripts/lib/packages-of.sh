@@ -43,6 +43,8 @@ unpack   need_modules.etcd$                      python3-etcd
 unpack   need_modules.etcd3                      python3-etcd3 python3-etcd3gw
 unpack   conda/docker-compose                    docker-compose
 unpack   conda/kubernetes-client                 kubernetes-client
+unpack   conda/kubernetes-helm                   kubernetes-helm
+unpack   load_offsite_stage                      debian/rclone
 unpack   conda/kubernetes-server                 kubernetes-server
 unpack   /node[.]sh                              kubernetes-client kubernetes-server kubernetes-node coredns
 unpack   conda/minio-server                      minio-server rclone age zstd

@@ -170,6 +170,14 @@ load_build_stage() {
         tar -C "$dir" -c scripts | ssh operator@alpha tar -x
 }
 
+# load_offsite_stage: after load_build_stage, the same for the stage that installs packages.
+load_offsite_stage() {
+    "$top/scripts/containers/add-offsite-tools.sh" "$dir/stage/image" &&
+        tar -C "$dir/stage" -c image | on alpha podman import --quiet - localhost/with-tools >/dev/null &&
+        as_operator "sed -i '/^FROM .* AS offsite-build\$/,/^\$/c FROM localhost/with-tools AS offsite-build' \
+            scripts/containers/Containerfile"
+}
+
 # begin_containers: in place of `begin`. It boots alpha, where it types the command for the image.
 begin_containers() {
     begin_emulation

@@ -129,6 +129,17 @@ start_kubernetes() {
         kubectl get nodes -o 'jsonpath={.items[*].status.conditions[?(@.type=="Ready")].status}'
 }
 
+# ---- pods in the manual's namespace, and their volumes ----
+
+field_of() { # POD PATH
+    kubectl -n store get pod "$1" -o "jsonpath={$2}" 2>/dev/null
+}
+
+await_pods() { # POD...
+    local pod
+    for pod; do require "$pod is ready" 30 prints true field_of "$pod" '.status.containerStatuses[0].ready'; done
+}
+
 # provide_volume NAMESPACE CLAIM: an empty directory in the node's /volumes, which belongs to root,
 # as a new file system does. Until then, a pod with that claim is pending.
 provide_volume() {

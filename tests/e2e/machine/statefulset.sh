@@ -7,17 +7,8 @@ start_kubernetes
 sed -i 's|image: raftd:|image: localhost/raftd:|' scripts/containers/kubernetes*.yaml
 domain='raftd-members.store.svc'
 
-field_of() { # POD PATH
-    kubectl -n store get pod "$1" -o "jsonpath={$2}" 2>/dev/null
-}
-
 is_live() { # POD
     prints true field_of "$1" '.status.containerStatuses[0].started'
-}
-
-await_pods() { # POD...
-    local pod
-    for pod; do require "$pod is ready" 30 prints true field_of "$pod" '.status.containerStatuses[0].ready'; done
 }
 
 provide_volumes_of() { # POD
@@ -148,4 +139,17 @@ eventually "raftd-2 has its keys, and no other" 10 prints $'first\nsecond\nsessi
 check "the members are stopped" kubectl delete statefulset raftd --cascade=foreground
 equals "all 15 containers have stopped in an orderly way" "15 0" \
     "$(awk '$4 != "" { print $2, $4 }' $changes | sort -u | cut -d ' ' -f 2 | sort | uniq -c | xargs)"
+
+# ---- over the objects of the last release, whose selector and claims cannot change ----
+
+if has_release "$last_release"; then
+    check "a namespace is created" kubectl create namespace earlier
+    check "it gets the manifest of $last_release" kubectl -n earlier apply -f - \
+        < <(git -C "$top" show "${release_commits[$last_release]}:scripts/containers/kubernetes.yaml")
+    check "the current manifest applies over it" kubectl -n earlier apply -f scripts/containers/kubernetes.yaml
+    equals "and changes the image" "localhost/raftd:$version" \
+        "$(kubectl -n earlier get statefulset raftd -o 'jsonpath={.spec.template.spec.containers[0].image}')"
+else
+    skip_part "the history lacks the manifest of $last_release"
+fi
 finish

@@ -1,0 +1,174 @@
+#!/usr/bin/env bash
+# The Helm chart without Kubernetes: helm lint, the files that derive from the chart, its values,
+# and its refusals. ../machine/helm.sh installs it.
+. "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/lib.sh"
+PATH=$programs/conda/kubernetes-helm/bin:$programs/usr/bin:$PATH
+containers=$top/scripts/containers
+chart=$containers/chart
+need_programs helm jq
+begin 6
+build=$(realpath "$build")
+raftd=$build/raftd
+cd "$dir" || exit 1
+unset "${!HELM_@}" "${!KUBE@}" "${!RAFTCTL_@}"
+export HOME=$dir
+
+echo "credentials: {source: existing}" >existing.yaml
+render() { # HELM-OPTION...
+    helm template prod "$chart" --namespace shop -f existing.yaml "$@"
+}
+
+# save FILE HELM-OPTION...: the objects as a JSON array. A second chart parses the YAML.
+save() {
+    render "${@:2}" >parser/objects && helm template parser | sed -n 's/^objects: //p' >"$1"
+}
+mkdir -p parser/templates
+printf '%s\n' 'apiVersion: v2' 'name: parser' 'version: 1.0.0' >parser/Chart.yaml
+cat >parser/templates/objects.yaml <<'END'
+{{- $all := list }}
+{{- range splitList "\n---\n" (.Files.Get "objects") }}{{ $all = append $all (fromYaml .) }}{{ end }}
+objects: {{ toJson $all }}
+END
+
+query() { # FILE KIND NAME FILTER
+    jq -cr ".[] | select(.kind == \"$2\" and .metadata.name == \"$3\") | $4" "$1"
+}
+
+refused() { # EXTENDED-REGEX HELM-OPTION...
+    local said
+    if said=$(render "${@:2}" 2>&1); then not_ok "${*:2} is accepted"; else matches "${*:2} is refused" "$1" "$said"; fi
+}
+
+cat >all.yaml <<'END'
+image: {repository: example.org/raftd, tag: v1, pullPolicy: Always, pullSecrets: [login]}
+replicas: 5
+credentials: {source: cert-manager, memberSecret: shared, adminSecret: boss, tlsSecret: servers}
+volumes: {data: {size: 1Gi, storageClass: fast}, backups: {size: 2Gi}}
+options: {max-db-size: 8589934592, forward: true, rejoin: false, audit-reads: "a$(B), c"}
+resources: {limits: {memory: 1Gi}}
+affinity: {nodeAffinity: {}}
+nodeSelector: {disk: ssd}
+tolerations: [{key: store}]
+topologySpreadConstraints: [{maxSkew: 1}]
+priorityClassName: high
+podLabels: {team: a}
+podAnnotations: {note: b}
+podSecurityContext: {runAsUser: null, runAsGroup: null, fsGroup: null}
+monitoring: {serviceMonitor: true, rules: true, labels: {release: prometheus}}
+archiver: {enabled: true, keep: 7d, nodeSelector: {site: far}, serviceAccountName: bucket, upload: {remote: "s3:b/r"}}
+END
+
+# ---- one source ----
+
+check "helm lint accepts the defaults" helm lint --strict --quiet "$chart" --set credentials.offline=true
+check "and all features" helm lint --strict --quiet "$chart" -f all.yaml
+version=$("$raftd" -version | awk '{ print $2; exit }')
+equals "the chart has the version of raftd" "$version $version" "$(sed -n 's/^\(appV\|v\)ersion: //p' "$chart/Chart.yaml" | xargs)"
+check "make-manifests.sh runs" "$containers/make-manifests.sh" made
+for file in kubernetes.yaml kubernetes-restore.yaml chart/raftd.rules.yml; do
+    check "$file is what make-manifests.sh writes" diff -u "$containers/$file" made/$file
+done
+
+if has_release "$last_release"; then
+    fixed='[.[] | select(.kind == "StatefulSet") | .metadata.name, (.spec | del(.template, .replicas))]'
+    save current.json --set fullnameOverride=raftd
+    git -C "$top" show "${release_commits[$last_release]}:scripts/containers/kubernetes.yaml" >parser/objects
+    helm template parser | sed -n 's/^objects: //p' >released.json
+    matches "the StatefulSet of $last_release is parsed" volumeClaimTemplates "$(jq -c "$fixed" released.json)"
+    equals "its immutable fields are unchanged" "$(jq -c "$fixed" released.json)" "$(jq -c "$fixed" current.json)"
+else
+    skip_part "the history lacks the manifest of $last_release"
+fi
+
+# ---- values ----
+
+check "all features render" save all.json -f all.yaml
+members() { query all.json StatefulSet prod-raftd "$1"; }
+archiver() { query all.json StatefulSet prod-raftd-archiver ".spec.template.spec | $1"; }
+variable() { members ".spec.template.spec.containers[0].env[] | select(.name == \"$1\").value"; }
+equals "the image" '["example.org/raftd:v1","Always","login"]' \
+    "$(members '.spec.template.spec | [.containers[0].image, .containers[0].imagePullPolicy, .imagePullSecrets[].name]')"
+equals "five replicas, which are all listed" "5 5" "$(members .spec.replicas) $(variable RAFTD_CLUSTER | tr , '\n' | sort -u | wc -l)"
+equals "the volumes" '["fast","1Gi",null,"2Gi"]' \
+    "$(members '[.spec.volumeClaimTemplates[].spec | .storageClassName, .resources.requests.storage]')"
+# shellcheck disable=SC2016 # Kubernetes's syntax
+equals "the options" '8589934592|1|0|a$$(B), c|1|' \
+    "$(for name in MAX_DB_SIZE FORWARD REJOIN AUDIT_READS EXPECT_ARCHIVE; do variable RAFTD_$name; done | tr '\n' '|')"
+equals "the resources and the placement" '["1Gi",{"nodeAffinity":{}},"ssd","store",1,"high"]' \
+    "$(members '.spec.template.spec | [.containers[0].resources.limits.memory, .affinity, .nodeSelector.disk,
+        .tolerations[].key, .topologySpreadConstraints[].maxSkew, .priorityClassName]')"
+equals "labels and annotations" '["a","b"]' "$(members '.spec.template.metadata | [.labels.team, .annotations.note]')"
+equals "the platform can assign the IDs" '["fsGroupChangePolicy","runAsNonRoot","seccompProfile"]' \
+    "$(members '.spec.template.spec.securityContext | keys')"
+equals "the Secrets' names" '["shared","servers","boss"]' \
+    "$(members '.spec.template.spec.volumes | [.[0].projected.sources[].secret.name, .[1].secret.secretName]')"
+equals "the archiver" '["example.org/raftd:v1-offsite","-keep=7d",{"site":"far"},"bucket"]' \
+    "$(archiver '[.containers[0].image, .containers[0].args[0], .nodeSelector, .serviceAccountName]')"
+save plain.json --set archiver.enabled=true
+equals "without uploads, it needs neither their image nor their Secret" "[\"raftd:$version\",2,\"tmp\",\"admin\"]" \
+    "$(query plain.json StatefulSet prod-raftd-archiver '.spec.template.spec | [.containers[0] | .image, (.args | length)] + [.volumes[].name]')"
+equals "each selector has the release's name" '["prod-raftd","prod-raftd-archiver"]' \
+    "$(jq -c '[.[].spec.selector | values | (.matchLabels // .)[]] | unique' all.json)"
+save restore.json -f all.yaml --set restorePod=true
+equals "the pod for a restore comes only with its claims" "backups-prod-raftd-0 data-prod-raftd-0 prod-raftd-restore" \
+    "$(jq -r '.[].metadata.name' restore.json | sort | xargs)"
+
+# ---- monitoring ----
+
+port=$(query all.json ServiceMonitor prod-raftd '.spec.endpoints[0].port')
+equals "the monitor's port is that of -metrics, in the headless Service alone" "prod-raftd-members $(variable RAFTD_METRICS)" \
+    "$(jq -r ".[] | select(.kind == \"Service\") | \"\(.metadata.name) *:\(.spec.ports[] | select(.name == \"$port\").port)\"" all.json)"
+query all.json PrometheusRule prod-raftd .spec >rules.yml
+equals "all alerts are there" "$(grep -c -- '- alert:' "$top/scripts/alerts/raftd.rules.yml")" \
+    "$(jq '[.groups[].rules[].alert | values] | length' rules.yml)"
+job=$(query all.json ServiceMonitor prod-raftd '.spec.endpoints[0].relabelings[] | select(.targetLabel == "job").replacement')
+cat >alerts.yml <<END
+rule_files: [rules.yml]
+tests:
+  - input_series: [{series: 'up{job="$job", instance="a"}', values: 0x5}]
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: RaftdDown
+        exp_alerts:
+          - {exp_labels: {job: "$job", instance: a, severity: warning}, exp_annotations: {summary: a is not responding}}
+END
+if command -v promtool >/dev/null; then
+    check "they apply to the monitor's job, $job" promtool test rules alerts.yml
+else
+    skip_part "promtool is missing"
+fi
+
+# ---- the chart's credentials ----
+
+check "credentials are created" save own.json --set 'credentials.source=chart,credentials.offline=true,credentials.hosts={kv.example.org}'
+file_in() { query own.json Secret "$1" ".data[\"$2\"]" | base64 -d; }
+umask 077
+for file in ca.pem cert.pem secret users; do file_in prod-raftd $file | install -m 600 /dev/stdin $file; done
+file_in prod-raftd-admin cert.pem >admin.pem
+for host in prod-raftd prod-raftd.shop.svc prod-raftd-2.prod-raftd-members.shop.svc.cluster.local kv.example.org; do
+    check "the certificate covers $host" openssl verify -CAfile ca.pem -purpose sslserver -verify_hostname $host cert.pem
+done
+equals "only the CA's Secret has its key" "$(file_in prod-raftd-ca tls.key | sha256sum)" \
+    "$(jq -r '.[] | select(.kind == "Secret").data[]' own.json | while read -r data; do
+        base64 -d <<<"$data" | grep -qF -e "$(file_in prod-raftd-ca tls.key | sed -n 3p)" && base64 -d <<<"$data"
+    done | sha256sum)"
+start 1 -secret secret -users users -tls-cert cert.pem -tls-ca ca.pem -tls-client-ca ca.pem
+eventually "a member accepts them, and the administrator" 10 \
+    "$build/raftctl" -servers "localhost:$(port 1)" -ca ca.pem -cert admin.pem user list
+
+# ---- refusals ----
+
+refused 'For Argo CD, set credentials.source' --set credentials.source=chart
+refused 'credentials.source' --set credentials.source=vault
+refused 'replicas' --set replicas=2
+refused 'replicaCount' --set replicaCount=5
+refused 'size' --set volumes.data.size=10GB
+refused 'max_db_size' --set options.max_db_size=1
+refused 'options.cluster cannot be set' --set options.cluster=a
+refused 'selects the members' --set 'podLabels.app\.kubernetes\.io/name=a'
+refused 'needs archiver.enabled' --set archiver.upload.remote=s3:b
+refused 'remote' --set archiver.enabled=true,archiver.upload.remote=/mnt
+refused 'options.rejoin=false' --set 'removedMembers={prod-raftd-2}'
+refused 'set fullnameOverride' --set "fullnameOverride=$(printf 'a%.0s' {1..44})"
+finish
