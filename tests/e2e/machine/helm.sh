@@ -17,6 +17,7 @@ export HELM_CACHE_HOME=$dir/helm HELM_CONFIG_HOME=$dir/helm HELM_DATA_HOME=$dir/
 chart=scripts/containers/chart
 domain='raftd-members.store.svc'
 local_image='s/REGISTRY/localhost/'
+new_key=(-newkey ec -pkeyopt ec_paramgen_curve:P-256) # RSA is slow under emulation
 
 # Gives each new claim a volume.
 provision_volumes() {
@@ -44,7 +45,7 @@ claims() {
 # pods_with_key SECRET KEY: prints how many files in the pods' volumes have that private key.
 pods_with_key() {
     local line
-    line=$(file_in "$1" "$2" | grep -A 3 -m 1 'BEGIN.*PRIVATE KEY' | tail -n 1) && [ -n "$line" ] &&
+    line=$(file_in "$1" "$2" | grep -A 1 -m 1 'BEGIN.*PRIVATE KEY' | tail -n 1) && [ -n "$line" ] &&
         on alpha "grep -rlF -e '$line' /var/lib/kubelet/pods/*/volumes/kubernetes.io~{secret,projected} 2>/dev/null | wc -l"
 }
 
@@ -66,7 +67,7 @@ metric() { # POD NAME
 is_uploaded() { # KEY
     pause 1
     RCLONE_CONFIG=rclone.conf raftd-offsite fetch -remote s3:backups/raftd -identity offsite.key probe.dump &>/dev/null &&
-        raftctl get -from probe.dump "$1" >/dev/null
+        raftctl get -from probe.dump "$1" &>/dev/null
 }
 
 # define_kind KIND: the Prometheus Operator does not run, but the API server stores its objects.
@@ -89,7 +90,7 @@ END
 
 # issue SECRET SUBJECT EXTENSION...: writes the Secret as cert-manager's CA issuer does.
 issue() {
-    openssl req -x509 -newkey rsa:2048 -noenc -CA issuer.crt -CAkey issuer.key -subj "$2" -keyout tls.key -out tls.crt \
+    openssl req -x509 "${new_key[@]}" -noenc -CA issuer.crt -CAkey issuer.key -subj "$2" -keyout tls.key -out tls.crt \
         -addext basicConstraints=CA:FALSE "${@:3}" 2>/dev/null &&
         kubectl create secret generic "$1" --type kubernetes.io/tls --from-file tls.crt --from-file tls.key \
             --from-file ca.crt=issuer.crt --dry-run=client -o yaml | kubectl apply -f -
@@ -132,16 +133,13 @@ versions=$(secret_versions)
 old_pod=$(field_of raftd-0 .metadata.uid)
 begin_load
 for kind in ServiceMonitor PrometheusRule; do check "$kind is defined" define_kind $kind; done
-type_example helm-upgrade 's/8GiB/&,monitoring.serviceMonitor=true,monitoring.rules=true,archiver.every=5s/'
+type_example helm-upgrade "s/8GiB/&,monitoring.serviceMonitor=true,monitoring.rules=true/; s/${patience}s/$((2 * patience))s/"
 differs "the last pod has been replaced" "$old_pod" "$(field_of raftd-0 .metadata.uid)"
 for pod in raftd-{0,1,2}; do
     eventually "$pod has the option, and serves metrics" 10 prints $((8 << 30)) metric "$pod" raftd_store_max_bytes
 done
 check "the objects for Prometheus exist" kubectl get servicemonitor/raftd prometheusrule/raftd
-type_example helm-archiver
-eventually "the archiver reports" 20 prints 1 metric raftd-0 raftd_archives_reported
-await_voters 3 "all are ready after both upgrades"
-equals "the Secrets are untouched" "$versions" "$(secret_versions)"
+await_voters 3 "all are ready after the upgrade"
 
 # ---- a lost volume ----
 
@@ -161,6 +159,13 @@ equals "and the five remain" 5 "$(kubectl get statefulset raftd -o 'jsonpath={.s
 type_example helm-shrink
 await_voters 3 "three voters are ready again"
 equals "the cluster has no other member" 3 "$(raftctl members list -json | grep -o '"name":' | wc -l)"
+
+# ---- the archiver, which comes late because each upload is costly under emulation ----
+
+type_example helm-archiver
+eventually "the archiver reports" 20 prints 1 metric raftd-0 raftd_archives_reported
+await_voters 3 "all are ready after that"
+equals "the Secrets are untouched" "$versions" "$(secret_versions)"
 end_load
 
 # ---- uninstalling keeps the cluster ----
@@ -172,7 +177,7 @@ check "the release is uninstalled" helm uninstall raftd --wait --cascade foregro
 prints_nothing "no pod is left" kubectl get pods -o name
 equals "the seven claims remain" "7 $old_claims" "$(claims | wc -w) $(claims)"
 refused "an installation with fewer members is refused" "would stop members" helm install raftd $chart -f kept.yaml --set replicas=1
-check "the release is installed again" helm install raftd $chart -f kept.yaml --wait --timeout "${patience}s"
+check "the release is installed again" helm install raftd $chart -f kept.yaml --hide-notes --wait --timeout "${patience}s"
 await_voters 3 "three voters are back"
 eventually "as the same members" 10 prints "$old_id" id_of raftd-1
 equals "with the same Secrets" "$versions" "$(secret_versions)"
@@ -212,7 +217,7 @@ check "the release is uninstalled for good" helm uninstall raftd --wait
 # ---- Secrets as from cert-manager; one member, and three again ----
 
 kubectl create namespace other && kubectl config set-context --current --namespace other
-openssl req -x509 -newkey rsa:2048 -noenc -subj /CN=issuer -keyout issuer.key -out issuer.crt 2>/dev/null
+openssl req -x509 "${new_key[@]}" -noenc -subj /CN=issuer -keyout issuer.key -out issuer.crt 2>/dev/null
 check "the administrator gets a certificate" issue raftd-admin /CN=admin -addext extendedKeyUsage=clientAuth
 (umask 077 && cat tls.crt tls.key >admin.pem) && cp issuer.crt ca.pem
 check "and so do the members" issue_to_members

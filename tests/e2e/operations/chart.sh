@@ -151,7 +151,7 @@ for host in prod-raftd prod-raftd.shop.svc prod-raftd-2.prod-raftd-members.shop.
 done
 equals "only the CA's Secret has its key" "$(file_in prod-raftd-ca tls.key | sha256sum)" \
     "$(jq -r '.[] | select(.kind == "Secret").data[]' own.json | while read -r data; do
-        base64 -d <<<"$data" | grep -qF -e "$(file_in prod-raftd-ca tls.key | sed -n 3p)" && base64 -d <<<"$data"
+        base64 -d <<<"$data" | grep -qF -e "$(file_in prod-raftd-ca tls.key | sed -n 2p)" && base64 -d <<<"$data"
     done | sha256sum)"
 start 1 -secret secret -users users -tls-cert cert.pem -tls-ca ca.pem -tls-client-ca ca.pem
 eventually "a member accepts them, and the administrator" 10 \

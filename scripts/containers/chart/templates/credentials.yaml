@@ -42,7 +42,7 @@ data:
 {{- fail "Helm cannot look for existing credentials, and would replace them in every run. For Argo CD, set credentials.source to existing or cert-manager. For a preview, use --dry-run=server, or set credentials.offline=true." }}
 {{- end }}
 {{- end }}
-{{- $ca = genCA (print $name " CA") $days }}
+{{- $ca = genCAWithKey (print $name " CA") $days (genPrivateKey "ecdsa") }}
 {{- include "raftd.secret" (dict "name" $caName "order" 0 "type" "kubernetes.io/tls" "files" (dict "tls.crt" $ca.Cert "tls.key" $ca.Key)) }}
 {{- end }}
 
@@ -52,13 +52,13 @@ data:
 {{- $hosts = concat $hosts (list . (print . "." $.Values.credentials.clusterDomain)) }}
 {{- end }}
 {{/* Helm's certificates are also valid for clients, so the common name must not be that of a user. */}}
-{{- $cert := genSignedCert (print $name " member") (list "127.0.0.1" "::1") $hosts $days $ca }}
+{{- $cert := genSignedCertWithKey (print $name " member") (list "127.0.0.1" "::1") $hosts $days $ca (genPrivateKey "ecdsa") }}
 {{- $files := dict "ca.pem" $ca.Cert "cert.pem" (print $cert.Cert $cert.Key) "secret" (print (randBytes 32 | sha256sum) "\n") "users" "admin admin\n" }}
 {{- include "raftd.secret" (dict "name" $memberName "order" 1 "files" $files) }}
 {{- end }}
 
 {{- if not $admin }}
-{{- $cert := genSignedCert "admin" nil nil $days $ca }}
+{{- $cert := genSignedCertWithKey "admin" nil nil $days $ca (genPrivateKey "ecdsa") }}
 {{- include "raftd.secret" (dict "name" $adminName "order" 1 "files" (dict "ca.pem" $ca.Cert "cert.pem" (print $cert.Cert $cert.Key))) }}
 {{- end }}
 
