@@ -61,4 +61,12 @@ pid=$(ss -Hltnp "sport = $(port 1)" | grep -oP 'pid=\K[0-9]+' | head -n 1)
 equals "the member does not run as root" 4001 "$(stat -c %u "/proc/$pid")"
 kill -TERM "$pid"
 check "it stops in an orderly way" wait $!
+
+cd "$top" || exit 1
+type_example offsite-image
+buildah from --pull-never --name uploader "$image-offsite"
+check "the image for uploads can upload a file" buildah run uploader -- bash -ec '
+    cd /var/tmp; mkdir bucket; age-keygen | age-keygen -y >recipients
+    OFFSITE_RECIPIENTS=recipients OFFSITE_REMOTE=/var/tmp/bucket raftd-offsite recipients
+    test -s bucket/recipients.zst.age'
 finish
