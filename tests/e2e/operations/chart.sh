@@ -108,6 +108,9 @@ equals "the archiver" '["example.org/raftd:v1-offsite","-keep=7d",{"site":"far"}
 save plain.json --set archiver.enabled=true
 equals "without uploads, it needs neither their image nor their Secret" "[\"raftd:$version\",2,\"tmp\",\"admin\"]" \
     "$(query plain.json StatefulSet prod-raftd-archiver '.spec.template.spec | [.containers[0] | .image, (.args | length)] + [.volumes[].name]')"
+save single.json --set replicas=1,options.rejoin=true
+equals "a single member does not get -rejoin" '["RAFTD_JOIN_TIMEOUT"]' \
+    "$(query single.json StatefulSet prod-raftd '[.spec.template.spec.containers[0].env[].name | select(test("JOIN"))]')"
 equals "each selector has the release's name" '["prod-raftd","prod-raftd-archiver"]' \
     "$(jq -c '[.[].spec.selector | values | (.matchLabels // .)[]] | unique' all.json)"
 save restore.json -f all.yaml --set restorePod=true

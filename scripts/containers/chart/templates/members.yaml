@@ -5,7 +5,9 @@
 {{- $options := dict "rejoin" true "join-timeout" "10m" }}
 {{- if .Values.archiver.enabled }}{{ $_ := set $options "expect-archive" true }}{{ end }}
 {{- if .Values.monitoring.serviceMonitor }}{{ $_ := set $options "metrics" "*:4002" }}{{ end }}
-{{- range $option, $value := .Values.options }}{{ $_ := set $options $option $value }}{{ end -}}
+{{- range $option, $value := .Values.options }}{{ $_ := set $options $option $value }}{{ end }}
+{{- /* raftd refuses -rejoin without other members. */}}
+{{- if eq (int .Values.replicas) 1 }}{{ $_ := unset $options "rejoin" }}{{ end -}}
 # The Service for clients, which routes to the members that are ready.
 apiVersion: v1
 kind: Service
