@@ -44,6 +44,10 @@ spec:
       # The image has no sleep command. An empty server on loopback keeps the pod running.
       env:
         - {name: RAFTD_DATADIR, value: /idle}
+      resources:
+        requests:
+          cpu: 100m
+          memory: 256Mi
       securityContext:
         allowPrivilegeEscalation: false
         readOnlyRootFilesystem: true

@@ -6,7 +6,7 @@ fullnameOverride: ""
 
 image:
   repository: raftd
-  tag: "" # by default the chart's appVersion
+  tag: "" # by default the chart's appVersion; TAG@DIGEST pins the image
   pullPolicy: ""
   pullSecrets: [] # names of Secrets
 
@@ -26,7 +26,8 @@ credentials:
   adminSecret: ""
   # With cert-manager, the members' certificate. By default NAME-tls.
   tlsSecret: ""
-  # For the certificate that the chart creates: the cluster's DNS domain, and further DNS names.
+  # For the certificate that the chart creates: the cluster's DNS domain, and further DNS names or
+  # IP addresses. Neither can change after the installation.
   clusterDomain: cluster.local
   hosts: []
   # Create the Secrets although Helm cannot look for existing ones, as in "helm template". Each run
@@ -43,6 +44,7 @@ volumes:
     storageClass: ""
 
 # Further options of raftd(8), without the dash, such as {max-db-size: 8GiB, forward: true}.
+# A misspelt name causes only a warning in the members' logs.
 options: {}
 
 resources:

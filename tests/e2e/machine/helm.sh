@@ -193,6 +193,7 @@ type_example helm-moment
 equals "the archiver's volume has all keys" "$keys" "$(raftctl get -all -json -from latest.dump)"
 rm latest.dump
 type_example helm-fetch
+type_example helm-values
 type_example helm-restore
 await_voters 3 "three voters have come of the bucket"
 eventually "as new members" 10 has_new_id raftd-1 "$old_id"
@@ -202,6 +203,8 @@ eventually "the application's token still works" 10 \
 require "and the new cluster's changes reach the bucket" 30 is_uploaded app/recovered
 
 # ---- lost Secrets ----
+
+refused "a new host name is not ignored" "never changes its certificate" upgrade --set 'credentials.hosts={kv.example.org}'
 
 check "the administrator's Secret is deleted" kubectl delete secret raftd-admin
 check "an upgrade creates it again" upgrade

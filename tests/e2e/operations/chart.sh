@@ -45,7 +45,7 @@ image: {repository: example.org/raftd, tag: v1, pullPolicy: Always, pullSecrets:
 replicas: 5
 credentials: {source: cert-manager, memberSecret: shared, adminSecret: boss, tlsSecret: servers}
 volumes: {data: {size: 1Gi, storageClass: fast}, backups: {size: 2Gi}}
-options: {max-db-size: 8589934592, forward: true, rejoin: false, audit-reads: "a$(B), c"}
+options: {max-db-size: 8589934592, forward: true, rejoin: false, audit-reads: "a$(B), c", etcd-version: 3.6}
 resources: {limits: {memory: 1Gi}}
 affinity: {nodeAffinity: {}}
 nodeSelector: {disk: ssd}
@@ -93,8 +93,8 @@ equals "five replicas, which are all listed" "5 5" "$(members .spec.replicas) $(
 equals "the volumes" '["fast","1Gi",null,"2Gi"]' \
     "$(members '[.spec.volumeClaimTemplates[].spec | .storageClassName, .resources.requests.storage]')"
 # shellcheck disable=SC2016 # Kubernetes's syntax
-equals "the options" '8589934592|1|0|a$$(B), c|1|' \
-    "$(for name in MAX_DB_SIZE FORWARD REJOIN AUDIT_READS EXPECT_ARCHIVE; do variable RAFTD_$name; done | tr '\n' '|')"
+equals "the options" '8589934592|1|0|a$$(B), c|1|3.6|' \
+    "$(for name in MAX_DB_SIZE FORWARD REJOIN AUDIT_READS EXPECT_ARCHIVE ETCD_VERSION; do variable RAFTD_$name; done | tr '\n' '|')"
 equals "the resources and the placement" '["1Gi",{"nodeAffinity":{}},"ssd","store",1,"high"]' \
     "$(members '.spec.template.spec | [.containers[0].resources.limits.memory, .affinity, .nodeSelector.disk,
         .tolerations[].key, .topologySpreadConstraints[].maxSkew, .priorityClassName]')"
@@ -116,6 +116,8 @@ equals "each selector has the release's name" '["prod-raftd","prod-raftd-archive
 save restore.json -f all.yaml --set restorePod=true
 equals "the pod for a restore comes only with its claims" "backups-prod-raftd-0 data-prod-raftd-0 prod-raftd-restore" \
     "$(jq -r '.[].metadata.name' restore.json | sort | xargs)"
+
+equals "a ResourceQuota admits that pod" 1Gi "$(query restore.json Pod prod-raftd-restore '.spec.containers[0].resources.limits.memory')"
 
 # ---- monitoring ----
 
@@ -144,7 +146,7 @@ fi
 
 # ---- the chart's credentials ----
 
-check "credentials are created" save own.json --set 'credentials.source=chart,credentials.offline=true,credentials.hosts={kv.example.org}'
+check "credentials are created" save own.json --set 'credentials.source=chart,credentials.offline=true,credentials.hosts={kv.example.org,192.0.2.9}'
 file_in() { query own.json Secret "$1" ".data[\"$2\"]" | base64 -d; }
 umask 077
 for file in ca.pem cert.pem secret users; do file_in prod-raftd $file | install -m 600 /dev/stdin $file; done
@@ -152,6 +154,7 @@ file_in prod-raftd-admin cert.pem >admin.pem
 for host in prod-raftd prod-raftd.shop.svc prod-raftd-2.prod-raftd-members.shop.svc.cluster.local kv.example.org; do
     check "the certificate covers $host" openssl verify -CAfile ca.pem -purpose sslserver -verify_hostname $host cert.pem
 done
+check "and the address" openssl verify -CAfile ca.pem -verify_ip 192.0.2.9 cert.pem
 equals "only the CA's Secret has its key" "$(file_in prod-raftd-ca tls.key | sha256sum)" \
     "$(jq -r '.[] | select(.kind == "Secret").data[]' own.json | while read -r data; do
         base64 -d <<<"$data" | grep -qF -e "$(file_in prod-raftd-ca tls.key | sed -n 2p)" && base64 -d <<<"$data"
@@ -173,5 +176,28 @@ refused 'selects the members' --set 'podLabels.app\.kubernetes\.io/name=a'
 refused 'needs archiver.enabled' --set archiver.upload.remote=s3:b
 refused 'remote' --set archiver.enabled=true,archiver.upload.remote=/mnt
 refused 'options.rejoin=false' --set 'removedMembers={prod-raftd-2}'
+for value in replicas image.repository credentials.source volumes.data.size archiver.keep options; do
+    refused "${value##*.}" --set $value=null
+done
+refused 'repository' --set image.repository=example.org:5000/raftd:v1
+refused 'tag' --set image.tag=sha256:ab
+refused 'set archiver.upload.imageTag' --set image.tag=v1@sha256:ab,archiver.enabled=true,archiver.upload.remote=s3:b
 refused 'set fullnameOverride' --set "fullnameOverride=$(printf 'a%.0s' {1..44})"
+
+# ---- the manual's procedures stop at a failure, before they delete a claim ----
+
+# deletes_nothing EXAMPLE FAILING-WORD WHAT: that example, with stand-ins that fail for that argument.
+deletes_nothing() {
+    : >calls
+    PATH=$build:$PATH bash -c "stand_in() { echo \"\$*\" >>calls; [[ \" \$* \" != *' $2 '* ]]; }
+        kubectl() { stand_in kubectl \"\$@\"; }; helm() { stand_in helm \"\$@\"; }; upgrade() { helm upgrade \"\$@\"; }
+        $(named_example "$1")" &>/dev/null
+    differs "$1 fails if $3" 0 $?
+    greps_nothing "and deletes no claim" persistentvolumeclaim calls
+}
+deletes_nothing helm-shrink remove "a member is not removed"
+deletes_nothing helm-shrink upgrade "the upgrade fails"
+cp existing.yaml raftd-values.yaml
+: >latest.dump
+deletes_nothing helm-restore none "the backup is empty"
 finish

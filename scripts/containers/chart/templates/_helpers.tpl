@@ -106,6 +106,7 @@ resources:
 {{- define "raftd.optionValue" -}}
 {{- if kindIs "string" . }}{{ replace "$" "$$" . | quote }}
 {{- else if kindIs "bool" . }}{{ ternary 1 0 . | quote }}
-{{- else }}{{ int64 . | quote }}
+{{- else if eq (float64 (int64 .)) (float64 .) }}{{ int64 . | quote }}
+{{- else }}{{ quote . }}
 {{- end }}
 {{- end }}

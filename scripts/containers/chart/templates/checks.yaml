@@ -21,6 +21,10 @@
 {{- fail "archiver.upload.remote needs archiver.enabled=true" }}
 {{- end }}
 
+{{- if and .Values.archiver.upload.remote (contains "@" .Values.image.tag) (not .Values.archiver.upload.imageTag) }}
+{{- fail "image.tag has a digest, so set archiver.upload.imageTag to the tag of the image for uploads" }}
+{{- end }}
+
 {{/* The claims show the former members, even after "helm uninstall". */}}
 {{- $steps := list }}
 {{- $dropped := list }}

@@ -9,6 +9,9 @@ metadata:
   annotations:
     helm.sh/hook: pre-install,pre-upgrade
     helm.sh/hook-weight: {{ quote .order }}
+    {{- with .hosts }}
+    raftd/hosts: {{ quote . }}
+    {{- end }}
 type: {{ .type | default "Opaque" }}
 data:
   {{- range $key, $value := .files }}
@@ -25,6 +28,11 @@ data:
 {{- $caName := print $name "-ca" }}
 {{- $member := lookup "v1" "Secret" $namespace $memberName }}
 {{- $admin := lookup "v1" "Secret" $namespace $adminName }}
+{{- $settings := printf "clusterDomain=%s hosts={%s}" .Values.credentials.clusterDomain (join "," .Values.credentials.hosts) }}
+{{- $original := dig "metadata" "annotations" "raftd/hosts" $settings $member }}
+{{- if ne $settings $original }}
+{{- fail (printf "the chart never changes its certificate, which was created with %s. Keep those values, and replace cert.pem in the Secret %s: see raftd-containers(7)" $original $memberName) }}
+{{- end }}
 {{- if not (and $member $admin) }}
 
 {{- $ca := dict }}
@@ -47,14 +55,18 @@ data:
 {{- end }}
 
 {{- if not $member }}
-{{- $hosts := concat (list "localhost" $name (print $name "." $namespace)) .Values.credentials.hosts }}
+{{- $hosts := list "localhost" $name (print $name "." $namespace) }}
+{{- $addresses := list "127.0.0.1" "::1" }}
+{{- range .Values.credentials.hosts }}
+{{- if regexMatch "^[0-9.]+$|:" . }}{{ $addresses = append $addresses . }}{{ else }}{{ $hosts = append $hosts . }}{{ end }}
+{{- end }}
 {{- range list (printf "%s.%s.svc" $name $namespace) (printf "*.%s-members.%s.svc" $name $namespace) }}
 {{- $hosts = concat $hosts (list . (print . "." $.Values.credentials.clusterDomain)) }}
 {{- end }}
 {{/* Helm's certificates are also valid for clients, so the common name must not be that of a user. */}}
-{{- $cert := genSignedCertWithKey (print $name " member") (list "127.0.0.1" "::1") $hosts $days $ca (genPrivateKey "ecdsa") }}
+{{- $cert := genSignedCertWithKey (print $name " member") $addresses $hosts $days $ca (genPrivateKey "ecdsa") }}
 {{- $files := dict "ca.pem" $ca.Cert "cert.pem" (print $cert.Cert $cert.Key) "secret" (print (randBytes 32 | sha256sum) "\n") "users" "admin admin\n" }}
-{{- include "raftd.secret" (dict "name" $memberName "order" 1 "files" $files) }}
+{{- include "raftd.secret" (dict "name" $memberName "order" 1 "hosts" $settings "files" $files) }}
 {{- end }}
 
 {{- if not $admin }}

@@ -24,6 +24,8 @@ spec:
       # The image has no sleep command. An empty server on loopback keeps the pod running.
       env:
         - {name: RAFTD_DATADIR, value: /idle}
+      resources:
+        {{- toYaml .Values.resources | nindent 8 }}
       {{- include "raftd.container" . | nindent 6 }}
       volumeMounts:
         - {name: data, mountPath: /var/lib/raftd}
