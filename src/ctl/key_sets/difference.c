@@ -220,7 +220,7 @@ static void report_skipped_originals(const struct difference *d)
         return;
     if (counts[FATE_CREATED] + counts[FATE_CHANGED] + counts[FATE_UNCHANGED] == 0)
         errx(EXIT_REFUSED,
-             "nothing was changed: %s neither reads nor overwrites a key with a TTL or a lease, because "
+             "nothing was changed: %s neither copies nor overwrites a key with a TTL or a lease, because "
              "undo could not revert that. Use get and put -ttl",
              d->args->name);
     warnx("warning: %s of %s will not be %s, because the original or the destination has a TTL or a lease",
