@@ -186,7 +186,7 @@ refused 'set fullnameOverride' --set "fullnameOverride=$(printf 'a%.0s' {1..44})
 
 # ---- the manual's procedures stop at a failure, before they delete a claim ----
 
-# deletes_nothing EXAMPLE FAILING-WORD WHAT: that example, with stand-ins that fail for that argument.
+# deletes_nothing EXAMPLE FAILING-WORD WHAT: its stand-ins fail if they get that word.
 deletes_nothing() {
     : >calls
     PATH=$build:$PATH bash -c "stand_in() { echo \"\$*\" >>calls; [[ \" \$* \" != *' $2 '* ]]; }
