@@ -178,10 +178,11 @@ offsite 3 'not the whole period' fetch -identity offsite.key -period gap
 
 afresh
 report=$'^copy: +revision [0-9]+ of cluster '$cluster$', 3 keys\nage: +[0-9]+[sm] \\(20.*Z\\)\nrecovery: +[0-9.]+s .*\ncluster: +'
-applied=$(ctl info -json | grep -oP '"applied":\d+')
+changes=$(ctl history -json) # the applied index also counts the leader's own entries
+matches "the cluster has a history" '"revision":' "$changes"
 offsite 0 "${report}has the same keys now.The check has passed" check -identity offsite.key -max-age 1h30m
 check "it writes nothing to the bucket" diff -r intact bucket
-equals "or to the cluster" "$applied" "$(ctl info -json | grep -oP '"applied":\d+')"
+equals "or to the cluster" "$changes" "$(ctl history -json)"
 offsite 64 'takes a time' check -identity offsite.key -max-age 2
 
 mkdir raftd-cluster
