@@ -92,10 +92,12 @@ EXTRA_DIST += \
 	scripts/bench/etcd.sh \
 	scripts/bench/http.sh \
 	scripts/bench/install.sh \
+	scripts/bench/move.sh \
 	scripts/bench/quotas.sh \
 	scripts/bench/scale.sh \
 	scripts/bench/sharing.sh \
 	scripts/bench/start.sh \
+	scripts/bench/steal.sh \
 	scripts/bench/users-cluster.sh \
 	scripts/bench/users.sh \
 	scripts/build/make-relocatable.sh \

@@ -8,6 +8,7 @@
 # The defaults are 8 rounds, and 1000000 keys of 1000 bytes with as many changes.
 set -eu
 . "$(dirname "$0")/../lib/common.sh"
+. "$top/scripts/bench/steal.sh"
 
 rounds=${1:-8} keys=${2:-1000000}
 seconds=3
@@ -150,3 +151,4 @@ subprocess.run(sys.argv[1:], check=True)
 peak = resource.getrusage(resource.RUSAGE_CHILDREN).ru_maxrss / 1000
 print(f"the rebuild, with a cold page cache: {time.monotonic() - begun:.1f} s, {peak:.0f} MB")
 END
+report_steal

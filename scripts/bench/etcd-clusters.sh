@@ -1,8 +1,8 @@
 # etcd-clusters.sh -- three members of raftd and three of etcd or of another raftd, started with
-# the same flags. SYSTEM is raftd, etcd or other. Sourced after common.sh by etcd.sh, which sets
-# programs (by SYSTEM), other (the second SYSTEM), disk, scratch and scheme.
+# the same flags. SYSTEM is raftd, etcd or other. Sourced after common.sh by etcd.sh and move.sh,
+# which set programs (by SYSTEM), other (the second SYSTEM), disk, scratch and scheme.
 # shellcheck shell=bash
-# shellcheck disable=SC2154 # set by etcd.sh
+# shellcheck disable=SC2154 # set by the benchmark
 
 first_port=${RAFTD_BENCH_PORT:-4101}
 peer_offset=10000 # raftd's default
@@ -12,10 +12,10 @@ declare -A ports=([raftd]=$(seq -s ' ' "$first_port" $((first_port + 2)))
     [$other]=$(seq -s ' ' $((first_port + 21)) $((first_port + 23))))
 pids=() disk_pids=() link_pids=() # by client port
 
-# The package of Debian's unstable release, from the mirror that this machine uses. apt keeps its
+# The packages of Debian's unstable release, from the mirror that this machine uses. apt keeps its
 # lists for that apart from those of the machine, and installs nothing.
 unpack_newest_etcd() { # DIRECTORY
-    local mirror apt=$scratch/apt
+    local mirror package apt=$scratch/apt
     # shellcheck disable=SC2016 # a variable of apt
     mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -n 1)
     [ -n "$mirror" ] || die "apt knows no mirror of Debian: run apt-get update, or name an etcd with -etcd"
@@ -24,8 +24,8 @@ unpack_newest_etcd() { # DIRECTORY
     local options=(-o "Dir::Etc::SourceList=$apt/sources.list" -o "Dir::Etc::SourceParts=$apt/parts"
         -o "Dir::State::Lists=$apt/lists" -o "Dir::Cache=$apt" -o Acquire::Languages=none)
     quietly "apt-get update for Debian unstable" apt-get "${options[@]}" update
-    (cd "$apt" && quietly "the download of etcd" apt-get "${options[@]}" download etcd-server/unstable)
-    dpkg-deb -x "$apt"/etcd-server_*.deb "$1"
+    (cd "$apt" && quietly "the download of etcd" apt-get "${options[@]}" download etcd-{server,client}/unstable)
+    for package in "$apt"/etcd-*.deb; do dpkg-deb -x "$package" "$1"; done
 }
 
 make_certificate() { # NAME [OPTION...]
@@ -64,6 +64,10 @@ exec_old_raftd() { # SYSTEM PORT
         -tls-client-ca "$pki/ca.crt" -tls-ca "$pki/ca.crt" -secret "$pki/secret")
     exec "${programs[$1]}" -host 127.0.0.1 -p "$2" -cluster "127.0.0.1:${ports[$1]// /,127.0.0.1:}" "${tls[@]}" \
         "$home/$2/data"
+}
+
+version_of() { # SYSTEM
+    if [ "$1" = etcd ]; then "${programs[$1]}" --version; else "${programs[$1]}" -version; fi | head -n 1
 }
 
 declare -A help=()

@@ -96,7 +96,7 @@ function compared(name,    r, count, ratio) {
 function cells(name) {
     if (name ~ compared_names)
         return compared(name)
-    return name ~ /^(anonymous|resident)$/ ? peaks(name) : medians(name)
+    return name ~ /^(anonymous|resident|steal)$/ ? peaks(name) : medians(name)
 }
 
 # Prints the rows that have the first of these figures.

@@ -12,6 +12,7 @@
 #   -warm-up N        seconds of load before each measurement (1; on cloud disks 3; more for the
 #                     lines in which raftd's update queue takes longer to level off)
 #   -age N            writes before each of the three compactions that age a store (20000); may be 0
+#                     and is divided by 100 for the store of large values
 #   -plaintext        do not use TLS for clients and peers
 #   -etcd PROGRAM     by default Debian's newest, which is unpacked in the build directory
 #   -other PROGRAM    compare with this raftd instead of etcd
@@ -20,6 +21,7 @@
 #   -list             print the stores and their lines
 set -eu
 . "$(dirname "$0")/../lib/common.sh"
+. "$top/scripts/bench/steal.sh"
 
 usage() {
     sed -n '2,/^set/{/^#/s/^# \{0,1\}//p}' "$0"
@@ -27,7 +29,7 @@ usage() {
 }
 
 declare -A contents=([small]='keys=10000 value=256' [objects]='keys=30000 value=4000' [million]='keys=1000000 value=256'
-    [distant]='keys=10000 value=256' [idle]='keys=2000 value=2000')
+    [large]='keys=200 value=200000' [distant]='keys=10000 value=256' [idle]='keys=2000 value=2000')
 # The store, the name of the line, "cloud" if it is a default line on cloud disks, its measure_
 # function, and the two arguments of that function.
 lines='small|put|cloud|leader|put
@@ -48,7 +50,9 @@ objects|list||leader|list calls=1
 objects|list-beside-update|cloud|leader|list calls=1|update calls=8
 objects|churn|cloud|leader|churn
 objects|create|cloud|leader|create
+large|put-large|cloud|leader|put calls=8
 million|put-million|cloud|leader|put
+million|batch-million|cloud|leader|batch calls=8
 million|list-million||leader|list calls=1
 million|restart-follower||restart|follower
 million|restart-all||restart|all
@@ -122,14 +126,15 @@ generate() { # PORTS 'MODE [OPTION...]' [OPTION...]
 # Each compaction discards the history before the latest writes, so that the store reuses scattered
 # free pages, as it does after a long time in service.
 fill_and_age() { # SYSTEM
-    local leader compactions revision response
+    local leader compactions revision response writes="calls=256 count=$age"
+    [ "$store" != large ] || writes="calls=8 count=$(((age + 99) / 100))"
     leader=$(leader_of "$1")
     [[ $(generate "$leader" 'fill calls=4') == *' 0' ]] || die "$1 has not taken all keys"
     for ((compactions = 0; age > 0 && compactions < 3; compactions++)); do
         response=$(call_gateway 60 "$leader" kv/range '{"key": "AA=="}') || true
         [[ $response =~ \"revision\":(\"[0-9]+\") ]] || die "$1 does not report its revision: $response"
         revision=${BASH_REMATCH[1]}
-        [[ $(generate "$leader" "put calls=256 count=$age") == *' 0' ]] || die "$1 has not taken all writes"
+        [[ $(generate "$leader" "put $writes") == *' 0' ]] || die "$1 has not taken all writes"
         response=$(call_gateway 120 "$leader" kv/compaction "{\"revision\": $revision, \"physical\": true}") || true
         [[ $response == *'"header"'* ]] || die "$1 does not compact: $response"
     done
@@ -239,10 +244,6 @@ is_selected() {
     fi
 }
 
-version_of() { # SYSTEM
-    if [ "$1" = etcd ]; then "${programs[$1]}" --version; else "${programs[$1]}" -version; fi | head -n 1
-}
-
 if [ -z "${programs[raftd]:-}" ]; then
     # shellcheck disable=SC2086 # lists of words
     install_packages $packages_to_build $packages_to_run openssl libfuse3-dev
@@ -261,7 +262,7 @@ detect_raftd_flags
 
 [ "$disk" = cloud ] && storage='modelled cloud disks' || storage=$(file_system_of "$scratch")
 say "    $(version_of raftd), $(version_of "$other"); $scheme; age $age; $rounds x $seconds s after $warm_up s each"
-say "    $(nproc) processors, $(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -n 1), $(uname -r), data on $storage"
+say "    $(describe_machine), data on $storage"
 filled=''
 while IFS='|' read -r store line on_cloud method load beside; do
     is_selected || continue
@@ -278,11 +279,12 @@ while IFS='|' read -r store line on_cloud method load beside; do
         for system in "$other" raftd; do
             leader=$(leader_of "$system")
             [ "$disk" = cloud ] || sync -f "$scratch"
-            "measure_$method" "$load" "$beside"
+            repeat_if_disturbed "$scratch/results" "measure_$method" "$load" "$beside"
             # Without a write, raftd would also drain the queue during the rounds of a read line.
             generate "$(leader_of "$system")" 'put calls=1 count=1' >/dev/null
         done
         measured_line=none
     done
 done <<<"$lines"
+say "    $(report_steal)"
 awk -v other="$other" -f "$top/scripts/bench/etcd-tables.awk" "$scratch/results"

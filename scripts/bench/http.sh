@@ -10,6 +10,7 @@
 # each on a connection of its own, -json: the medians as JSON, too.
 set -eu
 . "$(dirname "$0")/../lib/common.sh"
+. "$top/scripts/bench/steal.sh"
 
 usage() {
     sed -n '2,/^set/{/^#/s/^# \{0,1\}//p}' "$0"
@@ -83,6 +84,10 @@ load() {
 
 # measure SYSTEM WHAT CONNECTIONS PORT PID...: a line into $results.
 measure() {
+    repeat_if_disturbed "$results" measure_once "$@"
+}
+
+measure_once() {
     local system=$1 what=$2 count=$3 port=$4 before after out
     shift 4
     before=$(cpu_ms "$@")
@@ -143,7 +148,7 @@ bare=$!
 disown
 wait_for 5 port_is_taken $((first_port + 10)) || die "tests/bench/bare does not listen"
 
-say "$(nproc) CPUs, $(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -n 1), $(uname -r), data on $(file_system_of "$home"), $rounds x $seconds s each"
+say "$(describe_machine), data on $(file_system_of "$home"), $rounds x $seconds s each"
 say "resident memory of the leader, idle: $(memory_of "$leader_pid")"
 # So that every GET finds its key. Without "next" curl would send all values so far as one.
 for ((i = 1; i <= keys; i++)); do
@@ -171,6 +176,7 @@ done
 printf '%-10s %-16s %7s %11s %9s %9s %11s %7s\n' "" "" "at once" requests/s "p50 ms" "p99 ms" "CPU s/1000" errors
 medians '%-10s %-16s %7d %11.0f %9.2f %9.2f %11.3f %7d'
 say "resident memory of the leader, after the load: $(memory_of "$leader_pid"); its data: $(du -sm "$home/node.$((leader_port - first_port + 1))" | cut -f 1) MB"
+report_steal
 [ -z "$json" ] || {
     echo '['
     medians '{"system":"%s","request":"%s","connections":%d,"per_second":%.1f,"p50_ms":%.3f,"p99_ms":%.3f,"cpu_s_per_1000":%.4f,"errors":%d},' |

@@ -9,6 +9,7 @@
 # RAFTD_BENCH_BUILD names a build directory to use as it is; it needs tests/bench/load.
 set -eu
 . "$(dirname "$0")/../lib/common.sh"
+. "$top/scripts/bench/steal.sh"
 
 rounds=${1:-6} keys=${2:-1000000} seconds=${3:-30} quota=$((${4:-64} << 20))
 routine_seconds=60 # more than the interval between routine scans of these keys
@@ -120,3 +121,4 @@ for way in puts bulk_writes; do
     printf 'overshoot of %d MiB by %s: median %.1f MiB, worst %.1f MiB\n' $((quota >> 20)) "${way/_/ }" \
         "$(median <"$all/$way")" "$(sort -g "$all/$way" | tail -n 1)"
 done
+report_steal

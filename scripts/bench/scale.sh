@@ -7,10 +7,11 @@
 #   scripts/bench/scale.sh [-rounds N] [-seconds N] [-keys N] [-json FILE] [WHAT...]
 #
 # WHAT: values members idle keys bulk far failover ttl watches (all of these), or large, which needs
-# 35 GB of disk space. -rounds (1), -seconds of each measurement (5), -keys in the store of "keys"
+# 15 GB of disk space. -rounds (1), -seconds of each measurement (5), -keys in the store of "keys"
 # (10000000), -json: the medians as JSON, too.
 set -eu
 . "$(dirname "$0")/../lib/common.sh"
+. "$top/scripts/bench/steal.sh"
 
 usage() {
     sed -n '2,/^set/{/^#/s/^# \{0,1\}//p}' "$0"
@@ -230,7 +231,7 @@ measure_keys() {
 }
 
 large_load() { # MODE
-    "$build/tests/bench/etcd_load" "$leader_port" "$@" keys=1700000 value=4000 warm_up=0 seconds="$seconds"
+    "$build/tests/bench/etcd_load" "$leader_port" "$@" keys=625000 value=4000 warm_up=0 seconds="$seconds"
 }
 note_start() { # WHICH N
     local began=${EPOCHREALTIME//[!0-9]/}
@@ -243,11 +244,11 @@ measure_large() {
     [[ $(large_load fill calls=4) == *' 0' ]] || die "the keys were not taken"
     end_member 1 KILL
     dd if="$home/node.1/kv/data.mdb" iflag=nocache count=0 status=none # empties its page cache
-    note_start 7-GB-restart 1
+    note_start large-restart 1
     # shellcheck disable=SC2046 # numbers
-    note Range 7-GB-cold-cache Range/s $(large_load get)
-    note_start 7-GB-new-member 2
-    note cost 7-GB-stalls count "$(cat "$home"/node.*.log | grep -cw stalled)"
+    note Range large-cold-cache Range/s $(large_load get)
+    note_start large-new-member 2
+    note cost large-stalls count "$(cat "$home"/node.*.log | grep -cw stalled)"
     end_cluster
 }
 
@@ -352,12 +353,13 @@ medians() {
         }' "$results"
 }
 
-say "$(nproc) CPUs, $(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -n 1), $(uname -r), data on $(file_system_of "$home"), $rounds x $seconds s each"
+say "$(describe_machine), data on $(file_system_of "$home"), $rounds x $seconds s each"
 for ((round = 1; round <= rounds; round++)); do
-    for what; do "measure_$what"; done
+    for what; do repeat_if_disturbed "$results" "measure_$what"; done
 done
 printf '%-9s %-26s %-7s %10s %10s %9s %9s\n' "" "" "" median worst "p50 ms" "p99 ms"
 medians '%-9s %-26s %-7s %10.0f %10.0f %9.2f %9.2f'
+report_steal
 [ -z "$json" ] || {
     echo '['
     medians '{"what":"%s","which":"%s","unit":"%s","median":%.1f,"worst":%.1f,"p50_ms":%.3f,"p99_ms":%.3f},' | sed '$s/,$//'

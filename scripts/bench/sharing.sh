@@ -7,6 +7,7 @@
 #   scripts/bench/sharing.sh [-rounds N] [-seconds N]        by default 5 rounds of 5 seconds
 set -eu
 . "$(dirname "$0")/../lib/common.sh"
+. "$top/scripts/bench/steal.sh"
 . "$top/scripts/bench/users-cluster.sh"
 
 rounds=5 seconds=5
@@ -58,3 +59,4 @@ done
 for role in "${roles[@]}"; do
     say "refused requests of the $role: $(awk '{ sum += $1 } END { print sum }' "$scratch/$role")"
 done
+report_steal

@@ -6,6 +6,7 @@
 #   scripts/bench/users.sh [-rounds N] [-seconds N]        by default 7 rounds of 2 seconds
 set -eu
 . "$(dirname "$0")/../lib/common.sh"
+. "$top/scripts/bench/steal.sh"
 . "$top/scripts/bench/users-cluster.sh"
 
 rounds=7 seconds=2
@@ -35,11 +36,16 @@ median() { # of an expression of awk over the rounds: one side has $1 to $6, the
         awk '{ all[NR] = $1 } END { print (all[int((NR + 1) / 2)] + all[int(NR / 2) + 1]) / 2 }'
 }
 
+measure_round() { # COMMAND...
+    "$@" | paste -s -d ' ' >>"$scratch/results"
+}
+
 # shellcheck disable=SC2016 # expressions of awk
 print_line() { # NAME COMMAND...
+    : >"$scratch/results"
     for ((round = 1; round <= rounds; round++)); do
-        "${@:2}" | paste -s -d ' '
-    done >"$scratch/results"
+        repeat_if_disturbed "$scratch/results" measure_round "${@:2}"
+    done
     awk 'NF != 12 || $6 + $12 > 0 { exit 1 }' "$scratch/results" || die "calls have failed in the line '$1'"
     printf '%-34s %7.0f %7.0f %6.2f %7.2f %7.2f %6.2f\n' "$1" "$(median '$1')" "$(median '$7')" "$(median '$7 / $1')" \
         "$(median '$3')" "$(median '$9')" "$(median '$9 / $3')"
@@ -62,3 +68,4 @@ print_line "auth: Range" with_checks_off_and_on get
 print_line "a flood of Puts: 8 Puts" alone_and_beside_a_flood put put calls=8
 print_line "a flood of Puts: a lone Range" alone_and_beside_a_flood put get calls=1
 print_line "a flood of Ranges: 8 Ranges" alone_and_beside_a_flood get get calls=8
+report_steal

@@ -124,6 +124,11 @@ file_system_of() {
     df --output=fstype "$1" | tail -n 1
 }
 
+# describe_machine: prints its processors and its kernel, for the heading of a benchmark's results.
+describe_machine() {
+    say "$(nproc) processors, $(sed -n 's/^model name[^:]*: //p' /proc/cpuinfo | head -n 1), $(uname -r)"
+}
+
 # new_seed: prints one of 30 bits, never 0. It is for the long runs: scripts/test has fixed seeds.
 new_seed() {
     echo $((SRANDOM % (1 << 30) + 1))

@@ -30,6 +30,7 @@ static const char usage[] =
     "usage: etcd_load PORT[,PORT...] MODE [keys=10000] [value=256] [calls=64] [seconds=4] [OPTION...]\n"
     "  fill    writes each key once; the other modes need that\n"
     "  put     Put of a key at random; with lease=1 all under one lease\n"
+    "  batch   Txn with Puts of 100 keys at random\n"
     "  get     linearizable Range of a key at random\n"
     "  first   one such Range; prints nothing, and exits with 0 if the response is right\n"
     "  update  Txn as Kubernetes makes it: if mod_revision is as known then Put, else Range\n"
@@ -375,6 +376,8 @@ static void read_arguments(int count, char **words)
         refuse("calls must be from 1 to the number of keys");
     if (options.value < sizeof(uint64_t) || options.seconds == 0)
         refuse("value must be at least 8, and seconds at least 1");
+    if (load.mode == &modes[BATCH] && options.keys < BATCH_KEYS)
+        refuse("batch needs at least 100 keys");
     if (options.locks == 0)
         refuse("locks must be at least 1");
 }

@@ -13,12 +13,13 @@
 #define KEY_FORMAT   ALL_KEYS "kind%02u/namespace/object-%010u"
 #define ALL_KEYS_END "/registry0"
 #define PAGE_KEYS    500
-#define FILL_KEYS    100u /* in one transaction */
-#define SKEW         10u  /* one key in so many is popular, and gets all but one call in so many */
-#define GROUP_KEYS   10u  /* their names differ only in the last digit */
+#define SKEW         10u /* one key in so many is popular, and gets all but one call in so many */
+#define GROUP_KEYS   10u /* their names differ only in the last digit */
 #define QUEUE_FORMAT "/jobs/%010u/"
 #define JOB_FORMAT   QUEUE_FORMAT "%027" PRIu64 /* as long as the other keys */
 #define LOCK_FORMAT  "/locks/%u"
+
+#define FILL_BYTES 1000000u /* of values in one transaction; etcd refuses more than 1.5 MiB */
 
 static struct dataset dataset;
 
@@ -112,8 +113,10 @@ static void add_op(struct bytes *txn, const char *branch, const char *kind, cons
 
 static void make_fill(struct caller *c, struct bytes *out)
 {
+    const unsigned count = MAX(1, MIN(BATCH_KEYS, FILL_BYTES / dataset.value_size));
+
     (void)c;
-    for (unsigned i = 0; i < FILL_KEYS && state.filled < dataset.keys; i++) {
+    for (unsigned i = 0; i < count && state.filled < dataset.keys; i++) {
         struct key_name name;
         const struct etcd_put_request put = put_of(state.filled++, &name);
 
@@ -137,6 +140,32 @@ static bool has_revision(struct caller *c, struct view message)
 
     (void)c;
     return pb_decode(etcd_empty, message, &response) && revision_in(response.header) > 0;
+}
+
+/* A transaction must not write a key twice, so each Put has its own share of the keys. */
+static void make_batch(struct caller *c, struct bytes *out)
+{
+    (void)c;
+    for (unsigned i = 0; i < BATCH_KEYS; i++) {
+        struct key_name name;
+        const struct etcd_put_request put = put_of(i + BATCH_KEYS * choose_below(dataset.keys / BATCH_KEYS), &name);
+
+        add_op(out, "success", "request_put", &put);
+    }
+}
+
+static bool check_batch(struct caller *c, struct view message)
+{
+    struct etcd_txn_response response;
+    struct view item;
+    unsigned count = 0;
+
+    (void)c;
+    if (!pb_decode(etcd_txn_response, message, &response) || !response.succeeded)
+        return false;
+    while (pb_take(&response.responses, &item))
+        count++;
+    return count == BATCH_KEYS;
 }
 
 static void make_get(struct caller *c, struct bytes *out)
@@ -428,6 +457,7 @@ static bool check_unlock(struct caller *c, struct view message)
 const struct mode modes[MODES] = {
     [FILL] = {"fill", {{KV "Txn", make_fill, has_revision, .writes_one_key = false}}},
     [PUT] = {"put", {{KV "Put", make_put, has_revision, .writes_one_key = true}}},
+    [BATCH] = {"batch", {{KV "Txn", make_batch, check_batch, .writes_one_key = false}}},
     [GET] = {"get", {{KV "Range", make_get, check_get, .writes_one_key = false}}},
     [FIRST] = {"first", {{KV "Range", make_get, check_get, .writes_one_key = false}}},
     [UPDATE] = {"update", {{KV "Txn", make_update, check_update, .writes_one_key = true}}},

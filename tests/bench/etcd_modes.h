@@ -9,7 +9,8 @@
 #define KEY_SIZE 44u
 #define ALL_KEYS "/registry/"
 
-#define STEPS_MAX 3u /* gRPC calls in a sequence */
+#define STEPS_MAX  3u   /* gRPC calls in a sequence */
+#define BATCH_KEYS 100u /* in one transaction */
 
 struct key_name {
     char text[KEY_SIZE + 1];
@@ -62,7 +63,7 @@ struct mode {
     struct step steps[STEPS_MAX + 1]; /* up to the first one without a path */
 };
 
-enum { FILL, PUT, GET, FIRST, UPDATE, CREATE, CHURN, LIST, EDIT, JOB, LOCK, MODES };
+enum { FILL, PUT, BATCH, GET, FIRST, UPDATE, CREATE, CHURN, LIST, EDIT, JOB, LOCK, MODES };
 
 extern const struct mode modes[MODES];
 

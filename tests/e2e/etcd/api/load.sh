@@ -32,6 +32,7 @@ wait $!
 equals "each update holds, and has one event" 0 "$(<"$dir/errors")"
 equals "keys are written under a lease, with one event per watched key" 0 "$(errors_of put lease=1 key_watches=2000)"
 equals "a load with a count makes exactly that many calls" '100 0' "$(counts_of put count=100)"
+equals "transactions of 100 keys name no key twice" '20 0' "$(counts_of batch count=20 keys=200)"
 matches "skewed updates at a fixed rate hold, and do not exceed that rate" '^([1-4]?[0-9]|50)\.[0-9]* .* 0$' \
     "$(generate update rate=50 skew=1 warm_up=0)"
 
@@ -62,6 +63,37 @@ matches "a list over TLS has no errors, and reports memory but no figures for an
     "$(generate list tls="$dir" pid="${pids[1]}" | paste -s -d ' ')"
 equals "new keys are created" 0 "$(errors_of create count=200 tls="$dir")"
 equals "and others deleted" 0 "$(errors_of churn count=200 tls="$dir")"
+equals "large values are written in transactions that the server accepts" 0 \
+    "$(errors_of fill keys=100 value=200000 tls="$dir")"
+
+# measure_with_steal PERCENTAGE...: one measurement, whose attempts have that much steal time.
+measure_with_steal() (
+    local shares=("$@") stolen_ticks=0 idle_ticks=0 count=0
+    write_ticks() {
+        echo "cpu 0 0 0 $idle_ticks 0 0 0 $stolen_ticks 0 0" >"$RAFTD_BENCH_STAT"
+    }
+    # shellcheck disable=SC2317 # called by repeat_if_disturbed
+    attempt() {
+        stolen_ticks=$((stolen_ticks + shares[count]))
+        idle_ticks=$((idle_ticks + 100 - shares[count]))
+        count=$((count + 1))
+        write_ticks
+        echo "attempt $count" >>"$dir/results"
+    }
+    RAFTD_BENCH_STAT=$dir/stat
+    write_ticks
+    . "$top/scripts/bench/steal.sh"
+    echo earlier >"$dir/results"
+    repeat_if_disturbed "$dir/results" attempt 2>/dev/null
+    report_steal | cat "$dir/results" - | paste -s -d ';'
+)
+
+equals "a measurement on a quiet machine is kept" \
+    'earlier;attempt 1;Steal time: 10% of the run, at most 10% of a measurement; 0 repeated' "$(measure_with_steal 10)"
+equals "a disturbed one is replaced" \
+    'earlier;attempt 2;Steal time: 23% of the run, at most 2% of a measurement; 1 repeated' "$(measure_with_steal 44 2)"
+matches "the third is kept, with a warning" '^earlier;attempt 3;.*at most 11% of a measurement; 2 repeated;The host was busy' \
+    "$(measure_with_steal 44 30 11)"
 
 tables=$(printf 'put %s %s load %s 1 2 3 4 %s\n' raftd 1 900 0 etcd 1 100 0 raftd 2 1000 0 etcd 2 500 7 \
     raftd 3 800 0 etcd 3 200 0 | LC_ALL=C awk -f "$top/scripts/bench/etcd-tables.awk" || echo "status $?")

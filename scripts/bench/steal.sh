@@ -1,0 +1,56 @@
+# steal.sh -- steal time: the share of a virtual machine's CPU time that its host withholds. It
+# distorts even the ratios within one run, so the benchmarks report it, and repeat a measurement
+# that had too much. Sourced after common.sh.
+# shellcheck shell=bash
+
+steal_limit=10 # per cent
+attempts_limit=3
+worst_steal='' # of the measurements that were kept
+repetitions=0
+
+cpu_ticks() { # prints the stolen ones, and all
+    awk '$1 == "cpu" { print $9, $2 + $3 + $4 + $5 + $6 + $7 + $8 + $9 }' "${RAFTD_BENCH_STAT:-/proc/stat}"
+}
+
+steal_since() { # TICKS: prints a percentage, rounded up
+    local stolen_before all_before stolen all
+    read -r stolen_before all_before <<<"$1"
+    read -r stolen all < <(cpu_ticks)
+    stolen=$((stolen - stolen_before))
+    all=$((all - all_before))
+    echo $((all > 0 ? (100 * stolen + all - 1) / all : 0))
+}
+
+# repeat_if_disturbed RESULTS COMMAND...: the command appends its figures to the file RESULTS. Only
+# those of the last attempt remain there.
+repeat_if_disturbed() {
+    local results_file=$1 size_before attempt ticks steal
+    shift
+    : >>"$results_file"
+    size_before=$(stat -c %s "$results_file")
+    for ((attempt = 1; ; attempt++)); do
+        ticks=$(cpu_ticks)
+        "$@"
+        steal=$(steal_since "$ticks")
+        [ "$steal" -gt $steal_limit ] || break
+        [ $attempt -lt $attempts_limit ] || break
+        say "repeating a measurement with $steal% of steal time" >&2
+        repetitions=$((repetitions + 1))
+        truncate -s "$size_before" "$results_file"
+    done
+    [ "$steal" -lt "${worst_steal:-0}" ] || worst_steal=$steal
+}
+
+ticks_at_start=$(cpu_ticks)
+
+report_steal() {
+    local steal report
+    steal=$(steal_since "$ticks_at_start")
+    report="Steal time: $steal% of the run"
+    if [ -n "$worst_steal" ]; then
+        report+=", at most $worst_steal% of a measurement; $repetitions repeated"
+        steal=$worst_steal
+    fi
+    say "$report"
+    [ "$steal" -le $steal_limit ] || say "The host was busy, so these figures are unreliable. Repeat the run later."
+}
