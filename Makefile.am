@@ -100,6 +100,7 @@ EXTRA_DIST += \
 	scripts/bench/steal.sh \
 	scripts/bench/users-cluster.sh \
 	scripts/bench/users.sh \
+	scripts/build/fetch-sources.sh \
 	scripts/build/make-relocatable.sh \
 	scripts/check/advice.py \
 	scripts/check/comments.sh \

@@ -3,12 +3,16 @@
 # source tarball, the Debian packages raftd and raftd-client, a binary tarball that runs wherever it
 # is unpacked, the client modules for pip and npm, and SHA256SUMS.
 #
+# The binary tarball contains libraries under the LGPL, so publish it only together with their
+# source. -sources downloads that, and packs it as a further file.
+#
 # The same commit and the same versions of the build dependencies give the same bytes, regardless of
 # the directory, user, umask, locale and time.
 set -eu
 . "$(dirname "$0")/lib/common.sh"
 
-usage="usage: package.sh    build the source and binary tarballs, the Debian, pip and npm packages, and their checksums
+usage="usage: package.sh             build the source and binary tarballs, the Debian, pip and npm packages, and their checksums
+       package.sh -sources    also download and pack the source of the binary tarball's libraries
 environment: RAFTD_BUILD (build), RAFTD_NO_INSTALL=1, DEB_BUILD_OPTIONS"
 
 # from_commit FORMAT: prints that of the last commit, as git log does; fails outside a checkout.
@@ -85,8 +89,15 @@ build_binary_tarball() {
     archive "$binary_name" "$binary_name.tar.gz"
 }
 
-case ${1:-} in
+build_library_sources() {
+    "$top/scripts/build/fetch-sources.sh" "$work/$binary_name/licences/SOURCES" "$work/$sources_name"
+    archive "$sources_name" "$sources_name.tar.gz"
+}
+
+with_sources=
+case $* in
 '') ;;
+-sources | --sources) with_sources=yes ;;
 -h | -help | --help)
     say "$usage"
     exit
@@ -110,6 +121,7 @@ version=$(sed -n 's/^AC_INIT(\[raftd\], \[\(.*\)\])$/\1/p' "$top/configure.ac")
 [ -n "$version" ] || die "configure.ac names no version"
 name=raftd-$version
 binary_name=raftd_${version}_linux_$(dpkg --print-architecture) # raftd-*.tar.gz is only the source
+sources_name=${binary_name/_linux_/_library-sources_}
 if from_commit %H >/dev/null && [ -n "$(git -C "$top" status --porcelain)" ]; then
     say "warning: the checkout has uncommitted changes, so others may not be able to reproduce these files" >&2
 fi
@@ -123,11 +135,14 @@ build_wheel
 build_npm_archive
 build_debian_packages
 build_binary_tarball
-rm -f "$build"/{raftd_*_linux_*.tar.gz,raftd_client-*.whl,raftd-client-*.tgz,raftd{,-client}_*.deb}
+[ -z "$with_sources" ] || build_library_sources
+rm -f "$build"/{raftd_*_{linux,library-sources}_*.tar.gz,raftd_client-*.whl,raftd-client-*.tgz,raftd{,-client}_*.deb}
 (
     cd "$work"
     files=("$name.tar.gz" "$binary_name.tar.gz" raftd_client-*.whl raftd-client-*.tgz raftd{,-client}_*.deb)
+    [ -z "$with_sources" ] || files+=("$sources_name.tar.gz")
     sha256sum "${files[@]}" >SHA256SUMS
+    chmod 644 "${files[@]}" # flit makes the wheel private
     mv "${files[@]}" SHA256SUMS "$build"
 )
 rm -rf "$work"
@@ -137,3 +152,4 @@ $(cat "$build/SHA256SUMS")
 To install the packages:  apt install $packages
 Then \"raftctl init HOST HOST HOST\" prints the commands that start a secured cluster.
 Without root or apt, unpack $binary_name.tar.gz and read its README."
+[ -n "$with_sources" ] || say "To publish that tarball, build with -sources: the LGPL requires its libraries' source."

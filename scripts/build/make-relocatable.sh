@@ -31,6 +31,9 @@ for status in root/var/lib/dpkg/status.d/*; do
     mv "root/usr/share/doc/${status##*/}/copyright" "licences/${status##*/}"
     sed -nE '/^(Package|Source|Version):/p; $s/.*//p' "$status"
 done >licences/VERSIONS
+# shellcheck disable=SC2046 # a list of words
+dpkg-query --show --showformat '${source:Package}=${source:Version}\n' \
+    $(sed -n "s/^Package: \(.*\)/\1:$(dpkg --print-architecture)/p" licences/VERSIONS) | LC_ALL=C sort -u >licences/SOURCES
 rm -r root
 
 # Unlike a wrapper that sets LD_LIBRARY_PATH, a run path does not affect child processes.
@@ -52,8 +55,8 @@ system=$(sed -n 's/^PRETTY_NAME="\(.*\)"$/\1/p' /etc/os-release)
 cat >README <<END
 raftd: a replicated key-value server
 
-These programs run from any directory, without root. They need Linux with glibc $glibc or later.
-raftd uses the system's libcrypt.so.1 if there is one, and otherwise needs glibc $glibc_with_fallback.
+These programs run from any directory, without root. They need Linux with glibc $glibc or later, and
+libcrypt.so.1. On a system without that library, raftd uses a copy that needs glibc $glibc_with_fallback.
 
     export PATH="\$PWD/bin:\$PATH"
     man raftd-tutorial
@@ -65,6 +68,16 @@ The libraries in lib, including OpenSSL, get no updates from your distribution. 
 fixes, replace this directory with a newer build. They look for the system's CAs at Debian's paths;
 on other systems, specify a CA file, as in "raftctl -ca FILE".
 
-LICENSE applies to raftd. The libraries are from $system, with an added run
-path. The directory licences has their licences, and licences/VERSIONS names their source packages.
+LICENSE applies to raftd. The libraries are from $system. Their only
+change is a run path, added with patchelf. The directory licences has their licences and VERSIONS.
+
+Several libraries are under the GNU LGPL. You may replace any of them with your own build. If you
+distribute this directory, you must also provide their source. licences/SOURCES lists the exact
+source packages of all libraries. There are three ways to get them:
+
+  - Unpack the release's file raftd_VERSION_library-sources_ARCHITECTURE.tar.gz, which
+    "scripts/package.sh -sources" builds together with this directory.
+  - On that Debian release, run raftd's "scripts/build/fetch-sources.sh licences/SOURCES DIRECTORY".
+    It needs no root, but finds only versions that are still on the mirrors.
+  - For any version, install the package devscripts, and run "debsnap NAME VERSION".
 END

@@ -29,3 +29,21 @@ build_released_packages() {
         RAFTD_NO_INSTALL=1 RAFTD_BUILD=$source/build DEB_BUILD_OPTIONS=noopt "$source/scripts/package.sh" &&
         mkdir -p "$into" && mv "$source"/build/raftd{-client,}_*.deb "$into"
 }
+
+# use_own_mirror: from now on, apt knows only $dir/mirror, through $dir/sources.list.
+use_own_mirror() {
+    mkdir "$dir"/{mirror,parts,empty}
+    echo "deb [trusted=yes] copy:$dir/mirror ./" >"$dir/sources.list"
+    printf '%s "%s";\n' Dir::Etc::SourceList "$dir/sources.list" Dir::Etc::SourceParts "$dir/parts" \
+        Dir::Etc::Parts "$dir/empty" Dir::State::status /dev/null APT::Sandbox::User "$(id -un)" >"$dir/apt.conf"
+    export APT_CONFIG=$dir/apt.conf
+}
+
+# publish_source NAME VERSION: adds a source package of one file to that mirror.
+publish_source() (
+    cd "$dir/mirror" || exit
+    file=$1_${2#*:}.dsc
+    echo "the source of $1 $2" >"$file"
+    printf 'Package: %s\nBinary: %s\nVersion: %s\nDirectory: .\nChecksums-Sha256:\n %s %s %s\n\n' "$1" "$1" "$2" \
+        "$(sha256sum <"$file" | cut -d ' ' -f 1)" "$(stat -c %s "$file")" "$file" >>Sources
+)

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # scripts/package.sh builds the same bytes from two clones of a commit, and its tarball is complete.
 . "$(dirname "$0")/../lib.sh"
+. "$(dirname "$0")/lib.sh"
 command -v dh >/dev/null || skip "debhelper is not installed"
 command -v flit >/dev/null || skip "flit is not installed"
 command -v patchelf >/dev/null || skip "patchelf is not installed"
@@ -17,20 +18,30 @@ commit_sources() (
         git add -f . && git -c user.name=test -c user.email=test@example.org commit -q --no-gpg-sign -m test
 )
 
-# build_in DIRECTORY UMASK [VARIABLE=VALUE...]
+# build_in DIRECTORY UMASK OPTION [VARIABLE=VALUE...]
 build_in() (
     umask "$2"
-    git clone -q "file://$dir/origin" "$1" && env "${@:3}" "$1/scripts/package.sh"
+    git clone -q "file://$dir/origin" "$1" && env "${@:4}" "$1/scripts/package.sh" ${3:+"$3"}
 )
 
 check "the sources are committed" commit_sources
-check "a clone is packaged" build_in a 002 TZ=UTC0 LC_ALL=C
-check "and another, in a different environment" build_in other/clone 077 TZ=NZST-12 LC_ALL=C.UTF-8 CFLAGS=-O1
+check "a clone is packaged" build_in a 002 '' TZ=UTC0 LC_ALL=C
+sources=$(tar -xOf a/build/raftd_*_linux_*.tar.gz --wildcards '*/licences/SOURCES')
+use_own_mirror
+for source in $sources; do publish_source "${source%=*}" "${source#*=}"; done
+check "and another, in a different environment and with the libraries' source" \
+    build_in other/clone 077 -sources TZ=NZST-12 LC_ALL=C.UTF-8 CFLAGS=-O1
+matches "the list of sources has those under the LGPL" 'gnutls28=.*libxcrypt=' "$sources"
+equals "their archive has each listed source" "$sources" \
+    "$(tar -xOf other/clone/build/raftd_*_library-sources_*.tar.gz | awk '{ print $4 "=" $5 }' | LC_ALL=C sort)"
+check "and a checksum" grep -q ' raftd_.*_library-sources_' other/clone/build/SHA256SUMS
 matches "the tarball and the Debian packages have checksums" ' raftd-[0-9.]+\.tar\.gz.* raftd_.*\.deb.* raftd-client_.*\.deb$' \
     "$(cat a/build/SHA256SUMS)"
 matches "and so have the client modules" ' raftd_client-.*\.whl.* raftd-client-.*\.tgz' "$(cat a/build/SHA256SUMS)"
 check "which are correct" env -C a/build sha256sum --quiet --check SHA256SUMS
 check "also for the second build" env -C other/clone/build sha256sum --quiet --check "$dir/a/build/SHA256SUMS"
+equals "everyone can read the files, whatever the umask" 644 \
+    "$(cd other/clone/build && cut -d ' ' -f 3 SHA256SUMS | xargs stat -c %a SHA256SUMS | sort -u)"
 
 matches "the binary tarball has a checksum" ' raftd_[0-9.]+_linux_[a-z0-9]+\.tar\.gz' "$(cat a/build/SHA256SUMS)"
 if may_mount; then

@@ -62,6 +62,10 @@ equals "the tarball has every manual page" "$(find "$top/man" -name '*.[178]' -p
 mapfile -t libraries < <(find "$unpacked/lib" -type f -printf '*/%f\n')
 for package in $(dpkg-query --search "${libraries[@]}" | grep -oP "^[^:]+(?=:$(dpkg --print-architecture):)" | sort -u); do
     check "the tarball has the licence of $package" cmp "/usr/share/doc/$package/copyright" "$unpacked/licences/$package"
+    # shellcheck disable=SC2016 # fields of dpkg-query
+    check "and names its exact source package" grep -qxF \
+        "$(dpkg-query --show --showformat '${source:Package}=${source:Version}' "$package:$(dpkg --print-architecture)")" \
+        "$unpacked/licences/SOURCES"
 done
 matches "the README states the glibc, and that there are no updates" 'glibc 2\.[0-9]+ or later.*get no updates' \
     "$(<"$unpacked/README")"
