@@ -49,8 +49,9 @@
  * fails). These continue as blank.
  *
  * Carrying out a plan can still fail: on a lock, on a corrupt file or marker, or on an etcd
- * database beside the served data that is not the imported one. raftd(8), STARTING, has these
- * rules too. */
+ * database beside the served data that is not the imported one. The cluster can also refuse a
+ * planned join, as it does for a wiped member that is started as etcd under its old name.
+ * raftd(8), STARTING, has these rules too. */
 #ifndef CMD_START_PLAN_H
 #define CMD_START_PLAN_H
 
