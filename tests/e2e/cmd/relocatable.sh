@@ -69,6 +69,13 @@ for package in $(dpkg-query --search "${libraries[@]}" | grep -oP "^[^:]+(?=:$(d
 done
 matches "the README states the glibc, and that there are no updates" 'glibc 2\.[0-9]+ or later.*get no updates' \
     "$(<"$unpacked/README")"
+if [ "$(. /etc/os-release && echo "$ID $VERSION_ID")" = 'debian 12' ]; then
+    needed=$(grep -oP 'glibc \K2\.[0-9]+' "$unpacked/README" | paste -s -d ' ')
+    for document in README man/raftd-operations.7; do
+        matches "$document names the same versions of glibc" "glibc ${needed% *}.*libcrypt\.so\.1.*glibc ${needed#* }" \
+            "$(<"$top/$document")"
+    done
+fi
 matches "raftd prefers a system's libcrypt, which suits its glibc" 'libcrypt\.so\.1 => /lib' "$(ldd "$unpacked/bin/raftd")"
 cp "$unpacked/bin/raftd" "$root$home/copy"
 matches "a copy of raftd finds no libraries on the system" 'error while loading shared' "$(as_user ./copy -version 2>&1)"
