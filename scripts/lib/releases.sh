@@ -17,14 +17,15 @@ unpack_release() {
     rm -rf "$2" && mkdir -p "$2" && git -C "$top" archive "${release_commits[$1]}" | tar -x -C "$2"
 }
 
-# build_release VERSION: builds $build/released/VERSION/raftd, unless another test has done so.
+# build_release VERSION [PROGRAM]: builds raftd, or raftctl, into $build/released/VERSION, unless
+# another test has done so.
 build_release() (
-    local into=$build/released/$1
+    local into=$build/released/$1 program=${2:-raftd}
     mkdir -p "$into" && cd "$into" && exec 9<. && flock 9 || exit
-    [ ! -e raftd ] || exit 0
+    [ ! -e "$program" ] || exit 0
     unpack_release "$1" source && mkdir source/build && cd source/build || exit
     quietly "autoreconf of $1" autoreconf -i ..
     quietly "configure of $1" ../configure -q --disable-dependency-tracking CFLAGS=-O0
-    MAKEFLAGS='' quietly "make of $1" make -j"$(nproc)" raftd
-    cd ../.. && mv source/build/raftd . && rm -rf source
+    MAKEFLAGS='' quietly "make of $1" make -j"$(nproc)" "$program"
+    cd ../.. && mv "source/build/$program" . && rm -rf source
 )
