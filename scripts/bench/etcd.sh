@@ -29,7 +29,8 @@ usage() {
 }
 
 declare -A contents=([small]='keys=10000 value=256' [objects]='keys=30000 value=4000' [million]='keys=1000000 value=256'
-    [large]='keys=200 value=200000' [distant]='keys=10000 value=256' [idle]='keys=2000 value=2000')
+    [bulk]='keys=1000000 value=256' [large]='keys=200 value=200000'
+    [distant]='keys=10000 value=256' [idle]='keys=2000 value=2000')
 # The store, the name of the line, "cloud" if it is a default line on cloud disks, its measure_
 # function, and the two arguments of that function.
 lines='small|put|cloud|leader|put
@@ -52,18 +53,19 @@ objects|churn|cloud|leader|churn
 objects|create|cloud|leader|create
 large|put-large|cloud|leader|put calls=8
 million|put-million|cloud|leader|put
-million|batch-million|cloud|leader|batch calls=8
 million|list-million||leader|list calls=1
 million|restart-follower||restart|follower
 million|restart-all||restart|all
 million|churn-million|cloud|leader|churn
 million|create-million|cloud|leader|create
+bulk|batch-million|cloud|leader|batch calls=8
+bulk|batch-new-million|cloud|leader|batch-new calls=8
 distant|put-distant||leader|put rate=700
 distant|range-distant||leader|get rate=700
 idle|quiet|cloud|once|put calls=1 rate=2 keys=12 value=500 warm_up=15 seconds=60'
 
 # A shorter warm-up would flatter raftd, which postpones work until its update queue has filled.
-declare -A long_warm_ups=([update-64-watches]=20 [churn]=15 [put-million]=60 [churn-million]=45)
+declare -A long_warm_ups=([update-64-watches]=20 [churn]=15 [put-million]=60 [churn-million]=45 [batch-million]=60)
 
 arguments=("$@")
 disk=local rounds=1 seconds='' warm_up='' age=20000 scheme=https other=etcd selected=''
@@ -160,6 +162,7 @@ create_clusters() {
 
 record() { # KIND FIGURES: see etcd-tables.awk
     echo "$line $system $round $1 ${2//$'\n'/ }" >>"$scratch/results"
+    note_report "$2"
 }
 
 has_started() { # PID

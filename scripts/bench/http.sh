@@ -93,6 +93,7 @@ measure_once() {
     before=$(cpu_ms "$@")
     out=$(load "$what" "$count" "$port")
     after=$(cpu_ms "$@")
+    note_report "$out"
     awk -v name="$system $what $count" -v cpu=$((after - before)) \
         '{ print name, $1, $2, $3, $5 ? cpu / $5 : 0, $6 }' <<<"$out" >>"$results"
 }

@@ -5,7 +5,7 @@
 #
 #   scripts/bench/move.sh [ROUNDS [KEYS [VALUE-BYTES]]]
 #
-# The defaults are 3 rounds, and 250000 keys of 4000 bytes, which need 10 GB of disk space.
+# The defaults are 3 rounds, and 250000 keys of 4000 bytes, which need 5 GB of disk space.
 set -eu
 . "$(dirname "$0")/../lib/common.sh"
 . "$top/scripts/bench/steal.sh"
@@ -44,11 +44,17 @@ fill() {
 
 # note_time WHAT COMMAND...
 note_time() {
-    local began
+    local began ticks
     sync -f "$scratch"
+    ticks=$(cpu_ticks)
     began=$EPOCHREALTIME
-    quietly "$1 on $system" "${@:2}"
+    "${@:2}"
     awk -v row="$1|$system" "BEGIN { print row \"|\" $EPOCHREALTIME - $began }" >>"$scratch/results"
+    note_steal "$(steal_since "$ticks")"
+}
+
+time_program() { # WHAT COMMAND...
+    note_time "$1" quietly "$1 on $system" "${@:2}"
 }
 
 has_last_key() { # PORT
@@ -64,17 +70,22 @@ check_keys() { # PORT
 }
 
 measure_backups() {
-    note_time "etcdctl snapshot save" etcdctl "$port" snapshot save "$home/backup"
-    note_time "a copy of that file, with dd and fsync" dd if="$home/backup" of="$home/copy" bs=1M conv=fsync
+    time_program "etcdctl snapshot save" etcdctl "$port" snapshot save "$home/backup"
+    time_program "a copy of that file, with dd and fsync" dd if="$home/backup" of="$home/copy" bs=1M conv=fsync
     rm "$home/copy"
     if [ "$system" = raftd ]; then
         rm "$home/backup"
-        note_time "raftctl backup" "$build/raftctl" -servers "127.0.0.1:$port" -timeout 10m backup "$home/backup"
-        note_time "raftd restore, or etcdutl" "$build/raftd" restore "$home/backup" "$home/restored"
+        time_program "raftctl backup" "$build/raftctl" -servers "127.0.0.1:$port" -timeout 10m backup "$home/backup"
+        time_program "raftd restore, or etcdutl" "$build/raftd" restore "$home/backup" "$home/restored"
     else
-        note_time "raftd restore, or etcdutl" "$tools/etcdutl" snapshot restore "$home/backup" --data-dir "$home/restored"
+        time_program "raftd restore, or etcdutl" "$tools/etcdutl" snapshot restore "$home/backup" --data-dir "$home/restored"
     fi
     rm -r "$home/backup" "$home/restored"
+}
+
+start_learner() { # PORT
+    ETCD_INITIAL_CLUSTER_STATE=existing start_members "$system" "$1"
+    wait_for 600 has_last_key "$1" || die "the new member of $system does not get the last key"
 }
 
 measure_learner() {
@@ -83,9 +94,7 @@ measure_learner() {
         --peer-urls "http://127.0.0.1:$((learner + peer_offset))"
     ports[$system]="$port $learner"
     create_disks $learner
-    sync -f "$scratch"
-    ETCD_INITIAL_CLUSTER_STATE=existing start_members "$system" $learner
-    note_time "a new learner, until it has the last key" wait_for 600 has_last_key $learner
+    note_time "a new learner, until it has the last key" start_learner $learner
     check_keys $learner
 }
 

@@ -1,5 +1,5 @@
 # steal.sh -- steal time: the share of a virtual machine's CPU time that its host withholds. It
-# distorts even the ratios within one run, so the benchmarks report it, and repeat a measurement
+# distorts even the ratios within one run, so a benchmark can report it, and repeat a measurement
 # that had too much. Sourced after common.sh.
 # shellcheck shell=bash
 
@@ -21,18 +21,33 @@ steal_since() { # TICKS: prints a percentage, rounded up
     echo $((all > 0 ? (100 * stolen + all - 1) / all : 0))
 }
 
+# note_steal PERCENTAGE: of one timed interval. A long preparation would hide it in the average.
+note_steal() {
+    [ "$1" -lt "${timed_steal:-0}" ] || timed_steal=$1
+}
+
+# note_report FIGURES: the output of a load program (tests/bench/report.h and costs.h).
+note_report() {
+    local figures
+    read -r -a figures <<<"${1//$'\n'/ }"
+    [ "${figures[5]:-0}" = 0 ] || has_failed_calls=yes
+    [ "${figures[15]:--}" = - ] || note_steal "$(awk "BEGIN { print int(${figures[15]} + 0.999) }")"
+}
+
 # repeat_if_disturbed RESULTS COMMAND...: the command appends its figures to the file RESULTS. Only
-# those of the last attempt remain there.
+# those of the last attempt remain there, so an attempt with failed calls is never repeated. Unless
+# the command notes the steal time of its intervals, that of the whole attempt counts.
 repeat_if_disturbed() {
-    local results_file=$1 size_before attempt ticks steal
+    local results_file=$1 size_before attempt ticks steal timed_steal has_failed_calls
     shift
     : >>"$results_file"
     size_before=$(stat -c %s "$results_file")
     for ((attempt = 1; ; attempt++)); do
-        ticks=$(cpu_ticks)
+        ticks=$(cpu_ticks) timed_steal='' has_failed_calls=''
         "$@"
-        steal=$(steal_since "$ticks")
+        steal=${timed_steal:-$(steal_since "$ticks")}
         [ "$steal" -gt $steal_limit ] || break
+        [ -z "$has_failed_calls" ] || break
         [ $attempt -lt $attempts_limit ] || break
         say "repeating a measurement with $steal% of steal time" >&2
         repetitions=$((repetitions + 1))

@@ -37,7 +37,10 @@ median() { # of an expression of awk over the rounds: one side has $1 to $6, the
 }
 
 measure_round() { # COMMAND...
-    "$@" | paste -s -d ' ' >>"$scratch/results"
+    local sides side
+    mapfile -t sides < <("$@")
+    for side in "${sides[@]}"; do note_report "$side"; done
+    echo "${sides[*]}" >>"$scratch/results"
 }
 
 # shellcheck disable=SC2016 # expressions of awk

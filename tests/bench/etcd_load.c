@@ -30,7 +30,7 @@ static const char usage[] =
     "usage: etcd_load PORT[,PORT...] MODE [keys=10000] [value=256] [calls=64] [seconds=4] [OPTION...]\n"
     "  fill    writes each key once; the other modes need that\n"
     "  put     Put of a key at random; with lease=1 all under one lease\n"
-    "  batch   Txn with Puts of 100 keys at random\n"
+    "  batch   Txn with Puts of 100 keys at random; batch-new creates 100 keys at random places\n"
     "  get     linearizable Range of a key at random\n"
     "  first   one such Range; prints nothing, and exits with 0 if the response is right\n"
     "  update  Txn as Kubernetes makes it: if mod_revision is as known then Put, else Range\n"

@@ -154,6 +154,23 @@ static void make_batch(struct caller *c, struct bytes *out)
     }
 }
 
+/* Each new key follows a random filled key. */
+static void make_batch_of_new_keys(struct caller *c, struct bytes *out)
+{
+    const unsigned suffix = (unsigned)random();
+
+    (void)c;
+    for (unsigned i = 0; i < BATCH_KEYS; i++) {
+        struct key_name name;
+        struct etcd_put_request put = put_of(choose_below(dataset.keys), &name);
+        char key[2 * KEY_SIZE];
+
+        snprintf(key, sizeof key, "%s-%08x", name.text, suffix + i);
+        put.key = view_of_text(key);
+        add_op(out, "success", "request_put", &put);
+    }
+}
+
 static bool check_batch(struct caller *c, struct view message)
 {
     struct etcd_txn_response response;
@@ -458,6 +475,7 @@ const struct mode modes[MODES] = {
     [FILL] = {"fill", {{KV "Txn", make_fill, has_revision, .writes_one_key = false}}},
     [PUT] = {"put", {{KV "Put", make_put, has_revision, .writes_one_key = true}}},
     [BATCH] = {"batch", {{KV "Txn", make_batch, check_batch, .writes_one_key = false}}},
+    [BATCH_NEW] = {"batch-new", {{KV "Txn", make_batch_of_new_keys, check_batch, .writes_one_key = false}}},
     [GET] = {"get", {{KV "Range", make_get, check_get, .writes_one_key = false}}},
     [FIRST] = {"first", {{KV "Range", make_get, check_get, .writes_one_key = false}}},
     [UPDATE] = {"update", {{KV "Txn", make_update, check_update, .writes_one_key = true}}},

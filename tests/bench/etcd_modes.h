@@ -63,7 +63,7 @@ struct mode {
     struct step steps[STEPS_MAX + 1]; /* up to the first one without a path */
 };
 
-enum { FILL, PUT, BATCH, GET, FIRST, UPDATE, CREATE, CHURN, LIST, EDIT, JOB, LOCK, MODES };
+enum { FILL, PUT, BATCH, BATCH_NEW, GET, FIRST, UPDATE, CREATE, CHURN, LIST, EDIT, JOB, LOCK, MODES };
 
 extern const struct mode modes[MODES];
 

@@ -62,11 +62,13 @@ matches "a list over TLS has no errors, and reports memory but no figures for an
     ' 0 - - ([-0-9.]+ ){3}([1-9][0-9.]+ ){2}[0-9.]+ - [0-9.]+$' \
     "$(generate list tls="$dir" pid="${pids[1]}" | paste -s -d ' ')"
 equals "new keys are created" 0 "$(errors_of create count=200 tls="$dir")"
+equals "also 100 in one transaction" '20 0' "$(counts_of batch-new count=20 tls="$dir")"
 equals "and others deleted" 0 "$(errors_of churn count=200 tls="$dir")"
 equals "large values are written in transactions that the server accepts" 0 \
     "$(errors_of fill keys=100 value=200000 tls="$dir")"
 
-# measure_with_steal PERCENTAGE...: one measurement, whose attempts have that much steal time.
+# measure_with_steal PERCENTAGE...: one measurement, whose attempts have that much steal time. Each
+# passes $report to note_report.
 measure_with_steal() (
     local shares=("$@") stolen_ticks=0 idle_ticks=0 count=0
     write_ticks() {
@@ -78,6 +80,7 @@ measure_with_steal() (
         idle_ticks=$((idle_ticks + 100 - shares[count]))
         count=$((count + 1))
         write_ticks
+        note_report "${report:-}"
         echo "attempt $count" >>"$dir/results"
     }
     RAFTD_BENCH_STAT=$dir/stat
@@ -94,6 +97,10 @@ equals "a disturbed one is replaced" \
     'earlier;attempt 2;Steal time: 23% of the run, at most 2% of a measurement; 1 repeated' "$(measure_with_steal 44 2)"
 matches "the third is kept, with a warning" '^earlier;attempt 3;.*at most 11% of a measurement; 2 repeated;The host was busy' \
     "$(measure_with_steal 44 30 11)"
+matches "an attempt with failed calls is kept" '^earlier;attempt 1;.*at most 44%' \
+    "$(report='9 1 2 3 27 5' measure_with_steal 44 2)"
+matches "a quiet warm-up does not hide a disturbed interval" '^earlier;attempt 3;.*at most 11%' \
+    "$(report=$'9 1 2 3 27 0\n- - - - - - - 50 - 10.2' measure_with_steal 1 1 1)"
 
 tables=$(printf 'put %s %s load %s 1 2 3 4 %s\n' raftd 1 900 0 etcd 1 100 0 raftd 2 1000 0 etcd 2 500 7 \
     raftd 3 800 0 etcd 3 200 0 | LC_ALL=C awk -f "$top/scripts/bench/etcd-tables.awk" || echo "status $?")
