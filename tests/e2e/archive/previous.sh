@@ -58,6 +58,7 @@ eventually "the previous release takes a base" 10 has_bases 1
 note_moment before 7
 
 change_to "$new"
+equals "all members run this release" 3 "$(ctl status | grep -c " $("$raftd" -version | awk '{ print $2; exit }') ")"
 note_moment upgraded 8
 check "a further key separates that revision from the change of users" ctl put separator 1
 check "a user is added" ctl user add web write:app/ -out web.token

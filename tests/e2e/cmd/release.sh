@@ -46,7 +46,7 @@ equals "everyone can read the files, whatever the umask" 644 \
 matches "the binary tarball has a checksum" ' raftd_[0-9.]+_linux_[a-z0-9]+\.tar\.gz' "$(cat a/build/SHA256SUMS)"
 if may_mount; then
     check "the binary tarball runs where it is unpacked" \
-        env top_builddir="$build" "$top/tests/e2e/cmd/relocatable.sh" a/build/raftd_*.tar.gz
+        env top_builddir="$build" "$top/tests/e2e/cmd/relocatable.sh" a/build/raftd_*_linux_*.tar.gz
 else
     skip_part "hiding the system's libraries from the binary tarball needs root and namespaces"
 fi
