@@ -77,7 +77,7 @@ source packages of all libraries. There are three ways to get them:
 
   - Unpack the release's file raftd_VERSION_library-sources_ARCHITECTURE.tar.gz, which
     "scripts/package.sh -sources" builds together with this directory.
-  - On that Debian release, run raftd's "scripts/build/fetch-sources.sh licences/SOURCES DIRECTORY".
-    It needs no root, but finds only versions that are still on the mirrors.
+  - On that Debian release, run "scripts/build/fetch-sources.sh licences/SOURCES DIRECTORY" from
+    raftd's source tarball. It needs no root, but finds only versions that are still on the mirrors.
   - For any version, install the package devscripts, and run "debsnap NAME VERSION".
 END
