@@ -178,11 +178,18 @@ offsite 3 'not the whole period' fetch -identity offsite.key -period gap
 
 afresh
 report=$'^copy: +revision [0-9]+ of cluster '$cluster$', 3 keys\nage: +[0-9]+[sm] \\(20.*Z\\)\nrecovery: +[0-9.]+s .*\ncluster: +'
-changes=$(ctl history -json) # the applied index also counts the leader's own entries
-matches "the cluster has a history" '"revision":' "$changes"
+
+# The applied index would not do, because it also counts the leader's own entries.
+cluster_contents() {
+    ctl history -json
+    ctl user list -json
+    curl -fsS -m "$patience" "$(at 1)/v3/lease/leases" -d '{}' | grep -oP '"leases":.*'
+}
+contents=$(cluster_contents)
+matches "the cluster has a history, a user and a lease" '"revision":.*"web".*"ID":"7"' "$contents"
 offsite 0 "${report}has the same keys now.The check has passed" check -identity offsite.key -max-age 1h30m
 check "it writes nothing to the bucket" diff -r intact bucket
-equals "or to the cluster" "$changes" "$(ctl history -json)"
+equals "or to the cluster" "$contents" "$(cluster_contents)"
 offsite 64 'takes a time' check -identity offsite.key -max-age 2
 
 mkdir raftd-cluster
