@@ -92,6 +92,7 @@ EXTRA_DIST += \
 	scripts/bench/etcd.sh \
 	scripts/bench/http.sh \
 	scripts/bench/install.sh \
+	scripts/bench/lib.sh \
 	scripts/bench/move.sh \
 	scripts/bench/quotas.sh \
 	scripts/bench/scale.sh \

@@ -7,8 +7,7 @@
 #
 # The defaults are 8 rounds, and 1000000 keys of 1000 bytes with as many changes.
 set -eu
-. "$(dirname "$0")/../lib/common.sh"
-. "$top/scripts/bench/steal.sh"
+. "$(dirname "$0")/lib.sh"
 
 rounds=${1:-8} keys=${2:-1000000}
 seconds=3
@@ -34,10 +33,6 @@ trap 'stop_observer; each_member kill_member; rm -rf "$all"' EXIT
 install_packages $packages_to_build $packages_to_run
 build_tree "$build"
 quietly "make in tests/bench" make -C "$build" tests/bench/make_dump tests/bench/load
-
-median() {
-    sort -g | awk '{ v[NR] = $1 } END { print (v[int((NR + 1) / 2)] + v[int(NR / 2) + 1]) / 2 }'
-}
 
 # cpu_us PID...: their CPU time so far.
 cpu_us() {

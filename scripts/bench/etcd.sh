@@ -20,13 +20,7 @@
 #                     built: first run `make bench-tools` in the build directory ($RAFTD_BUILD).
 #   -list             print the stores and their lines
 set -eu
-. "$(dirname "$0")/../lib/common.sh"
-. "$top/scripts/bench/steal.sh"
-
-usage() {
-    sed -n '2,/^set/{/^#/s/^# \{0,1\}//p}' "$0"
-    exit "$1"
-}
+. "$(dirname "$0")/lib.sh"
 
 declare -A contents=([small]='keys=10000 value=256' [objects]='keys=30000 value=4000' [million]='keys=1000000 value=256'
     [bulk]='keys=1000000 value=256' [large]='keys=200 value=200000'

@@ -9,13 +9,7 @@
 # -rounds (1), -seconds of each measurement (10), -connections ("1 8 64 256"): requests at a time,
 # each on a connection of its own, -json: the medians as JSON, too.
 set -eu
-. "$(dirname "$0")/../lib/common.sh"
-. "$top/scripts/bench/steal.sh"
-
-usage() {
-    sed -n '2,/^set/{/^#/s/^# \{0,1\}//p}' "$0"
-    exit "$1"
-}
+. "$(dirname "$0")/lib.sh"
 
 seconds=10 rounds=1 connections="1 8 64 256" json=''
 while [ $# -gt 0 ]; do

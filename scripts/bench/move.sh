@@ -7,13 +7,11 @@
 #
 # The defaults are 3 rounds, and 250000 keys of 4000 bytes, which need 5 GB of disk space.
 set -eu
-. "$(dirname "$0")/../lib/common.sh"
-. "$top/scripts/bench/steal.sh"
+. "$(dirname "$0")/lib.sh"
 
 rounds=${1:-3} keys=${2:-250000} value_size=${3:-4000}
 if [[ $# -gt 3 || ! "$rounds $keys $value_size " =~ ^([1-9][0-9]* ){3}$ ]]; then
-    sed -n '2,/^set/{/^#/s/^# \{0,1\}//p}' "$0" >&2
-    exit 64
+    usage 64 >&2
 fi
 
 other=etcd disk=local scheme=http
@@ -111,8 +109,8 @@ measure() {
 }
 
 median_of() { # WHAT SYSTEM
-    awk -F '|' -v row="$1|$2" '$1 "|" $2 == row { print $3 }' "$scratch/results" | sort -g |
-        awk '{ all[NR] = $1 } END { if (NR) printf "%.1f", (all[int((NR + 1) / 2)] + all[int(NR / 2) + 1]) / 2 }'
+    awk -F '|' -v row="$1|$2" '$1 "|" $2 == row { print $3 }' "$scratch/results" | median |
+        awk '{ printf "%.1f", $1 }'
 }
 
 # shellcheck disable=SC2086 # lists of words

@@ -8,8 +8,7 @@
 # The defaults are 6 rounds, 1000000 keys of 256 bytes, turns of 30 seconds, and a quota of 64 MiB.
 # RAFTD_BENCH_BUILD names a build directory to use as it is; it needs tests/bench/load.
 set -eu
-. "$(dirname "$0")/../lib/common.sh"
-. "$top/scripts/bench/steal.sh"
+. "$(dirname "$0")/lib.sh"
 
 rounds=${1:-6} keys=${2:-1000000} seconds=${3:-30} quota=$((${4:-64} << 20))
 routine_seconds=60 # more than the interval between routine scans of these keys
@@ -42,10 +41,6 @@ if [ -z "${RAFTD_BENCH_BUILD:-}" ]; then
     build_tree "$build"
     quietly "make in tests/bench" make -C "$build" tests/bench/load
 fi
-
-median() {
-    sort -g | awk '{ v[NR] = $1 } END { print (v[int((NR + 1) / 2)] + v[int(NR / 2) + 1]) / 2 }'
-}
 
 lines() { # PREFIX COUNT
     seq -f "{\"key\":\"$1%.0f\",\"value\":\"$(printf %0256d 0)\"}" "$2"

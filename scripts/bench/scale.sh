@@ -10,13 +10,7 @@
 # 15 GB of disk space. -rounds (1), -seconds of each measurement (5), -keys in the store of "keys"
 # (10000000), -json: the medians as JSON, too.
 set -eu
-. "$(dirname "$0")/../lib/common.sh"
-. "$top/scripts/bench/steal.sh"
-
-usage() {
-    sed -n '2,/^set/{/^#/s/^# \{0,1\}//p}' "$0"
-    exit "$1"
-}
+. "$(dirname "$0")/lib.sh"
 
 rounds=1 seconds=5 keys=10000000 json=''
 while [ $# -gt 0 ]; do

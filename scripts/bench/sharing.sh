@@ -6,8 +6,7 @@
 #
 #   scripts/bench/sharing.sh [-rounds N] [-seconds N]        by default 5 rounds of 5 seconds
 set -eu
-. "$(dirname "$0")/../lib/common.sh"
-. "$top/scripts/bench/steal.sh"
+. "$(dirname "$0")/lib.sh"
 . "$top/scripts/bench/users-cluster.sh"
 
 rounds=5 seconds=5

@@ -28,10 +28,12 @@ note_steal() {
 
 # note_report FIGURES: the output of a load program (tests/bench/report.h and costs.h).
 note_report() {
-    local figures
+    local figures errors steal
     read -r -a figures <<<"${1//$'\n'/ }"
-    [ "${figures[5]:-0}" = 0 ] || has_failed_calls=yes
-    [ "${figures[15]:--}" = - ] || note_steal "$(awk "BEGIN { print int(${figures[15]} + 0.999) }")"
+    errors=${figures[5]:-0}
+    steal=${figures[15]:--}
+    [ "$errors" = 0 ] || has_failed_calls=yes
+    [ "$steal" = - ] || note_steal "$(awk "BEGIN { print int($steal + 0.999) }")"
 }
 
 # repeat_if_disturbed RESULTS COMMAND...: the command appends its figures to the file RESULTS. Only

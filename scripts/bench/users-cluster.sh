@@ -1,12 +1,7 @@
 # users-cluster.sh -- three members with an administrator, for users.sh and sharing.sh. Sourced
-# after common.sh.
+# after lib.sh.
 # shellcheck shell=bash
 # shellcheck disable=SC2034,SC2154 # shared with common.sh, members.sh and the benchmark
-
-usage() {
-    sed -n '2,/^set/{/^#/s/^# \{0,1\}//p}' "$0"
-    exit "$1"
-}
 
 take_options() { # sets `rounds` and `seconds`
     while [ $# -gt 0 ]; do

@@ -5,8 +5,7 @@
 #
 #   scripts/bench/users.sh [-rounds N] [-seconds N]        by default 7 rounds of 2 seconds
 set -eu
-. "$(dirname "$0")/../lib/common.sh"
-. "$top/scripts/bench/steal.sh"
+. "$(dirname "$0")/lib.sh"
 . "$top/scripts/bench/users-cluster.sh"
 
 rounds=7 seconds=2
@@ -31,9 +30,8 @@ alone_and_beside_a_flood() { # FLOOD LOAD...
     wait
 }
 
-median() { # of an expression of awk over the rounds: one side has $1 to $6, the other $7 to $12
-    awk "{ print $1 }" "$scratch/results" | sort -g |
-        awk '{ all[NR] = $1 } END { print (all[int((NR + 1) / 2)] + all[int(NR / 2) + 1]) / 2 }'
+median_of() { # of an expression of awk over the rounds: one side has $1 to $6, the other $7 to $12
+    awk "{ print $1 }" "$scratch/results" | median
 }
 
 measure_round() { # COMMAND...
@@ -50,8 +48,8 @@ print_line() { # NAME COMMAND...
         repeat_if_disturbed "$scratch/results" measure_round "${@:2}"
     done
     awk 'NF != 12 || $6 + $12 > 0 { exit 1 }' "$scratch/results" || die "calls have failed in the line '$1'"
-    printf '%-34s %7.0f %7.0f %6.2f %7.2f %7.2f %6.2f\n' "$1" "$(median '$1')" "$(median '$7')" "$(median '$7 / $1')" \
-        "$(median '$3')" "$(median '$9')" "$(median '$9 / $3')"
+    printf '%-34s %7.0f %7.0f %6.2f %7.2f %7.2f %6.2f\n' "$1" "$(median_of '$1')" "$(median_of '$7')" "$(median_of '$7 / $1')" \
+        "$(median_of '$3')" "$(median_of '$9')" "$(median_of '$9 / $3')"
 }
 
 prepare_build
