@@ -30,7 +30,7 @@ for with in "gcc -O0" "clang -O1"; do
     read -ra compiler <<<"$with"
     command -v "${compiler[0]}" >/dev/null || continue
     (cd "$top_srcdir" && "${compiler[@]}" -w -std=gnu11 -D_GNU_SOURCE "-DPACKAGE_VERSION=\"$version\"" -Isrc \
-        "${limits[@]}" "${sources[@]}" -lxxhash -lcrypto -pthread -o "$work/sim")
+        "${limits[@]}" "${sources[@]}" -lxxhash -lcrypto -lyaml -pthread -o "$work/sim")
     traces "$work/sim" >"$work/there"
     compared=$((compared + 1))
     if cmp -s "$work/here" "$work/there"; then
