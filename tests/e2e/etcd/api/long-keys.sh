@@ -70,7 +70,8 @@ curl -sN -m "$patience" "$(at "$other")/db/?prefix=$stem&watch" >>watched &
 helpers+=($!)
 eventually "a watch lists the keys of a long prefix" 10 grep -q '^{"revision"' watched
 answers GET "$other" "/db/${stem}a" 200
-curl -s -m "$patience" -H "If-None-Match: $(header ETag)" "$(at "$other")/db/${stem}a?wait=$patience" >waited &
+etag=$(header ETag) # now, because the next request replaces the headers
+curl -s -m "$patience" -H "If-None-Match: $etag" "$(at "$other")/db/${stem}a?wait=$patience" >waited &
 helpers+=($!)
 answers PUT "$lead" "/db/${stem}a" 204 -d changed
 eventually "a wait ends with the change" 10 grep -qsx changed waited
@@ -107,7 +108,8 @@ matches "and is told the limit" 'at most 4096 bytes' "$(etcdctl put "${stem}cc" 
 http GET "$other" /db/?prefix=k
 same "its range has the order of the listing" "$body" "$(etcdctl get --prefix k --keys-only | grep .)"
 same "bounds may be longer than any key" "${stem}c" "$(etcdctl get "${stem}a$stem" "${stem}c$stem" --keys-only)"
-etcdctl watch --prefix "$stem" --prev-kv --rev "$(($(applied_of "$lead") + 1))" >events &
+next_revision=$(($(applied_of "$lead") + 1))
+etcdctl watch --prefix "$stem" --prev-kv --rev "$next_revision" >events &
 helpers+=($!)
 printf '%s\n' "value(\"${stem}c\") = \"by-etcdctl\"" '' "put ${stem}c by-txn" '' '' >request
 equals "a transaction compares" "SUCCESS OK" "$(etcdctl txn <request | xargs)"
