@@ -11,6 +11,7 @@ prepare_released() {
     has_release "$tested_release" || die "the git history has no release $tested_release; use a full clone"
     unpack_release "$tested_release" "$build/$released_tree"
     skip_unknown_fields "$build/$released_tree/tests/e2e/etcd/client.py"
+    continue_after_failures "$build/$released_tree/tests/e2e"
     # api/page.sh compares the console that raftd serves with these files.
     rm -rf "$build/$released_tree/src/console"
     cp -r "$top/src/console" "$build/$released_tree/src/console"
@@ -21,6 +22,13 @@ prepare_released() {
 skip_unknown_fields() {
     [ -e "$1" ] || return 0
     sed -i '/= FIELDS\[kind\]\[tag >> 3\]$/i\        if tag >> 3 not in FIELDS[kind]: continue' "$1"
+}
+
+# continue_after_failures DIRECTORY: some tests end early if a check has failed, to save time. An
+# accepted failure would then hide the rest of the test.
+continue_after_failures() {
+    # shellcheck disable=SC2016 # the text of the tests
+    find "$1" -name '*.sh' -exec sed -i -E 's/\[ "?\$not_oks"? = 0 \] \|\|/true ||/' {} +
 }
 
 released_tests() {
