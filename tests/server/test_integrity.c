@@ -613,6 +613,67 @@ START_TEST(the_only_voter_stays_quarantined_and_changes_nothing)
 }
 END_TEST
 
+/* ---- an entry that fails during the start ---- */
+
+/* Restarts the only voter with a last entry that it has recorded as applied, and that now fails.
+ * Returns the index of that entry. */
+static raft_index restart_with_failing_entry(void)
+{
+    struct entry *e = entry_new(RAFT_COMMAND, 3);
+    struct log_state log;
+
+    a_leader_of(1);
+    ck_assert_int_eq(log_store_state(m.log, &log), 0);
+    const struct raft_pos pos = {log.last + 1, log.hard.term};
+    const struct log_write write = {.hard = log.hard, .first = pos.index, .last = pos.index, .entries = &e};
+
+    memset(entry_payload_buffer(e), 0xee, 3);
+    entry_finish(e);
+    entry_stamp(e, pos);
+    ck_assert_int_eq(log_store_write(m.log, &write), 0);
+    entry_unref(e);
+    log_store_record_applied(m.log, (struct log_applied){pos, m.s.store.published});
+    member_reopen(&m);
+    return pos.index;
+}
+
+static void expect_quarantine_for_entry(raft_index index)
+{
+    char expected[64];
+
+    snprintf(expected, sizeof expected, "entry %llu cannot be applied", (unsigned long long)index);
+    ck_assert_int_eq(m.s.lifecycle.failure, 0);
+    ck_assert(integrity_is_quarantined(&m.s));
+    ck_assert_str_eq(integrity_public_reason(&m.s).text, expected);
+}
+
+/* `raftd recover -before` needs the entry's number. */
+START_TEST(the_quarantine_names_an_entry_that_failed_during_the_start)
+{
+    const raft_index failing = restart_with_failing_entry();
+
+    run_all(&m);
+
+    expect_quarantine_for_entry(failing);
+    member_destroy(&m);
+}
+END_TEST
+
+START_TEST(a_compaction_before_the_quarantine_keeps_the_log_and_the_member)
+{
+    const raft_index failing = restart_with_failing_entry();
+
+    m.s.log.max_entries = 2;
+    ck_assert(run_task(&m, &snapshotter_ops, 0, m.snapshotter));
+    ck_assert_uint_gt(m.s.log.compact_at, m.now); /* it has tried */
+    run_all(&m);
+
+    expect_quarantine_for_entry(failing);
+    ck_assert_uint_eq(status_of(&m).base.index, 0);
+    member_destroy(&m);
+}
+END_TEST
+
 /* ---- the scrub ---- */
 
 /* Makes a whole pass, and returns how many records and rows it has verified. */
@@ -663,4 +724,6 @@ TEST_MAIN("integrity", the_same_hash_is_agreement, a_member_that_differs_from_a_
           a_member_that_differed_at_the_checkpoint_does_not_agree, only_comparable_hashes_are_compared,
           only_a_mismatch_of_the_leader_for_our_hash_counts, a_quarantined_member_applies_and_answers_nothing,
           a_quarantine_during_an_apply_asks_for_that_batch, a_snapshot_ends_the_quarantine,
-          the_only_voter_stays_quarantined_and_changes_nothing, a_pass_has_the_leases)
+          the_only_voter_stays_quarantined_and_changes_nothing,
+          the_quarantine_names_an_entry_that_failed_during_the_start,
+          a_compaction_before_the_quarantine_keeps_the_log_and_the_member, a_pass_has_the_leases)

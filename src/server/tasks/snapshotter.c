@@ -283,6 +283,21 @@ static void snapshotter_work(void *job)
     }
 }
 
+static void snapshotter_synced(struct shared *s, raft_time now, const struct snapshotter_job *j)
+{
+    switch (j->err) {
+    case 0:
+        compaction_end(s, now, j->target, j->synced);
+        break;
+    case ERR_NO_RESOURCES: /* a later round tries again */
+    case ERR_CORRUPT:      /* the applier or the scrubber quarantines the store, with the cause */
+        break;
+    default:
+        shared_fail(s, j->err, "the store cannot be synced");
+        break;
+    }
+}
+
 static void snapshotter_dump_failed(struct dump *dump, raft_time now, const struct snapshotter_job *j)
 {
     dump->retry_at = now + snapshot_retry_delay(now - j->began_at);
@@ -336,10 +351,7 @@ static void snapshotter_done(struct shared *s, raft_time now, void *job)
     case SNAPSHOTTER_NOTHING:
         break;
     case SNAPSHOTTER_COMPACT:
-        if (j->err == 0)
-            compaction_end(s, now, j->target, j->synced);
-        else if (j->err != ERR_NO_RESOURCES)
-            shared_fail(s, j->err, "the store cannot be synced");
+        snapshotter_synced(s, now, j);
         break;
     case SNAPSHOTTER_DUMP:
         snapshotter_dumped(s, now, j);

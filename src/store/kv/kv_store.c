@@ -258,9 +258,11 @@ static int open_end(struct kv_store *s, int err)
 
 static int open_begin(struct kv_store *s)
 {
-    int err = 0;
+    int err = env_failure(s->env);
 
     CHECK(s->open.txn == NULL);
+    if (err != 0) /* the entries that caused it remain its explanation */
+        return err;
     s->failed_first = 0;
     s->failed_last = 0;
     err = env_write_begin(s->env, &s->open.txn);

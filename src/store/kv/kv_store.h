@@ -101,8 +101,8 @@ int kv_store_read_auth(struct kv_store *s, struct bytes *records);
  * applier may call it. */
 int kv_store_commit(struct kv_store *s);
 /* Explains the error that kv_store_apply or kv_store_commit has just returned: fills *why with the
- * failed entry and with LMDB's or the system's own message. Returns `err`. Only the applier may
- * call it. */
+ * failed entry and with LMDB's or the system's own message. If an earlier error has stopped the
+ * store, it names the entry of that error. Returns `err`. Only the applier may call it. */
 int kv_store_explain(const struct kv_store *s, int err, struct why *why);
 /* Returns whether a commit has cleanup to do: deleting history rows below the compact revision, or
  * releasing free pages or merging the update queue because the disk needs the space. Only the
@@ -160,7 +160,8 @@ void kv_store_set_urgent(struct kv_store *s, bool is_urgent);
  * hung disk. Any thread may call it. */
 uint64_t kv_store_steps(const struct kv_store *s);
 
-/* Flushes the store, and sets *synced to the index up to which it is durable. */
+/* Flushes the store, and sets *synced to the index up to which it is durable. If an error has
+ * stopped the store (kv_store_apply_for), it returns that error. */
 int kv_store_sync(struct kv_store *s, raft_index *synced);
 
 /* Returns whether the store's file was replaced by something other than raftd. Any thread may call

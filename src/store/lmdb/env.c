@@ -192,6 +192,11 @@ int env_write_failed(struct env *e, int err)
     return err;
 }
 
+int env_failure(struct env *e)
+{
+    return atomic_load(&e->failed);
+}
+
 bool env_format_is_changing(struct env *e)
 {
     return atomic_load(&e->format_changes) % 2 != 0;
@@ -429,8 +434,8 @@ int env_sync(struct env *e)
     struct env_file *f;
     int rc;
 
-    if (atomic_load(&e->failed) != 0)
-        return atomic_load(&e->failed);
+    if (env_failure(e) != 0)
+        return env_failure(e);
     f = env_file_use(e);
     rc = fdatasync(f->sync_fd); /* that of flush.c */
     env_file_release(f);

@@ -223,6 +223,8 @@ int env_error(struct env *e, int rc);
  * this thread. Otherwise it returns err_text(err). */
 const char *env_error_text(int err);
 
+/* Returns the permanent error of an earlier write, ERR_IO or ERR_CORRUPT, or 0 if there is none. */
+int env_failure(struct env *e);
 /* Begins a write transaction. After a write that ended in ERR_IO or ERR_CORRUPT every call returns
  * that error, because the state on the disk is unknown. */
 int env_write_begin(struct env *e, MDB_txn **out);

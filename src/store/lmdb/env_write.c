@@ -11,7 +11,7 @@
 
 int env_write_begin(struct env *e, MDB_txn **out)
 {
-    int err = atomic_load(&e->failed);
+    int err = env_failure(e);
 
     if (err == 0)
         err = env_stay_ahead(e);
