@@ -29,6 +29,13 @@ set_link_speed() { # BYTES-PER-SECOND
     link=$!
 }
 
+# Responses to etcd's writes saturate the link, and a forwarded large change would wait behind them
+# for minutes. Server 3 therefore forwards only the HTTP requests that ask for it.
+start_behind_slow_link() { # OPTION...
+    set_link_speed 15000
+    RAFTD_FORWARD=0 native 3 -bind 127.0.0.3 "$@"
+}
+
 make_leader() { # N
     eventually "server $1 leads" 20 succeeds "$1" /cluster/leader -d "m$1"
 }
@@ -93,8 +100,7 @@ joining() {
 }
 
 receiving_snapshot() {
-    set_link_speed 15000
-    native 3 -bind 127.0.0.3 -join "$(url 1)"
+    start_behind_slow_link -join "$(url 1)"
     hold "receiving a snapshot" 3 'bytes of the snapshot|no leader'
     set_link_speed 1e9
     recovers
@@ -104,9 +110,7 @@ receiving_snapshot() {
 quarantined() {
     stop 3
     check "$setting: a store is corrupted" "$tools/corrupt_store" bit m3/kv kept/a 70
-    set_link_speed 15000
-    # Responses to etcd's writes saturate the link. A forwarded large change would wait behind them.
-    RAFTD_FORWARD=0 native 3 -bind 127.0.0.3
+    start_behind_slow_link
     eventually "$setting: its server starts" 20 look 3 /livez
     request 3 '/db/kept/a?stale' -o /dev/null
     hold quarantined 3 quarantined
