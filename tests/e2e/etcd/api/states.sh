@@ -101,6 +101,8 @@ joining() {
 
 receiving_snapshot() {
     start_behind_slow_link -join "$(url 1)"
+    # Traffic that started earlier would delay the transfer until the link is fast again.
+    eventually "$setting: a snapshot transfer begins" 20 is_unready 3 'bytes of the snapshot'
     hold "receiving a snapshot" 3 'bytes of the snapshot|no leader'
     set_link_speed 1e9
     recovers
