@@ -102,6 +102,7 @@ EXTRA_DIST += \
 	scripts/bench/users-cluster.sh \
 	scripts/bench/users.sh \
 	scripts/build/fetch-sources.sh \
+	scripts/build/find-compiler.sh \
 	scripts/build/make-relocatable.sh \
 	scripts/check/advice.py \
 	scripts/check/comments.sh \
@@ -128,6 +129,7 @@ EXTRA_DIST += \
 	scripts/debian \
 	scripts/lib/arm64.sh \
 	scripts/lib/common.sh \
+	scripts/lib/lint-c.sh \
 	scripts/lib/members.sh \
 	scripts/lib/one-test.sh \
 	scripts/lib/packages-of.sh \

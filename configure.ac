@@ -9,6 +9,9 @@ AM_SILENT_RULES([yes])
 # Whether the person who configures chose CFLAGS: sanitizers and coverage want another default than "-g -O2".
 AS_IF([test -n "${CFLAGS+set}"], [raftd_own_cflags=yes], [raftd_own_cflags=no])
 
+# scripts/build/find-compiler.sh has the required versions.
+AS_IF([test -n "$host_alias"], [: "${CC:=$host_alias-gcc}"])
+CC=$(CC=$CC "$srcdir/scripts/build/find-compiler.sh") || AC_MSG_ERROR([no suitable C compiler])
 AC_PROG_CC
 AC_MSG_CHECKING([whether $CC builds for Linux with glibc])
 AC_COMPILE_IFELSE([AC_LANG_PROGRAM([[#include <stdio.h>]], [[return __linux__ + __GLIBC__;]])],
@@ -44,7 +47,7 @@ AC_ARG_ENABLE([coverage],
   [AS_HELP_STRING([--enable-coverage], [count the lines that tests reach (gcov)])],
   [], [enable_coverage=no])
 AC_ARG_ENABLE([fuzzers],
-  [AS_HELP_STRING([--enable-fuzzers], [build the libFuzzer programs of tests/fuzz; needs CC=clang])],
+  [AS_HELP_STRING([--enable-fuzzers], [build the libFuzzer programs of tests/fuzz; needs CC=clang-22])],
   [], [enable_fuzzers=no])
 AC_ARG_ENABLE([werror],
   [AS_HELP_STRING([--enable-werror], [a warning ends the build])],
@@ -59,16 +62,6 @@ AS_IF([test "$enable_yields" = default],
 
 # ---- flags of the compiler ----
 
-# RAFTD_TRY_FLAG(VARIABLE, FLAG): adds FLAG to VARIABLE if the compiler takes it without complaint.
-AC_DEFUN([RAFTD_TRY_FLAG], [
-  AC_MSG_CHECKING([whether $CC takes $2])
-  raftd_saved_cflags=$CFLAGS
-  CFLAGS="$CFLAGS -Werror $2"
-  AC_COMPILE_IFELSE([AC_LANG_SOURCE([[int raftd_flag_probe;]])],
-    [AC_MSG_RESULT([yes]); $1="$$1 $2"], [AC_MSG_RESULT([no])])
-  CFLAGS=$raftd_saved_cflags
-])
-
 # RAFTD_NEED_FLAGS(WHAT, CFLAGS, LDFLAGS): ends configure unless a program links with these.
 AC_DEFUN([RAFTD_NEED_FLAGS], [
   AC_MSG_CHECKING([whether $CC can build with $2])
@@ -81,22 +74,16 @@ AC_DEFUN([RAFTD_NEED_FLAGS], [
   CFLAGS=$raftd_saved_cflags LDFLAGS=$raftd_saved_ldflags
 ])
 
-RAFTD_CPPFLAGS=
-RAFTD_CFLAGS="-std=gnu11 -pthread"
-RAFTD_SRC_CFLAGS=
-RAFTD_LDFLAGS=-pthread
+# scripts/lib/lint-c.sh reads this list.
+raftd_warnings="-Wall -Wextra -Wpedantic -Wshadow -Wmissing-prototypes -Wwrite-strings -Wcast-qual
+  -Wformat=2 -Wundef -Wvla -Wswitch-enum"
 
-m4_foreach_w([flag], [-Wall -Wextra -Wpedantic -Wshadow -Wstrict-prototypes -Wmissing-prototypes
-                      -Wold-style-definition -Wwrite-strings -Wcast-qual -Wformat=2 -Wundef -Wvla -Wswitch-enum],
-  [RAFTD_TRY_FLAG([RAFTD_CFLAGS], flag)])
-# gcc 11 reports the omitted fields of a designated initializer that ends with a compound literal.
-AC_COMPILE_IFELSE([AC_LANG_SOURCE([[#pragma GCC diagnostic error "-Wmissing-field-initializers"
-                                    struct outer { struct inner { int a; } given; int omitted; };
-                                    struct outer probe(int a) { return (struct outer){.given = (struct inner){.a = a}}; }]])],
-  [], [RAFTD_TRY_FLAG([RAFTD_CFLAGS], [-Wno-missing-field-initializers])])
-RAFTD_TRY_FLAG([RAFTD_SRC_CFLAGS], [-Wconversion])
+RAFTD_CPPFLAGS=
+RAFTD_CFLAGS=$(echo -std=gnu23 -pthread $raftd_warnings)
 # Handlers of civetweb have some 79 KB of stack: what is large goes on the heap.
-RAFTD_TRY_FLAG([RAFTD_SRC_CFLAGS], [-Wframe-larger-than=32768])
+RAFTD_SRC_CFLAGS="-Wconversion -Wframe-larger-than=32768"
+# Debuggers and Debian's tools find a program's symbols by its build ID.
+RAFTD_LDFLAGS="-pthread -Wl,--build-id"
 AS_IF([test "$enable_werror" != no], [RAFTD_CFLAGS="$RAFTD_CFLAGS -Werror"])
 
 AS_IF([test "$enable_invariants" != no], [RAFTD_CPPFLAGS="$RAFTD_CPPFLAGS -DRAFTD_INVARIANTS=1"])
@@ -132,8 +119,8 @@ AS_IF([test "$enable_coverage" != no],
    RAFTD_LDFLAGS="$RAFTD_LDFLAGS --coverage"])
 
 AS_IF([test "$enable_hardening" != no],
-  [RAFTD_TRY_FLAG([RAFTD_CFLAGS], [-fstack-protector-strong])
-   RAFTD_TRY_FLAG([RAFTD_CFLAGS], [-fPIE])
+  [RAFTD_CFLAGS="$RAFTD_CFLAGS -fstack-protector-strong -fPIE"
+   RAFTD_LDFLAGS="$RAFTD_LDFLAGS -pie -Wl,-z,relro -Wl,-z,now"
    # Fortified calls need an optimising compiler, and hide from the sanitizers what these would see.
    AS_IF([test "$enable_sanitizers" = no],
      [AC_MSG_CHECKING([whether libc calls can be fortified])
@@ -146,14 +133,7 @@ AS_IF([test "$enable_hardening" != no],
         [AC_MSG_RESULT([yes])
          RAFTD_CPPFLAGS="$RAFTD_CPPFLAGS -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2"],
         [AC_MSG_RESULT([no, CFLAGS do not optimise])])
-      CFLAGS=$raftd_saved_cflags])
-   AC_MSG_CHECKING([whether $CC links with -pie -Wl,-z,relro -Wl,-z,now])
-   raftd_saved_cflags=$CFLAGS raftd_saved_ldflags=$LDFLAGS
-   CFLAGS="$CFLAGS -fPIE" LDFLAGS="$LDFLAGS -pie -Wl,-z,relro -Wl,-z,now"
-   AC_LINK_IFELSE([AC_LANG_PROGRAM],
-     [AC_MSG_RESULT([yes]); RAFTD_LDFLAGS="$RAFTD_LDFLAGS -pie -Wl,-z,relro -Wl,-z,now"],
-     [AC_MSG_RESULT([no])])
-   CFLAGS=$raftd_saved_cflags LDFLAGS=$raftd_saved_ldflags])
+      CFLAGS=$raftd_saved_cflags])])
 
 # ---- libraries ----
 

@@ -47,13 +47,9 @@ having() {
     grep -lIE "$1" /dev/null "${files[@]}" || true
 }
 
-mapfile -t sources < <(named '^(src|tests)/.*\.c$')
-mapfile -t own_sources < <(named '^src/.*\.c$')
-mapfile -t headers < <(named '^(src|tests)/.*\.h$')
 mapfile -t shells < <(having '^#!.*(bash|/bin/sh)|^# shellcheck shell=' | grep -E '^(scripts|tests|\.ci)/')
 # Python is known by its name, or in a script without a suffix by its #! line.
 mapfile -t pythons < <(named '\.py$' && having '^#!.*python' | grep -vE '\.[^/]*$')
-flags=(-std=gnu11 -Isrc -Itests -D_GNU_SOURCE '-DPACKAGE_VERSION="lint"')
 
 bad=0 absent=
 # in_parallel COUNT COMMAND [ARGUMENT...]: runs it on all processors, with COUNT lines from stdin at
@@ -71,61 +67,7 @@ has() {
     return 1
 }
 
-# has_14 TOOL: whether version 14 is installed, as in Debian 12. Other versions demand another
-# format.
-has_14() {
-    has "$1" || return 1
-    "$1" --version | grep -q 'version 14\.' || { say "SKIPPED in part: $1 is not version 14"; return 1; }
-}
-
-lint_format() {
-    has_14 clang-format || return 0
-    printf '%s\n' "${sources[@]}" "${headers[@]}" | in_parallel 100 clang-format --dry-run --Werror
-}
-
-# tidy_files CHECKS [FLAG...]: runs clang-tidy on the files that stdin names.
-tidy_files() {
-    in_parallel 4 sh -c 'clang-tidy --quiet "$@" -- '"$(printf '%q ' "${flags[@]}" "${@:2}")"' 2>/dev/null' \
-        clang-tidy --checks="$1"
-}
-
-# clang_tidy CHECKS: with those of .clang-tidy, changed by CHECKS. It also reports the compiler
-# warnings that configure.ac enables, so that "scripts/test ci" needs no build with clang.
-clang_tidy() {
-    local warnings status=0
-    has_14 clang-tidy || return 0
-    mapfile -t warnings < <(sed -n '/^m4_foreach_w(.flag/,/RAFTD_TRY_FLAG/p' configure.ac | grep -oE -- '-W[a-z0-9=-]+')
-    [ ${#warnings[@]} -gt 0 ] || die "the list of warnings in configure.ac is not found"
-    printf '%s\n' "${own_sources[@]}" | tidy_files "$1" "${warnings[@]}" -Wconversion || status=1
-    named '^tests/.*\.c$' | tidy_files "$1" "${warnings[@]}" || status=1
-    return "$status"
-}
-
-lint_tidy() {
-    clang_tidy '-clang-analyzer-*'
-}
-
-# clang's analysis of all paths through a function.
-lint_paths() {
-    clang_tidy '-bugprone-*,-cert-*,-misc-*,-performance-*,-readability-*'
-}
-
-# gcc's analysis of all paths through a function. Its reports are warnings, so the output decides,
-# not the status.
-lint_analyzer() {
-    local said
-    has gcc || return 0
-    said=$(printf '%s\n' "${own_sources[@]}" | in_parallel 1 gcc "${flags[@]}" -O1 -fanalyzer -S -o /dev/null 2>&1) || true
-    [ -z "$said" ] || { say "$said"; return 1; }
-}
-
-lint_cppcheck() {
-    has cppcheck || return 0
-    [ ${#own_sources[@]} -gt 0 ] || return 0
-    cppcheck --quiet --library=scripts/check/cppcheck.cfg --std=c11 --language=c --enable=warning,performance,portability \
-        --inline-suppr --error-exitcode=1 --suppress=missingIncludeSystem \
-        --suppress=normalCheckLevelMaxBranches -Isrc -Itests -D_GNU_SOURCE -j "$(nproc)" "${own_sources[@]}"
-}
+. "$top/scripts/lib/lint-c.sh"
 
 lint_shell() {
     has shellcheck || return 0

@@ -26,10 +26,10 @@ traces() {
 
 traces tests/sim/raftsim >"$work/here"
 compared=0 differ=0
-for with in "gcc -O0" "clang -O1"; do
+for with in "gcc -O0" "clang-22 -O1"; do
     read -ra compiler <<<"$with"
     command -v "${compiler[0]}" >/dev/null || continue
-    (cd "$top_srcdir" && "${compiler[@]}" -w -std=gnu11 -D_GNU_SOURCE "-DPACKAGE_VERSION=\"$version\"" -Isrc \
+    (cd "$top_srcdir" && "${compiler[@]}" -w -std=gnu23 -D_GNU_SOURCE "-DPACKAGE_VERSION=\"$version\"" -Isrc \
         "${limits[@]}" "${sources[@]}" -lxxhash -lcrypto -lyaml -pthread -o "$work/sim")
     traces "$work/sim" >"$work/there"
     compared=$((compared + 1))
