@@ -22,8 +22,8 @@ static const struct {
     [ERR_TIMEOUT - ERR_IO] = {"timed out", {ETIMEDOUT}},
     [ERR_CLOSED - ERR_IO] = {"connection closed", {ECONNRESET, ECONNABORTED, ENOTCONN, ESHUTDOWN, EPIPE}},
     [ERR_IN_TRANSIT - ERR_IO] = {"connection fault: data was altered in transit", {0}},
-    [ERR_UNREACHABLE -
-        ERR_IO] = {"unreachable", {ECONNREFUSED, EHOSTUNREACH, EHOSTDOWN, ENETUNREACH, ENETDOWN, EADDRNOTAVAIL}},
+    [ERR_UNREACHABLE - ERR_IO] = {"unreachable",
+                                  {ECONNREFUSED, EHOSTUNREACH, EHOSTDOWN, ENETUNREACH, ENETDOWN, EADDRNOTAVAIL}},
     [ERR_RESOLVE - ERR_IO] = {"host name not found, or DNS is slow", {0}},
     [ERR_IN_USE - ERR_IO] = {"address in use", {EADDRINUSE}},
     /* EAGAIN has another meaning for locks and sockets; their callers check errno. */

@@ -449,8 +449,8 @@ static bool is_control(const uint8_t *utf8)
 void text_json_escape(struct bytes *out, struct view in)
 {
     static const char hex[] = "0123456789abcdef";
-    static const char letters[256] = {
-        ['"'] = '"', ['\\'] = '\\', ['\b'] = 'b', ['\f'] = 'f', ['\n'] = 'n', ['\r'] = 'r', ['\t'] = 't'};
+    static const char letters[256] = {['"'] = '"',  ['\\'] = '\\', ['\b'] = 'b', ['\f'] = 'f',
+                                      ['\n'] = 'n', ['\r'] = 'r',  ['\t'] = 't'};
 
     while (in.size > 0) {
         size_t length = piece_length(in);

@@ -15,8 +15,7 @@
 
 _Static_assert(BBOLT_WRITER_PAGE_SIZE % DUMP_SEAL_BLOCK == 0, "the SHA-256 follows the pages without padding");
 
-struct export
-{
+struct export {
     struct export_info info;
     struct export_pairs pairs;
     struct bytes message;

@@ -10,7 +10,7 @@
 
 #define R(f)         FIELD(raft, f)
 #define P(f)         FIELD(progress, f)
-#define COUNT(table) (sizeof(table) / sizeof *(table)-1)
+#define COUNT(table) (sizeof(table) / sizeof *(table) - 1)
 
 /* Fields that change rarely or never while a member runs. */
 static const struct raft_field constant_fields[] =

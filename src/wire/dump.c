@@ -16,9 +16,9 @@
 #include "wire/old/old_lease.h"
 #include "wire/reader.h"
 
-#define PREFIX_SIZE   16u
-#define FORMAT_MAX    0xffffu /* the high bytes are 0 in all formats */
-#define HEADER_MAX    (48u + 4u + MEMBERS_SIZE_MAX + METADATA_HISTORY_SIZE + HASH_KEY_SIZE + AUTH_METADATA_SIZE_MAX + 2u)
+#define PREFIX_SIZE 16u
+#define FORMAT_MAX  0xffffu /* the high bytes are 0 in all formats */
+#define HEADER_MAX  (48u + 4u + MEMBERS_SIZE_MAX + METADATA_HISTORY_SIZE + HASH_KEY_SIZE + AUTH_METADATA_SIZE_MAX + 2u)
 #define ROW_SIZE_SIZE 4u
 #define ROW_MAX       (ENTRY_PAYLOAD_MAX + (64u << 10)) /* a value, and all else of a row */
 #define HEAD_SIZE     14u                               /* of a record, and of the trailer */

@@ -113,7 +113,7 @@ static void walk_step(struct codec *c, struct txn_step *s)
     struct slots slots;
 
     codec_u8(c, &kind_and_form);
-    s->kind = kind_and_form & (uint8_t) ~(FORM_BITS | LONG_SKIP);
+    s->kind = kind_and_form & (uint8_t)~(FORM_BITS | LONG_SKIP);
     slots = slots_of(s);
     codec_u8(c, &s->target);
     codec_u8(c, &s->relation);

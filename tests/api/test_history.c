@@ -9,11 +9,8 @@
 
 #define JSON      "Accept: application/json\r\n"
 #define MOMENT_MS UINT64_C(1795226820000) /* 2026-11-21T02:07:00Z */
-#define V(text)                                                                                                        \
-    {                                                                                                                  \
-        (const uint8_t *)(text), sizeof(text) - 1                                                                      \
-    }
-#define COUNT(a) (sizeof(a) / sizeof((a)[0]))
+#define V(text)   {(const uint8_t *)(text), sizeof(text) - 1}
+#define COUNT(a)  (sizeof(a) / sizeof((a)[0]))
 
 static struct world *w;
 
@@ -152,10 +149,7 @@ END_TEST
 
 /* ---- /history ---- */
 
-#define BY_ANN                                                                                                         \
-    {                                                                                                                  \
-        .time_ms = MOMENT_MS, .user = V("ann"), .client = V("::1")                                                     \
-    }
+#define BY_ANN {.time_ms = MOMENT_MS, .user = V("ann"), .client = V("::1")}
 
 static const struct history_change changes[] = {
     {.position = {9, 0},

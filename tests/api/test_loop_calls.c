@@ -37,7 +37,7 @@ static struct world {
     struct bytes value;
     struct stopwatch stopwatch;
     unsigned responded;
-} * w;
+} *w;
 
 static void respond(void *call)
 {

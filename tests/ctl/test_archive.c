@@ -236,7 +236,7 @@ START_TEST(only_files_that_no_kept_moment_needs_expire)
         const struct archive_name *name = &c.entries[i].name;
 
         if (has_expired[i])
-            append_word(&text, "bco"[name->kind], name -> first, name -> last);
+            append_word(&text, "bco"[name->kind], name->first, name->last);
     }
     expect_text(&text, retention_cases[_i][1]);
     catalogue_clear(&c);

@@ -73,9 +73,9 @@ void check_write(struct world *w, struct op *op, const struct command_result *re
 
 static struct linear_op linear_op_of(const struct op *op)
 {
-    static const enum linear_kind kinds[] = {
-        [OP_READ] = LINEAR_READ,     [OP_SET] = LINEAR_SET, [OP_DELETE] = LINEAR_DELETE,
-        [OP_SET_IF] = LINEAR_SET_IF, [OP_PUT] = LINEAR_SET, [OP_DROP] = LINEAR_DELETE};
+    static const enum linear_kind kinds[] = {[OP_READ] = LINEAR_READ,     [OP_SET] = LINEAR_SET,
+                                             [OP_DELETE] = LINEAR_DELETE, [OP_SET_IF] = LINEAR_SET_IF,
+                                             [OP_PUT] = LINEAR_SET,       [OP_DROP] = LINEAR_DELETE};
 
     return (struct linear_op){.kind = kinds[op->kind],
                               .outcome = op->outcome == OP_OK       ? LINEAR_DONE

@@ -20,10 +20,7 @@ static const struct field {
     size_t offset;
     uint64_t plain, max;
 } fields[] = {
-#define FIELD(name, plain, max)                                                                                        \
-    {                                                                                                                  \
-#name, offsetof(struct sim_config, name), plain, max                                                           \
-    }
+#define FIELD(name, plain, max) {#name, offsetof(struct sim_config, name), plain, max}
     /* clang-format off */
     FIELD(voters, 3, 7),
     FIELD(learners, 0, 2),

@@ -513,7 +513,7 @@ static int take_bootstrap(struct options *o, struct why *why)
 
 int options_complete(struct options *o, struct why *why)
 {
-    static int (*const complete[PROFILES])(struct options * o, struct why * why) = {
+    static int (*const complete[PROFILES])(struct options *o, struct why *why) = {
         [PROFILE_RAFTD] = complete_raftd,
         [PROFILE_RAFTEXAMPLE] = complete_raftexample,
         [PROFILE_SHAJ13] = complete_shaj13,

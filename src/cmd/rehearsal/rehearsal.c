@@ -17,9 +17,9 @@ static struct why *first_refusal_of(struct rehearsal *r, enum finding kind)
 
 void rehearsal_report(struct rehearsal *r, enum finding kind, const char *format, ...)
 {
-    static const char *const labels[] = {
-        [FINDING_REFUSED] = "refused", [FINDING_TOO_LARGE] = "refused",   [FINDING_SKIPPED] = "skipped",
-        [FINDING_IGNORED] = "ignored", [FINDING_DIFFERENT] = "different", [FINDING_NOTE] = "note"};
+    static const char *const labels[] = {[FINDING_REFUSED] = "refused",     [FINDING_TOO_LARGE] = "refused",
+                                         [FINDING_SKIPPED] = "skipped",     [FINDING_IGNORED] = "ignored",
+                                         [FINDING_DIFFERENT] = "different", [FINDING_NOTE] = "note"};
     struct why *first = first_refusal_of(r, kind);
     va_list args;
 

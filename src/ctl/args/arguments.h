@@ -29,7 +29,7 @@ struct before {
 #define KIND_FLAG_TYPE      bool
 #define KIND_TEXT_TYPE      const char *
 #define KIND_WORD_TYPE      const char *
-#define KIND_LIST_TYPE      const char ** /* NULL-terminated */
+#define KIND_LIST_TYPE      const char **
 #define KIND_SEPARATOR_TYPE const char *
 #define KIND_NUMBER_TYPE    uint64_t
 #define KIND_COUNT_TYPE     struct amount

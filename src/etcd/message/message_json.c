@@ -134,9 +134,9 @@ static bool append_string(const struct pb_field *f, const json_t *value, struct 
 
 static int refuse_value(const struct pb_field *f, struct why *why)
 {
-    static const char *const wanted[] = {
-        [PB_INT] = "an integer", [PB_SMALL] = "an integer", [PB_BOOL] = "true or false",
-        [PB_BYTES] = "base64",   [PB_TEXT] = "a string",    [PB_MESSAGE] = "an object"};
+    static const char *const wanted[] = {[PB_INT] = "an integer",     [PB_SMALL] = "an integer",
+                                         [PB_BOOL] = "true or false", [PB_BYTES] = "base64",
+                                         [PB_TEXT] = "a string",      [PB_MESSAGE] = "an object"};
 
     return why_set(why, ERR_MALFORMED, "\"%s\" takes %s", f->name, f->values != NULL ? f->values : wanted[f->type]);
 }

@@ -321,8 +321,8 @@ static const struct {
 #define PACKED(program, command) "it is compressed with " program ": unpack it with " command " FILE"
 #define TAR                      "it is a tar archive: unpack it with tar -xf FILE, and specify the extracted file"
 #define MARKUP                   "it is HTML or XML, perhaps the error page of a proxy: fetch it again with curl -f"
-#define AGE                      "it is encrypted: decrypt it with age -d -i KEY FILE, and add | unzstd if its name has .zst"
-#define MARK(bytes)              bytes, sizeof(bytes) - 1
+#define AGE         "it is encrypted: decrypt it with age -d -i KEY FILE, and add | unzstd if its name has .zst"
+#define MARK(bytes) bytes, sizeof(bytes) - 1
 
 /* Formats that are known by the bytes at an offset. The first that fits counts. */
 static const struct {
