@@ -145,9 +145,9 @@ static bool redirect_streams(FILE *log)
 {
     if (freopen("/dev/null", "r", stdin) == NULL)
         return false;
-    if (dup2(fileno(log), STDOUT_FILENO) < 0)
+    if (file_redirect(STDOUT_FILENO, fileno(log)) != 0)
         return false;
-    return dup2(STDOUT_FILENO, STDERR_FILENO) >= 0;
+    return file_redirect(STDERR_FILENO, STDOUT_FILENO) == 0;
 }
 
 static bool attach_to_parent(const struct children *all, const struct child *c)

@@ -212,19 +212,17 @@ static unsigned gone_to_forget(struct members *m)
 
 static void note_gone(struct members *m, const struct member *member, uint64_t now_ns)
 {
-    struct removed_member *gone = NULL;
+    struct removed_member gone = {.id = member->id, .removed_ns = now_ns};
 
+    memcpy(gone.name, member->name, sizeof gone.name);
+    memcpy(gone.peer, member->peer, sizeof gone.peer);
     if (m->removed_count == MEMBERS_REMOVED_MAX) {
         const unsigned at = gone_to_forget(m);
 
         m->removed_count--;
         memmove(m->removed + at, m->removed + at + 1, (m->removed_count - at) * sizeof m->removed[0]);
     }
-    gone = &m->removed[m->removed_count++];
-    gone->id = member->id;
-    memcpy(gone->name, member->name, sizeof gone->name);
-    memcpy(gone->peer, member->peer, sizeof gone->peer);
-    gone->removed_ns = now_ns;
+    m->removed[m->removed_count++] = gone;
 }
 
 void members_remove(struct members *m, raft_id id, uint64_t now_ns)

@@ -120,6 +120,17 @@ static bool log_has_everything(const struct recovery *r)
     return true;
 }
 
+/* If this fails, stderr stays as it is, which costs only a misleading message. */
+static void silence_stderr(void)
+{
+    const int null = open("/dev/null", O_WRONLY | O_CLOEXEC);
+
+    if (null < 0)
+        return;
+    (void)file_redirect(STDERR_FILENO, null);
+    close(null);
+}
+
 /* Whether the store has applied an entry that a rebuild from the log would omit. A child process
  * reads the store, because LMDB may crash on it, and the log is then the only source. */
 static int is_store_ahead(struct recovery *r, bool *out, struct why *why)
@@ -131,8 +142,7 @@ static int is_store_ahead(struct recovery *r, bool *out, struct why *why)
     if (pid == 0) {
         const struct raft_pos *applied = &r->position.applied;
 
-        /* The guard's message would advise a restore. */
-        (void)dup2(open("/dev/null", O_WRONLY | O_CLOEXEC), STDERR_FILENO);
+        silence_stderr(); /* the guard's message would advise a restore */
         if (kv_salvage_open(datadir_path(r->datadir, DATADIR_KV), &r->corrupt, &r->position, NULL) != 0)
             _exit(EXIT_FAILURE);
         if (r->before != 0 && r->before <= applied->index)

@@ -25,7 +25,8 @@ struct before {
 };
 
 /* The type of the destination for each enum option_kind. Times are in milliseconds. If an option is
- * not given, its destination is false, 0, NULL, a struct when of "", or an empty list. */
+ * not given, its destination is false, 0, NULL, a struct when of "", or an empty list. A list ends
+ * with NULL. */
 #define KIND_FLAG_TYPE      bool
 #define KIND_TEXT_TYPE      const char *
 #define KIND_WORD_TYPE      const char *

@@ -21,6 +21,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "ctl/limits.h"
+#include "store/disk/file.h"
 
 struct look_up {
     int error;                               /* of getaddrinfo */
@@ -107,7 +108,7 @@ static _Noreturn void run_child(const struct host_name *name, const char *host, 
     sigprocmask(SIG_SETMASK, &all, NULL);
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != name->parent)
         _exit(1);
-    if (dup2(result_fd, STDIN_FILENO) < 0)
+    if (file_redirect(STDIN_FILENO, result_fd) != 0)
         _exit(1);
     closefrom(STDIN_FILENO + 1);
     look_up(name->address, host, &result);

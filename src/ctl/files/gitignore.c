@@ -14,6 +14,7 @@
 
 #include "base/check.h"
 #include "ctl/io/exit_status.h"
+#include "store/disk/file.h"
 
 enum git_command { GIT_LS_FILES, GIT_CHECK_IGNORE };
 enum response_field { FIELD_SOURCE, FIELD_LINE, FIELD_PATTERN, FIELD_PATH, FIELDS };
@@ -64,7 +65,7 @@ static void start_git(struct gitignore *g, enum git_command command)
     if (g->git < 0)
         err(EXIT_LOCAL_ERROR, "cannot start git");
     if (g->git == 0) {
-        if (dup2(ends[1], STDIN_FILENO) < 0 || dup2(ends[1], STDOUT_FILENO) < 0)
+        if (file_redirect(STDIN_FILENO, ends[1]) != 0 || file_redirect(STDOUT_FILENO, ends[1]) != 0)
             _exit(EXIT_NO_COMMAND);
         exec_git(g->directory, command);
     }

@@ -87,8 +87,11 @@ static const char *claim_paths(const struct spellings *s, const struct spelling 
         if (claims == CLAIM_UNCHANGED_PATHS && !view_equal(own, listed))
             return NULL;
         const struct view owner = claim(owners, listed, own);
-        if (!view_equal(owner, own))
-            return spellings_find(s, owner)->name;
+        if (view_equal(owner, own))
+            continue;
+        const struct spelling *rival = spellings_find(s, owner);
+        CHECK(rival != NULL); /* only the items claim paths */
+        return rival->name;
     }
     return NULL;
 }

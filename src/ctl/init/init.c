@@ -159,7 +159,7 @@ static struct bytes read_common_file(const struct setup *s, const char *name)
 
 static struct bytes read_added_options(const struct setup *s, const struct machines *present)
 {
-    struct bytes buffers[RAFT_MEMBERS_MAX], added = {.limit = BYTES_NO_LIMIT};
+    struct bytes buffers[RAFT_MEMBERS_MAX] = {}, added = {.limit = BYTES_NO_LIMIT};
     struct view files[RAFT_MEMBERS_MAX] = {{0}};
 
     for (unsigned i = 0; i < present->count; i++)

@@ -601,6 +601,7 @@ static void read_key(struct node *n, const struct service_call *c, struct bytes 
     struct kv_as_of as_of = {0};
     int err = 0;
 
+    CHECK(value != NULL);
     bytes_reset(value);
     r->found = (struct record){.revision = 0};
     if (c->is_lease)

@@ -270,6 +270,19 @@ int file_replace(const char *path, const void *data, size_t size)
     return err != 0 ? err : dir_sync_parent(path);
 }
 
+/* GCC's analyzer takes the result of dup2 for a new descriptor that must be closed. */
+#pragma GCC diagnostic push
+#ifndef __clang__
+#pragma GCC diagnostic ignored "-Wanalyzer-fd-leak"
+#endif
+int file_redirect(int stream, int fd)
+{
+    if (dup2(fd, stream) < 0)
+        return err_from_errno(errno);
+    return 0;
+}
+#pragma GCC diagnostic pop
+
 int file_read(int fd, uint64_t offset, void *out, size_t size)
 {
     for (size_t done = 0; done < size;) {

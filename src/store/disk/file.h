@@ -66,6 +66,8 @@ int file_sync(const char *path);
 /* Finishes writing a file. `err` is the result of the preceding writes. Syncs the file if `err` is
  * 0, and closes it in any case. Returns the first error. */
 int file_finish(int fd, int err);
+/* Makes `stream`, such as STDOUT_FILENO, refer to the file of `fd`, which stays open. */
+int file_redirect(int stream, int fd);
 
 /* Reads exactly `size` bytes. Returns ERR_CORRUPT if the file ends earlier. */
 int file_read(int fd, uint64_t offset, void *out, size_t size);
