@@ -23,7 +23,8 @@ static struct failpoint_order none;
 static struct failpoint_order *order = &none;
 
 /* Runs before main, while there is only one thread. */
-__attribute__((constructor)) static void find_order(void)
+[[gnu::constructor]]
+static void find_order(void)
 {
     const char *path = getenv("FAILPOINT");
     int fd = path != NULL ? open(path, O_RDWR | O_CLOEXEC) : -1;

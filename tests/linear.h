@@ -6,7 +6,6 @@
 #ifndef TESTS_LINEAR_H
 #define TESTS_LINEAR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

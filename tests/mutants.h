@@ -4,7 +4,6 @@
 #ifndef TESTS_MUTANTS_H
 #define TESTS_MUTANTS_H
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "raft_mutants.h"

@@ -13,7 +13,7 @@
 
 static uint64_t next_state(void)
 {
-    static _Thread_local uint64_t state; /* 0: not set for this thread yet */
+    static thread_local uint64_t state; /* 0: not set for this thread yet */
     static atomic_uint threads;
 
     if (state == 0) {

@@ -14,7 +14,7 @@ SOURCE = Path(__file__).resolve().parents[2] / "src"
 # These functions translate their formats.
 TRANSLATING = {"advice", "conditions_raise", "reconfig_refuse", "response_send_error", "verify_error", "why_set"}
 # These take no advice. The help text of a metric is the same on all members.
-NO_ADVICE = {"_Static_assert", "metric_counter", "metric_gauge"}
+NO_ADVICE = {"static_assert", "metric_counter", "metric_gauge"}
 # A start as etcd does not reach this code, or this code is the translation.
 EXEMPT_PATHS = ("cmd/as_etcd/flag_names.c", "cmd/offline/", "cmd/options/options.c", "cmd/options/options_help.c",
                 "cmd/options/options_table.c", "cmd/subcommand", "ctl/", "dev/")

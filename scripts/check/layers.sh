@@ -78,7 +78,7 @@ etcd:       base wire net server front auth api_common
 without_circles='store etcd_files etcd'
 
 # The core may use no more of libc than this: no clock, no file, no output.
-core_libc=' assert.h limits.h stdbool.h stddef.h stdint.h stdlib.h string.h '
+core_libc=' assert.h limits.h stdcountof.h stddef.h stdint.h stdlib.h string.h '
 
 bad=0
 refuse() {

@@ -3,8 +3,6 @@
 #ifndef API_HANDLERS_H
 #define API_HANDLERS_H
 
-#include <stdbool.h>
-
 #include "api/exchange/exchange.h"
 
 exchange_callback api_kv_get, api_kv_write;

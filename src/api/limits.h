@@ -26,7 +26,7 @@
 /* Maximum number of handlers (struct action) for one path. */
 #define ROUTE_ACTIONS_MAX 6
 
-_Static_assert(JSON_BODY_MAX_BYTES <= SIGNED_BODY_MAX_BYTES, "each request about members can have a MAC");
+static_assert(JSON_BODY_MAX_BYTES <= SIGNED_BODY_MAX_BYTES, "each request about members can have a MAC");
 
 /* ---- keys and transactions ---- */
 
@@ -60,15 +60,15 @@ _Static_assert(JSON_BODY_MAX_BYTES <= SIGNED_BODY_MAX_BYTES, "each request about
  * transactions need a second reservation. */
 #define TXN_CLAIM_STEP_BYTES TXN_SMALL_MAX_BYTES
 
-_Static_assert(2 * TXN_LINES_MAX < TXN_STEPS_MAX, "each line can be a comparison and a write, beside that of a prefix");
-_Static_assert(TXN_BODY_MAX_BYTES > JSON_ESCAPED_MAX * TXN_BYTES_MAX, "each byte of a transaction can be escaped");
-_Static_assert(TXN_BYTES_MAX + 3 * (size_t)RECORD_KEY_MAX < COMMAND_PART_MAX, "a transaction fits into an entry");
+static_assert(2 * TXN_LINES_MAX < TXN_STEPS_MAX, "each line can be a comparison and a write, beside that of a prefix");
+static_assert(TXN_BODY_MAX_BYTES > JSON_ESCAPED_MAX * TXN_BYTES_MAX, "each byte of a transaction can be escaped");
+static_assert(TXN_BYTES_MAX + 3 * (size_t)RECORD_KEY_MAX < COMMAND_PART_MAX, "a transaction fits into an entry");
 
 /* ---- listings, watches and the history ---- */
 
 /* Minimum interval between the barriers that confirm the time of a watch with details. */
 #define WATCH_BARRIER_MS 500u
-_Static_assert(WATCH_BARRIER_MS + HTTP_TICK_MS < API_WATCH_DETAILS_MS, "a barrier precedes each line of an idle watch");
+static_assert(WATCH_BARRIER_MS + HTTP_TICK_MS < API_WATCH_DETAILS_MS, "a barrier precedes each line of an idle watch");
 
 /* Maximum value of the query parameter `preview`, the number of bytes that a listing shows of each
  * value. */
@@ -92,9 +92,9 @@ _Static_assert(WATCH_BARRIER_MS + HTTP_TICK_MS < API_WATCH_DETAILS_MS, "a barrie
  * has reached this size, the values of the remaining keys are omitted. */
 #define UNDO_DIFF_MAX_BYTES (16u << 20)
 
-_Static_assert(2 * UNDO_DIFF_MAX_BYTES <= FORWARD_HTTP_RESPONSE_MAX_BYTES,
-               "a forwarded dry run has space for the key that exceeds the limit");
-_Static_assert(UNDO_IN_TEXT_MAX <= UNDO_NAMED_MAX, "the sentence names the first keys of a list");
+static_assert(2 * UNDO_DIFF_MAX_BYTES <= FORWARD_HTTP_RESPONSE_MAX_BYTES,
+              "a forwarded dry run has space for the key that exceeds the limit");
+static_assert(UNDO_IN_TEXT_MAX <= UNDO_NAMED_MAX, "the sentence names the first keys of a list");
 
 /* ---- /users ---- */
 
@@ -110,8 +110,8 @@ _Static_assert(UNDO_IN_TEXT_MAX <= UNDO_NAMED_MAX, "the sentence names the first
  * counts as a use of the old token. */
 #define OLD_TOKEN_USES_MAX 2000
 
-_Static_assert((LAST_USES_MAX + OLD_TOKEN_USES_MAX) * LAST_USE_BYTES < SURVEY_RESPONSE_MAX_BYTES / 2,
-               "a response keeps space for the activity");
+static_assert((LAST_USES_MAX + OLD_TOKEN_USES_MAX) * LAST_USE_BYTES < SURVEY_RESPONSE_MAX_BYTES / 2,
+              "a response keeps space for the activity");
 
 /* ---- /activity and the console ---- */
 
@@ -125,6 +125,6 @@ _Static_assert((LAST_USES_MAX + OLD_TOKEN_USES_MAX) * LAST_USE_BYTES < SURVEY_RE
  * leases. */
 #define ACTIVITY_BARRIER_MS (SERVICE_SURVEY_MS / 2)
 
-_Static_assert(SLOW_REQUESTS_KEPT <= ACTIVITY_ROWS_MAX, "the list has space for all slow requests of a member");
+static_assert(SLOW_REQUESTS_KEPT <= ACTIVITY_ROWS_MAX, "the list has space for all slow requests of a member");
 
 #endif

@@ -3,8 +3,6 @@
 #ifndef API_PAGE_H
 #define API_PAGE_H
 
-#include <stdbool.h>
-
 #include "api/exchange/exchange.h"
 #include "api/routes.h"
 

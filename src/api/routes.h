@@ -3,7 +3,6 @@
 #ifndef API_ROUTES_H
 #define API_ROUTES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "api/exchange/exchange.h"

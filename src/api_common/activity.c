@@ -18,7 +18,7 @@ struct activity {
     struct load_slices with_user, without_user;
     struct tally tallies[ACTIVITY_TALLIES];
 };
-_Static_assert(sizeof(struct activity) < 500 << 10, "raftd-http(7) names this bound");
+static_assert(sizeof(struct activity) < 500 << 10, "raftd-http(7) names this bound");
 
 struct activity *activity_new(uint64_t now_us, uint64_t seed)
 {

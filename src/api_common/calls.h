@@ -6,7 +6,6 @@
 #ifndef API_COMMON_CALLS_H
 #define API_COMMON_CALLS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/queue.h>
 

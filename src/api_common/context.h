@@ -4,7 +4,6 @@
 #define API_COMMON_CONTEXT_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "api_common/calls.h"

@@ -2,8 +2,6 @@
 #ifndef API_COMMON_CORS_H
 #define API_COMMON_CORS_H
 
-#include <stdbool.h>
-
 #include "front/request.h"
 
 /* Returns whether the request has an Origin header that -cors lists. */

@@ -7,7 +7,6 @@
 #define API_COMMON_COUNTS_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "api_common/activity.h"

@@ -3,7 +3,6 @@
 #ifndef API_COMMON_ENDED_REQUEST_H
 #define API_COMMON_ENDED_REQUEST_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "api_common/request_notes.h"

@@ -15,7 +15,6 @@
 #ifndef API_COMMON_FEED_H
 #define API_COMMON_FEED_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/queue.h>

@@ -24,8 +24,6 @@
 #ifndef API_COMMON_FORWARDING_H
 #define API_COMMON_FORWARDING_H
 
-#include <stdbool.h>
-
 #include "auth/users.h"
 #include "base/bytes.h"
 #include "front/request.h"

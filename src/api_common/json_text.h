@@ -7,7 +7,6 @@
 #ifndef API_COMMON_JSON_TEXT_H
 #define API_COMMON_JSON_TEXT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

@@ -33,7 +33,7 @@
  * in HTTP/1.0. A leader with 0.7.0 truncates a response shortly before 16 MiB. */
 #define FORWARD_HTTP_RESPONSE_SAFE_BYTES (15u << 20)
 
-_Static_assert(FORWARD_HTTP_RESPONSE_SAFE_BYTES < FORWARD_HTTP_RESPONSE_MAX_BYTES, "a truncation is detected");
+static_assert(FORWARD_HTTP_RESPONSE_SAFE_BYTES < FORWARD_HTTP_RESPONSE_MAX_BYTES, "a truncation is detected");
 
 /* ---- watches in one iteration of the event loop ---- */
 
@@ -75,7 +75,7 @@ _Static_assert(FORWARD_HTTP_RESPONSE_SAFE_BYTES < FORWARD_HTTP_RESPONSE_MAX_BYTE
 /* Maximum total size of the log entries that are cached for watches, in bytes. */
 #define FEED_CACHED_MAX_BYTES (32u << 20)
 
-_Static_assert(FEED_TRIMMED_MIN_BYTES <= FEED_HELD_BYTES, "holds can reach the size after which the heap is trimmed");
+static_assert(FEED_TRIMMED_MIN_BYTES <= FEED_HELD_BYTES, "holds can reach the size after which the heap is trimmed");
 
 /* ---- watches that are behind ---- */
 
@@ -125,7 +125,7 @@ _Static_assert(FEED_TRIMMED_MIN_BYTES <= FEED_HELD_BYTES, "holds can reach the s
 /* Time for which a browser may cache the response to a CORS preflight request, in seconds. */
 #define PAGE_PREFLIGHT_KEPT_S 600
 
-_Static_assert(ACTIVITY_WINDOW_MS % TALLY_SLICES == 0, "the window consists of whole slices");
+static_assert(ACTIVITY_WINDOW_MS % TALLY_SLICES == 0, "the window consists of whole slices");
 
 /* ---- the log and the audit log ---- */
 

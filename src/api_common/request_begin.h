@@ -11,7 +11,6 @@
 #ifndef API_COMMON_REQUEST_BEGIN_H
 #define API_COMMON_REQUEST_BEGIN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "auth/passwords.h"

@@ -3,8 +3,6 @@
 #ifndef API_COMMON_REQUEST_NOTES_H
 #define API_COMMON_REQUEST_NOTES_H
 
-#include <stdbool.h>
-
 #include "auth/users.h"
 #include "base/bytes.h"
 #include "wire/history.h"

@@ -10,7 +10,6 @@
 #define API_COMMON_RESPONSE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"
@@ -65,8 +64,8 @@ struct error_response {
 void response_send_error_as(struct http_request *r, const struct error_response *e);
 /* Sends an error in the usual form: the message is prefixed with "raftd: ", and the statuses 429
  * and 503 have a Retry-After header. */
-void response_send_error(struct http_request *r, int status, const char *code, const char *format, ...)
-    __attribute__((format(printf, 4, 5)));
+[[gnu::format(printf, 4, 5)]]
+void response_send_error(struct http_request *r, int status, const char *code, const char *format, ...);
 #define response_send_invalid(r, ...) response_send_error(r, 400, "bad_request", "bad request: " __VA_ARGS__)
 
 /* Responds to a method for which the path has no handler, with status 204 for OPTIONS and 405

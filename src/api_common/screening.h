@@ -4,8 +4,6 @@
 #ifndef API_COMMON_SCREENING_H
 #define API_COMMON_SCREENING_H
 
-#include <stdbool.h>
-
 #include "front/request.h"
 
 /* Checks that the request line and headers are valid and unambiguous, that the request uses TLS if

@@ -16,7 +16,6 @@
 #ifndef API_COMMON_TALLY_H
 #define API_COMMON_TALLY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "api_common/limits.h"

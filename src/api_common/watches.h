@@ -10,7 +10,6 @@
 #define API_COMMON_WATCHES_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "api_common/feed.h"

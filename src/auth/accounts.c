@@ -289,9 +289,8 @@ void accounts_inherit(struct accounts *all, const struct accounts *old)
     twalk_r(old->by_name, visit_to_inherit, all);
 }
 
-static void leave_to_account(void *token)
+static void leave_to_account(void *)
 {
-    (void)token;
 }
 
 void accounts_clear(struct accounts *all)

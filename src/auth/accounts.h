@@ -7,7 +7,6 @@
 #ifndef AUTH_ACCOUNTS_H
 #define AUTH_ACCOUNTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

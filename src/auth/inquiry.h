@@ -18,8 +18,6 @@
 #ifndef AUTH_INQUIRY_H
 #define AUTH_INQUIRY_H
 
-#include <stdbool.h>
-
 #include "auth/passwords.h"
 #include "auth/users.h"
 #include "front/loop.h"

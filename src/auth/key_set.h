@@ -3,7 +3,6 @@
 #ifndef AUTH_KEY_SET_H
 #define AUTH_KEY_SET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/bytes.h"

@@ -24,9 +24,9 @@
 /* Maximum number of permitted key ranges that a permission error lists. */
 #define USERS_RANGES_LISTED_MAX 20u
 
-_Static_assert(USER_NAME_SIZE <= CERTIFICATE_NAME_SIZE, "a user's name has space where a certificate's has");
-_Static_assert(USER_NAME_SIZE - 1 <= ORIGIN_TEXT_MAX, "the history has the whole name of a user");
-_Static_assert(AUTH_NAME_MAX < CERTIFICATE_NAME_SIZE, "so has the name of a user of the store");
+static_assert(USER_NAME_SIZE <= CERTIFICATE_NAME_SIZE, "a user's name has space where a certificate's has");
+static_assert(USER_NAME_SIZE - 1 <= ORIGIN_TEXT_MAX, "the history has the whole name of a user");
+static_assert(AUTH_NAME_MAX < CERTIFICATE_NAME_SIZE, "so has the name of a user of the store");
 
 /* ---- passwords ---- */
 
@@ -54,9 +54,9 @@ _Static_assert(AUTH_NAME_MAX < CERTIFICATE_NAME_SIZE, "so has the name of a user
 /* Maximum time for which a login is delayed because of earlier failures (login_cache.h). */
 #define PASSWORD_THROTTLED_MS 10000
 
-_Static_assert((AUTH_NAME_MAX + 1 + PASSWORD_MAX_BYTES + 2) / 3 * 4 <= USERS_BASIC_MAX_BYTES,
-               "Basic has space for any name and password");
-_Static_assert(USERS_BASIC_MAX_BYTES % 4 == 0, "longer credentials are cut between two groups of base64");
+static_assert((AUTH_NAME_MAX + 1 + PASSWORD_MAX_BYTES + 2) / 3 * 4 <= USERS_BASIC_MAX_BYTES,
+              "Basic has space for any name and password");
+static_assert(USERS_BASIC_MAX_BYTES % 4 == 0, "longer credentials are cut between two groups of base64");
 
 /* ---- timed tokens ---- */
 

@@ -20,7 +20,6 @@
 #ifndef AUTH_LOGIN_CACHE_H
 #define AUTH_LOGIN_CACHE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "auth/users.h"

@@ -9,8 +9,6 @@
 #ifndef AUTH_PASSWORDS_H
 #define AUTH_PASSWORDS_H
 
-#include <stdbool.h>
-
 #include "auth/login_cache.h"
 #include "auth/users.h"
 #include "base/bytes.h"

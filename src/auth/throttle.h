@@ -18,7 +18,6 @@
 #ifndef AUTH_THROTTLE_H
 #define AUTH_THROTTLE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "auth/users.h"

@@ -19,7 +19,7 @@ struct encoded_token {
 };
 #define FIELDS_SIZE offsetof(struct encoded_token, mac)
 
-_Static_assert(sizeof PREFIX + 2 * sizeof(struct encoded_token) == TIMED_TOKEN_SIZE, "the text has all fields");
+static_assert(sizeof PREFIX + 2 * sizeof(struct encoded_token) == TIMED_TOKEN_SIZE, "the text has all fields");
 
 /* The message of a login token begins with a generation, which never has all bits set. No timed
  * token can therefore contain a login token. */

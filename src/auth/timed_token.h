@@ -11,7 +11,6 @@
 #ifndef AUTH_TIMED_TOKEN_H
 #define AUTH_TIMED_TOKEN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "auth/limits.h"

@@ -18,7 +18,7 @@
 
 #define FIRST_KEY view_of("", 1) /* no key is empty */
 
-_Static_assert(sizeof(struct user_password){0}.login_token == ACCOUNT_LOGIN_TOKEN_SIZE, "a login's token has room");
+static_assert(sizeof(struct user_password){0}.login_token == ACCOUNT_LOGIN_TOKEN_SIZE, "a login's token has room");
 
 struct users {
     pthread_mutex_t lock;

@@ -11,7 +11,6 @@
 #ifndef AUTH_USERS_H
 #define AUTH_USERS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "auth/timed_token.h"

@@ -3,7 +3,6 @@
 #ifndef AUTH_USERS_FILE_H
 #define AUTH_USERS_FILE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

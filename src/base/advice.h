@@ -17,6 +17,7 @@ void advice_set_renamer(advice_renamer *r);
 
 /* Returns the translation of a string literal, which is valid until the process ends. Never pass a
  * user's text. Any thread may call this function; it takes no lock. */
-const char *advice(const char *literal) __attribute__((format_arg(1)));
+[[gnu::format_arg(1)]]
+const char *advice(const char *literal);
 
 #endif

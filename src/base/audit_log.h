@@ -7,7 +7,6 @@
 #ifndef BASE_AUDIT_LOG_H
 #define BASE_AUDIT_LOG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

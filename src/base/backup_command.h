@@ -8,7 +8,6 @@
 #ifndef BASE_BACKUP_COMMAND_H
 #define BASE_BACKUP_COMMAND_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

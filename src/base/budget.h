@@ -3,7 +3,6 @@
 #define BASE_BUDGET_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define BUDGET_NO_LIMIT UINT64_MAX

@@ -5,7 +5,6 @@
 #ifndef BASE_BYTES_H
 #define BASE_BYTES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -75,7 +74,8 @@ static inline void bytes_reset(struct bytes *b)
 
 /* Calls bytes_clear if the buffer's capacity exceeds `max` bytes. */
 void bytes_trim(struct bytes *b, size_t max);
-void bytes_printf(struct bytes *b, const char *format, ...) __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void bytes_printf(struct bytes *b, const char *format, ...);
 void bytes_consume(struct bytes *b, size_t size); /* removes bytes from the front */
 /* Returns a buffer that takes over the memory of *b, and leaves *b empty. */
 struct bytes bytes_move(struct bytes *b);

@@ -7,7 +7,6 @@
 #include <openssl/evp.h>
 #include <openssl/x509.h>
 #include <openssl/x509v3.h>
-#include <stdbool.h>
 
 #include "base/check.h"
 #include "base/limits.h"
@@ -150,11 +149,10 @@ static bool search_paths(X509_STORE_CTX *context)
     return found;
 }
 
-int chain_verify(X509_STORE_CTX *context, void *unused)
+int chain_verify(X509_STORE_CTX *context, void *)
 {
     bool is_valid;
 
-    (void)unused;
     ERR_set_mark(); /* the handshake would take an error in the thread's queue for its own */
     is_valid = X509_verify_cert(context) == 1 || search_paths(context);
     ERR_pop_to_mark();

@@ -10,7 +10,7 @@
 
 #define DIGITS_MAX 20 /* of a uint64_t */
 
-_Thread_local uint64_t check_entry;
+thread_local uint64_t check_entry;
 
 void check_name_entry(void)
 {

@@ -33,13 +33,16 @@
             check_alloc_failed(#condition);                                                                            \
     } while (0)
 
-_Noreturn void check_alloc_failed(const char *condition);
-_Noreturn void check_failed(const char *condition, const char *file, int line);
-_Noreturn void check_die(const char *format, ...) __attribute__((format(printf, 1, 2)));
+[[noreturn]]
+void check_alloc_failed(const char *condition);
+[[noreturn]]
+void check_failed(const char *condition, const char *file, int line);
+[[gnu::format(printf, 1, 2), noreturn]]
+void check_die(const char *format, ...);
 
 /* The index of the log entry that this thread is applying, or 0. If an entry makes the process
  * crash, it may crash every member at every start, so the operator needs its index. */
-extern _Thread_local uint64_t check_entry;
+extern thread_local uint64_t check_entry;
 #define CHECK_ENTRY_ADVICE "if all members fail there, see raftd-recovery(7) on: raftd recover -before "
 /* Writes a line to stderr that names the entry being applied (check_entry), if there is one. A
  * signal handler may call this function. */

@@ -7,8 +7,10 @@
 
 /* The same functions with the widest registers of the processor. Only some builds of the library
  * have them; otherwise their addresses are NULL. */
-__attribute__((weak)) XXH64_hash_t XXH3_64bits_withSeed_dispatch(const void *data, size_t size, XXH64_hash_t seed);
-__attribute__((weak)) XXH_errorcode XXH3_64bits_update_dispatch(XXH3_state_t *state, const void *data, size_t size);
+[[gnu::weak]]
+XXH64_hash_t XXH3_64bits_withSeed_dispatch(const void *data, size_t size, XXH64_hash_t seed);
+[[gnu::weak]]
+XXH_errorcode XXH3_64bits_update_dispatch(XXH3_state_t *state, const void *data, size_t size);
 
 uint64_t checksum(const void *data, size_t size, uint64_t seed)
 {

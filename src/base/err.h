@@ -6,8 +6,6 @@
 #ifndef BASE_ERR_H
 #define BASE_ERR_H
 
-#include <stdbool.h>
-
 enum err {
     ERR_IO = -100, /* a read, write or sync failed; the state of the file is unknown */
     /* The disk is full, or a quota or the store's size limit has been reached. Nothing was written,
@@ -51,6 +49,7 @@ struct why {
 };
 /* Fills *why, which may be NULL, and truncates a long message. Returns `err`, so that the caller
  * can write `return why_set(...)`. */
-int why_set(struct why *why, int err, const char *format, ...) __attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]]
+int why_set(struct why *why, int err, const char *format, ...);
 
 #endif

@@ -3,8 +3,6 @@
 #ifndef BASE_ETCD_RELEASE_H
 #define BASE_ETCD_RELEASE_H
 
-#include <stdbool.h>
-
 /* The etcd release series that a server can report, in ascending order. */
 enum etcd_series { ETCD_3_5, ETCD_3_6 };
 

@@ -12,7 +12,6 @@
 #define BASE_EVENTCOUNT_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <time.h>
 
 struct eventcount {

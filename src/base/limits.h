@@ -31,7 +31,7 @@
 #define QUOTAS_MAX       32u
 #define QUOTA_PREFIX_MAX 128u
 
-_Static_assert(OPTIONS_VALUE_SIZE_DEFAULT <= OPTIONS_VALUE_SIZE_MAX, "the default is a valid -max-value-size");
+static_assert(OPTIONS_VALUE_SIZE_DEFAULT <= OPTIONS_VALUE_SIZE_MAX, "the default is a valid -max-value-size");
 
 /* ---- the log on stderr ---- */
 
@@ -46,9 +46,9 @@ _Static_assert(OPTIONS_VALUE_SIZE_DEFAULT <= OPTIONS_VALUE_SIZE_MAX, "the defaul
  * dropped. */
 #define LOG_QUEUE_BYTES (64 * 1024)
 
-_Static_assert(2 * LOG_FIELD_MAX < LOG_MESSAGE_SIZE, "two fields leave space in a message");
-_Static_assert(2 * 6 * LOG_MESSAGE_SIZE < LOG_LINE_BYTES, "a message with each byte escaped fits into a line twice");
-_Static_assert(LOG_LINE_BYTES <= LOG_QUEUE_BYTES, "the longest line fits into the empty queue");
+static_assert(2 * LOG_FIELD_MAX < LOG_MESSAGE_SIZE, "two fields leave space in a message");
+static_assert(2 * 6 * LOG_MESSAGE_SIZE < LOG_LINE_BYTES, "a message with each byte escaped fits into a line twice");
+static_assert(LOG_LINE_BYTES <= LOG_QUEUE_BYTES, "the longest line fits into the empty queue");
 
 /* Maximum number of lines of one kind that clients can cause per period. Without a limit, one
  * rejected client caused 400 lines per second. */
@@ -107,7 +107,7 @@ _Static_assert(LOG_LINE_BYTES <= LOG_QUEUE_BYTES, "the longest line fits into th
 /* Minimum interval, in microseconds, between a thread's yields in thread_yield_if_due. */
 #define THREAD_YIELD_INTERVAL_US 50
 
-_Static_assert(THREAD_RETRY_MS < THREAD_FAILING_MS, "a lasting shortage shows without a gap");
+static_assert(THREAD_RETRY_MS < THREAD_FAILING_MS, "a lasting shortage shows without a gap");
 
 /* ---- systemd ---- */
 
@@ -116,7 +116,7 @@ _Static_assert(THREAD_RETRY_MS < THREAD_FAILING_MS, "a lasting shortage shows wi
 /* Timeout for sending a message, in milliseconds, in case systemd does not read its socket. */
 #define SD_NOTIFY_SEND_MS 500
 
-_Static_assert(SD_NOTIFY_SEND_MS < 1000, "it is given as tv_usec");
+static_assert(SD_NOTIFY_SEND_MS < 1000, "it is given as tv_usec");
 
 /* ---- external input ---- */
 

@@ -5,7 +5,6 @@
 #ifndef BASE_LINE_FILE_H
 #define BASE_LINE_FILE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -1,6 +1,5 @@
 #include "base/log_field.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "base/limits.h"

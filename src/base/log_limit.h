@@ -7,7 +7,6 @@
 #ifndef BASE_LOG_LIMIT_H
 #define BASE_LOG_LIMIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/clock.h"

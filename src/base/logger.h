@@ -20,8 +20,6 @@
 #ifndef BASE_LOGGER_H
 #define BASE_LOGGER_H
 
-#include <stdbool.h>
-
 #include "base/err.h"
 
 enum log_level { LOG_LEVEL_ERROR, LOG_LEVEL_WARN, LOG_LEVEL_INFO, LOG_LEVEL_DEBUG, LOG_LEVEL_TRACE };
@@ -50,7 +48,8 @@ void logger_stop(void);
 /* Returns the number of lines that were dropped because the buffer was full. */
 unsigned long long logger_dropped(void);
 bool logger_enabled(enum log_level level);
-void logger_write(enum log_level level, const char *format, ...) __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void logger_write(enum log_level level, const char *format, ...);
 
 /* The arguments are evaluated only if the level is enabled, so they must have no side effects. */
 #define log_at(level, ...)                                                                                             \

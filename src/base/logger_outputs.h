@@ -3,7 +3,6 @@
 #ifndef BASE_LOGGER_OUTPUTS_H
 #define BASE_LOGGER_OUTPUTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

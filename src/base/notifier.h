@@ -8,7 +8,6 @@
 #define BASE_NOTIFIER_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 
 struct notifier {
     int descriptor; /* an eventfd; with edge-triggered epoll, it never has to be read */

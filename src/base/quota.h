@@ -22,7 +22,7 @@ struct quota_list {
 
 /* Some items of a list, with one bit for each position. */
 typedef uint32_t quota_set;
-_Static_assert(QUOTAS_MAX <= 8 * sizeof(quota_set), "a set has a bit for each quota");
+static_assert(QUOTAS_MAX <= 8 * sizeof(quota_set), "a set has a bit for each quota");
 
 static inline quota_set quota_bit(unsigned position)
 {

@@ -3,13 +3,12 @@
 #ifndef BASE_SD_NOTIFY_H
 #define BASE_SD_NOTIFY_H
 
-#include <stdbool.h>
-
 /* Returns whether there is a service manager, that is, whether $NOTIFY_SOCKET names a socket. */
 bool sd_notify_wanted(void);
 /* Sends lines of NAME=VALUE, such as "READY=1\nSTATUS=joining", as one datagram; does nothing
  * without a service manager. Errors are ignored, because the manager has its own time limit. errno
  * is unchanged. */
-void sd_notify_send(const char *format, ...) __attribute__((format(printf, 1, 2)));
+[[gnu::format(printf, 1, 2)]]
+void sd_notify_send(const char *format, ...);
 
 #endif

@@ -3,8 +3,6 @@
 #ifndef BASE_SITE_H
 #define BASE_SITE_H
 
-#include <stdbool.h>
-
 /* The values of the headers Sec-Fetch-Site, Origin and Host. An absent header is NULL. */
 struct site_headers {
     const char *fetch_site, *origin, *host;

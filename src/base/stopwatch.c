@@ -10,7 +10,7 @@ const char *const time_use_names[TIME_USES] = {
     [TIME_MAJORITY] = "majority",   [TIME_STORE] = "store", [TIME_SENDING] = "sending",
 };
 
-static _Thread_local struct stopwatch *of_this_thread;
+static thread_local struct stopwatch *of_this_thread;
 
 void stopwatch_split(struct stopwatch *w, enum time_use whole, const struct time_spent *parts)
 {

@@ -76,7 +76,7 @@ bool thread_join_within(pthread_t t, unsigned ms)
 /* On a busy machine a yield takes long, so the thread then runs for the same time without one. */
 void thread_yield_if_due(void)
 {
-    static _Thread_local uint64_t due_us;
+    static thread_local uint64_t due_us;
     const uint64_t before_us = clock_now_us();
     uint64_t after_us;
 

@@ -4,7 +4,6 @@
 
 #include <pthread.h>
 #include <signal.h>
-#include <stdbool.h>
 
 /* Blocks signals in the calling thread, so that the threads that it starts inherit the mask. Saves
  * the previous mask in `before`, for the caller to restore. */

@@ -1,7 +1,6 @@
 #include "base/timestamp.h"
 
 #include <ctype.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <sys/param.h>
 #include <time.h>

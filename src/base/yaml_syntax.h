@@ -3,7 +3,6 @@
 #ifndef BASE_YAML_SYNTAX_H
 #define BASE_YAML_SYNTAX_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/bytes.h"

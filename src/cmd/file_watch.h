@@ -4,7 +4,6 @@
 #ifndef CMD_FILE_WATCH_H
 #define CMD_FILE_WATCH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "cmd/limits.h"

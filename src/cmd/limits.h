@@ -44,8 +44,8 @@
  * raftd imitates it (base/profile.h), -log-max-entries defaults to twice this number. */
 #define RAFTEXAMPLE_SNAPSHOT_ENTRIES 10000
 
-_Static_assert(JOIN_ATTEMPT_MS < JOIN_TIMEOUT_MS, "a join that times out is tried again");
-_Static_assert(OPTIONS_JOIN_MAX > RAFT_MEMBERS_MAX * ADDRESS_MAX, "a list has space for the largest cluster");
+static_assert(JOIN_ATTEMPT_MS < JOIN_TIMEOUT_MS, "a join that times out is tried again");
+static_assert(OPTIONS_JOIN_MAX > RAFT_MEMBERS_MAX * ADDRESS_MAX, "a list has space for the largest cluster");
 
 /* ---- startup ---- */
 
@@ -66,8 +66,8 @@ _Static_assert(OPTIONS_JOIN_MAX > RAFT_MEMBERS_MAX * ADDRESS_MAX, "a list has sp
 /* Maximum number of characters in the name of a variable in the -env-file. */
 #define ENV_FILE_NAME_MAX 255
 
-_Static_assert(2 * (RAFT_MEMBERS_MAX - 1) < HTTP_OTHER_FILES,
-               "clients leave descriptors for two links to each other member");
+static_assert(2 * (RAFT_MEMBERS_MAX - 1) < HTTP_OTHER_FILES,
+              "clients leave descriptors for two links to each other member");
 
 /* ---- shutdown ----
  *
@@ -98,10 +98,10 @@ _Static_assert(2 * (RAFT_MEMBERS_MAX - 1) < HTTP_OTHER_FILES,
 /* Stack size of the thread that ends a blocked shutdown. */
 #define STOP_GUARD_STACK_BYTES (192u << 10)
 
-_Static_assert(STOP_TRANSFER_MS + STOP_RETIRE_MS + STOP_CLOSE_MS < STOP_DRAIN_MS, "time is left for the last step");
-_Static_assert(HTTP_LAST_REQUEST_MS + HTTP_PARTING_MS < STOP_CLOSE_MS, "a silent client does not outlast its step");
-_Static_assert(STOP_QUIET_MS < STOP_RETIRE_MS, "a quiet port ends the second step early");
-_Static_assert(STOP_DRAIN_MS + STOP_LAST_RESPONSES_MS < STOP_MS, "time is left to close log and store");
+static_assert(STOP_TRANSFER_MS + STOP_RETIRE_MS + STOP_CLOSE_MS < STOP_DRAIN_MS, "time is left for the last step");
+static_assert(HTTP_LAST_REQUEST_MS + HTTP_PARTING_MS < STOP_CLOSE_MS, "a silent client does not outlast its step");
+static_assert(STOP_QUIET_MS < STOP_RETIRE_MS, "a quiet port ends the second step early");
+static_assert(STOP_DRAIN_MS + STOP_LAST_RESPONSES_MS < STOP_MS, "time is left to close log and store");
 
 /* ---- files of a running member ---- */
 
@@ -122,7 +122,7 @@ _Static_assert(STOP_DRAIN_MS + STOP_LAST_RESPONSES_MS < STOP_MS, "time is left t
 /* Time before a certificate's expiry at which a member starts to warn, in seconds. */
 #define CERTIFICATE_WARNING_S (14 * 86400)
 
-_Static_assert(FILES_POLL_MS < 1000 && START_INVITED_MS < 1000, "they are given as tv_nsec");
+static_assert(FILES_POLL_MS < 1000 && START_INVITED_MS < 1000, "they are given as tv_nsec");
 
 /* ---- the heap ---- */
 
@@ -140,7 +140,7 @@ _Static_assert(FILES_POLL_MS < 1000 && START_INVITED_MS < 1000, "they are given 
  * 16 MB instead did not speed up requests with values of a megabyte. */
 #define HEAP_KEPT_FREE_BYTES (6 << 20)
 
-_Static_assert(OPTIONS_VALUE_SIZE_DEFAULT < MMAP_OPEN_BYTES, "usual values come from the heap");
+static_assert(OPTIONS_VALUE_SIZE_DEFAULT < MMAP_OPEN_BYTES, "usual values come from the heap");
 
 /* ---- restore, recover and verify ---- */
 

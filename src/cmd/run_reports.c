@@ -29,7 +29,7 @@
 #include "store/datadir.h"
 #include "wire/members.h"
 
-_Static_assert(PEER_NAMES_POLL_MS < RESOLVER_KEEP_MS, "a member's addresses stay in the cache");
+static_assert(PEER_NAMES_POLL_MS < RESOLVER_KEEP_MS, "a member's addresses stay in the cache");
 
 /* An empty message clears the condition. */
 static void warn_once(struct run *r, enum condition c, const char *message)

@@ -6,7 +6,6 @@
 #define CMD_STOP_GUARD_H
 
 #include <semaphore.h>
-#include <stdbool.h>
 
 #include "base/thread.h"
 

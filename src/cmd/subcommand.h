@@ -3,8 +3,6 @@
 #ifndef CMD_SUBCOMMAND_H
 #define CMD_SUBCOMMAND_H
 
-#include <stdbool.h>
-
 #include "base/err.h"
 
 /* The entry points. argv begins with the command's name. Each returns the exit status: 0, 1 or

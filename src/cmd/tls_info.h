@@ -4,7 +4,6 @@
 #ifndef CMD_TLS_INFO_H
 #define CMD_TLS_INFO_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/options.h"

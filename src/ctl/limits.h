@@ -64,7 +64,7 @@
 /* Idle time of a connection before each TCP keepalive probe. */
 #define CLIENT_KEEPALIVE_S SOCKET_CLIENT_KEEPALIVE_S
 
-_Static_assert(RAFT_MEMBERS_MAX <= CLIENT_SERVERS_MAX, "all members of a cluster can be named");
+static_assert(RAFT_MEMBERS_MAX <= CLIENT_SERVERS_MAX, "all members of a cluster can be named");
 
 /* ---- response timeouts ---- */
 
@@ -101,12 +101,12 @@ _Static_assert(RAFT_MEMBERS_MAX <= CLIENT_SERVERS_MAX, "all members of a cluster
  * backup, that is, by 2 s per MB. */
 #define RESTORE_SLOWEST_BYTES_A_MS 500
 
-_Static_assert(SERVICE_SURVEY_MS < CLIENT_RESPONSE_MS,
-               "a member that waits for an activity survey does not count as hung");
-_Static_assert(SERVICE_DEADLINE_MS + NODE_APPLIER_WAIT_MAX_MS < DELETION_RESPONSE_MS,
-               "raftctl waits for a deletion as long as the leader does");
-_Static_assert(SERVICE_DEADLINE_MS + NODE_APPLIER_WAIT_MAX_MS < UNDO_RESPONSE_MS,
-               "raftctl waits for an undo as long as the leader does");
+static_assert(SERVICE_SURVEY_MS < CLIENT_RESPONSE_MS,
+              "a member that waits for an activity survey does not count as hung");
+static_assert(SERVICE_DEADLINE_MS + NODE_APPLIER_WAIT_MAX_MS < DELETION_RESPONSE_MS,
+              "raftctl waits for a deletion as long as the leader does");
+static_assert(SERVICE_DEADLINE_MS + NODE_APPLIER_WAIT_MAX_MS < UNDO_RESPONSE_MS,
+              "raftctl waits for an undo as long as the leader does");
 
 /* ---- input ---- */
 
@@ -129,9 +129,9 @@ _Static_assert(SERVICE_DEADLINE_MS + NODE_APPLIER_WAIT_MAX_MS < UNDO_RESPONSE_MS
 /* Maximum bytes in the body of a request that changes the membership. */
 #define MEMBERS_BODY_MAX_BYTES 1000
 
-_Static_assert(MEMBER_NAME_MAX + 2 * ADDRESS_MAX < MEMBERS_BODY_MAX_BYTES,
-               "a request has space for a name and its addresses");
-_Static_assert(MEMBERS_BODY_MAX_BYTES <= JSON_BODY_MAX_BYTES, "a member takes each such request");
+static_assert(MEMBER_NAME_MAX + 2 * ADDRESS_MAX < MEMBERS_BODY_MAX_BYTES,
+              "a request has space for a name and its addresses");
+static_assert(MEMBERS_BODY_MAX_BYTES <= JSON_BODY_MAX_BYTES, "a member takes each such request");
 
 /* raftctl import sends its input as a series of requests, called "parts". Whole lines are added to
  * a part until it exceeds this many bytes, which is as much as a leader replicates at a time. */
@@ -139,8 +139,8 @@ _Static_assert(MEMBERS_BODY_MAX_BYTES <= JSON_BODY_MAX_BYTES, "a member takes ea
 /* Maximum time to wait for the response to one part of an import. */
 #define IMPORT_PART_RESPONSE_MS 120000
 
-_Static_assert(HTTP_BODY_MS + IMPORT_PART_BYTES / HTTP_BYTES_A_MS + SERVICE_DEADLINE_MS < IMPORT_PART_RESPONSE_MS,
-               "raftctl waits longer than a member allows for the body of a part and its last batch");
+static_assert(HTTP_BODY_MS + IMPORT_PART_BYTES / HTTP_BYTES_A_MS + SERVICE_DEADLINE_MS < IMPORT_PART_RESPONSE_MS,
+              "raftctl waits longer than a member allows for the body of a part and its last batch");
 
 /* Maximum size of a file for import -format, which is parsed in memory. It leaves space for the
  * largest transaction in base64 or UTF-16. */
@@ -198,7 +198,7 @@ _Static_assert(HTTP_BODY_MS + IMPORT_PART_BYTES / HTTP_BYTES_A_MS + SERVICE_DEAD
  * conflict. */
 #define UNDO_PRINTED_KEYS_MAX 5
 
-_Static_assert(UNDO_PRINTED_KEYS_MAX <= UNDO_NAMED_MAX, "the response names the keys that are printed");
+static_assert(UNDO_PRINTED_KEYS_MAX <= UNDO_NAMED_MAX, "the response names the keys that are printed");
 
 /* Minimum interval between updates of the progress line on a terminal. */
 #define PROGRESS_REFRESH_MS 100
@@ -236,10 +236,10 @@ _Static_assert(UNDO_PRINTED_KEYS_MAX <= UNDO_NAMED_MAX, "the response names the 
 /* Interval at which raftctl checks whether the processes of the user's command have exited. */
 #define PROCESS_TREE_POLL_US 10000
 
-_Static_assert(API_WATCH_PROGRESS_MS < WATCH_SILENCE_MAX_MS,
-               "a member repeats the revision before the watch gives it up");
-_Static_assert(LOCK_POLL_MS < CLIENT_RESPONSE_MS, "a member that waits for a lock's key does not count as hung");
-_Static_assert(RECORD_TTL_MIN_MS <= LOCK_DEFAULT_TTL_MS, "a member takes the default TTL");
+static_assert(API_WATCH_PROGRESS_MS < WATCH_SILENCE_MAX_MS,
+              "a member repeats the revision before the watch gives it up");
+static_assert(LOCK_POLL_MS < CLIENT_RESPONSE_MS, "a member that waits for a lock's key does not count as hung");
+static_assert(RECORD_TTL_MIN_MS <= LOCK_DEFAULT_TTL_MS, "a member takes the default TTL");
 
 /* ---- run and export -follow ---- */
 
@@ -331,8 +331,8 @@ _Static_assert(RECORD_TTL_MIN_MS <= LOCK_DEFAULT_TTL_MS, "a member takes the def
 #define ARCHIVE_RESERVE_BYTES (256u << 20)
 #define ARCHIVE_RESERVE_SHARE 20
 
-_Static_assert(ARCHIVE_TICK_MS + ARCHIVE_FLUSH_MS < 1000, "a change is flushed within a second");
-_Static_assert(API_WATCH_DETAILS_MS < ARCHIVE_SILENCE_MAX_MS, "an idle watch is not taken for a broken one");
+static_assert(ARCHIVE_TICK_MS + ARCHIVE_FLUSH_MS < 1000, "a change is flushed within a second");
+static_assert(API_WATCH_DETAILS_MS < ARCHIVE_SILENCE_MAX_MS, "an idle watch is not taken for a broken one");
 
 /* ---- the proofs of an archive ---- */
 
@@ -373,8 +373,8 @@ _Static_assert(API_WATCH_DETAILS_MS < ARCHIVE_SILENCE_MAX_MS, "an idle watch is 
 /* Maximum number of times that a rebuild lists the directory, if that changes meanwhile. */
 #define REBUILD_LISTINGS_MAX 10
 
-_Static_assert(NODE_REPORT_MS + API_WATCH_DETAILS_MS + ARCHIVE_TICK_MS + ARCHIVE_FLUSH_MS < REBUILD_WAIT_MS,
-               "a running archiver reaches the present time during the wait");
+static_assert(NODE_REPORT_MS + API_WATCH_DETAILS_MS + ARCHIVE_TICK_MS + ARCHIVE_FLUSH_MS < REBUILD_WAIT_MS,
+              "a running archiver reaches the present time during the wait");
 
 /* ---- raftctl history -archive ---- */
 
@@ -406,6 +406,6 @@ _Static_assert(NODE_REPORT_MS + API_WATCH_DETAILS_MS + ARCHIVE_TICK_MS + ARCHIVE
 /* Pause before init rotate-ca asks a member again whether it has reloaded a file. */
 #define INIT_PROBE_PAUSE_US 200000
 
-_Static_assert(INIT_DEFAULT_TTL_S < (time_t)INIT_CA_DAYS * 24 * 60 * 60, "a new CA outlasts its certificates");
+static_assert(INIT_DEFAULT_TTL_S < (time_t)INIT_CA_DAYS * 24 * 60 * 60, "a new CA outlasts its certificates");
 
 #endif

@@ -8,7 +8,6 @@
 #define DEV_CHILDREN_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

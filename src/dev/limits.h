@@ -62,6 +62,6 @@
  * lesson could not show the election timeout of the Raft paper. */
 #define LESSON_CLOSE_LATENCIES (3 * LESSON_LATENCY_PART)
 
-_Static_assert(START_LEAD_MS < DEV_LISTEN_POLLS_MAX * DEV_LISTEN_POLL_MS, "the first member has time to elect itself");
+static_assert(START_LEAD_MS < DEV_LISTEN_POLLS_MAX * DEV_LISTEN_POLL_MS, "the first member has time to elect itself");
 
 #endif

@@ -5,7 +5,6 @@
 #define DEV_NETWORK_H
 
 #include <poll.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "dev/limits.h"

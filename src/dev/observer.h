@@ -10,7 +10,6 @@
 #ifndef DEV_OBSERVER_H
 #define DEV_OBSERVER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

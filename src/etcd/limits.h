@@ -26,13 +26,12 @@
  * request is the size of the largest such value or Txn plus this margin. */
 #define ETCD_REQUEST_MARGIN_BYTES (512u << 10)
 
-_Static_assert(ETCD_REQUEST_BYTES <= OPTIONS_VALUE_SIZE_DEFAULT,
-               "a member takes by default each value that etcd takes");
-_Static_assert(3 * COMMAND_KEY_MAX < ETCD_REQUEST_KEYS_BYTES, "a request has space for the longest key, three times");
-_Static_assert(ETCD_REQUEST_KEYS_BYTES <= ETCD_REQUEST_MARGIN_BYTES,
-               "a larger -max-value-size allows no smaller request");
-_Static_assert(OPTIONS_VALUE_SIZE_MAX + ETCD_REQUEST_MARGIN_BYTES < FRAME_QUEUE_MAX,
-               "the largest request can be forwarded");
+static_assert(ETCD_REQUEST_BYTES <= OPTIONS_VALUE_SIZE_DEFAULT, "a member takes by default each value that etcd takes");
+static_assert(3 * COMMAND_KEY_MAX < ETCD_REQUEST_KEYS_BYTES, "a request has space for the longest key, three times");
+static_assert(ETCD_REQUEST_KEYS_BYTES <= ETCD_REQUEST_MARGIN_BYTES,
+              "a larger -max-value-size allows no smaller request");
+static_assert(OPTIONS_VALUE_SIZE_MAX + ETCD_REQUEST_MARGIN_BYTES < FRAME_QUEUE_MAX,
+              "the largest request can be forwarded");
 
 /* Bytes that a request may have for each item that -max-txn-ops allows. Raising that option
  * therefore raises the maximum size of a request, but at most to OPTIONS_VALUE_SIZE_MAX plus
@@ -68,9 +67,9 @@ _Static_assert(OPTIONS_VALUE_SIZE_MAX + ETCD_REQUEST_MARGIN_BYTES < FRAME_QUEUE_
 /* Maximum nesting depth of arrays and objects in a JSON request. */
 #define GATEWAY_DEPTH_MAX 400
 
-_Static_assert(ETCD_TXN_STEPS_MIN <= TXN_OLD_STEPS_MAX, "by default a plan needs no format upgrade");
-_Static_assert(TXN_STEPS_MAX >= ETCD_TXN_STEPS_AN_ITEM * OPTIONS_TXN_OPS_MAX, "the store takes every plan");
-_Static_assert(3 * ETCD_TXN_DEPTH_MAX < GATEWAY_DEPTH_MAX, "the gateway takes the deepest Txn, of three levels each");
+static_assert(ETCD_TXN_STEPS_MIN <= TXN_OLD_STEPS_MAX, "by default a plan needs no format upgrade");
+static_assert(TXN_STEPS_MAX >= ETCD_TXN_STEPS_AN_ITEM * OPTIONS_TXN_OPS_MAX, "the store takes every plan");
+static_assert(3 * ETCD_TXN_DEPTH_MAX < GATEWAY_DEPTH_MAX, "the gateway takes the deepest Txn, of three levels each");
 
 /* ---- memory of RPCs ---- */
 
@@ -101,10 +100,10 @@ _Static_assert(3 * ETCD_TXN_DEPTH_MAX < GATEWAY_DEPTH_MAX, "the gateway takes th
 /* Maximum memory for the unfinished lease renewals of all streams together. */
 #define PIPELINE_MEMBER_MAX_BYTES (64u << 20)
 
-_Static_assert(RPC_OVER_BUDGET_INPUT_BYTES < RPC_OVER_BUDGET_MAX_BYTES, "small rpcs go on when large ones are refused");
-_Static_assert(OPTIONS_VALUE_SIZE_MAX + ETCD_REQUEST_MARGIN_BYTES < RPC_OVER_BUDGET_INPUT_BYTES,
-               "an idle member takes the largest request");
-_Static_assert(PIPELINE_STREAM_MAX_BYTES < PIPELINE_MEMBER_MAX_BYTES, "one stream leaves space for others");
+static_assert(RPC_OVER_BUDGET_INPUT_BYTES < RPC_OVER_BUDGET_MAX_BYTES, "small rpcs go on when large ones are refused");
+static_assert(OPTIONS_VALUE_SIZE_MAX + ETCD_REQUEST_MARGIN_BYTES < RPC_OVER_BUDGET_INPUT_BYTES,
+              "an idle member takes the largest request");
+static_assert(PIPELINE_STREAM_MAX_BYTES < PIPELINE_MEMBER_MAX_BYTES, "one stream leaves space for others");
 
 /* ---- long responses ---- */
 
@@ -129,7 +128,7 @@ _Static_assert(PIPELINE_STREAM_MAX_BYTES < PIPELINE_MEMBER_MAX_BYTES, "one strea
 #define SNAPSHOT_QUORUM_MS 3000
 /* Maximum bytes of the backup in one response of the Snapshot call. */
 #define BACKUP_BLOB_BYTES (224u << 10)
-_Static_assert(BACKUP_BLOB_BYTES < BYTES_DISCARDED_MIN, "the response's buffer keeps its pages for the next blob");
+static_assert(BACKUP_BLOB_BYTES < BYTES_DISCARDED_MIN, "the response's buffer keeps its pages for the next blob");
 
 /* ---- thread pools (offload.c) ---- */
 
@@ -150,8 +149,8 @@ _Static_assert(BACKUP_BLOB_BYTES < BYTES_DISCARDED_MIN, "the response's buffer k
  * one more to reject further calls immediately. */
 #define POOL_BACKUP_THREADS (SERVICE_BACKUPS_MAX + 1)
 
-_Static_assert(POOL_SHORT_WORK_MAX < POOL_MEDIUM_WORK_MAX, "a read that begins again gets further");
-_Static_assert(POOL_BACKUP_THREADS <= POOL_THREADS_MAX, "a pool has space for the thread that refuses backups");
+static_assert(POOL_SHORT_WORK_MAX < POOL_MEDIUM_WORK_MAX, "a read that begins again gets further");
+static_assert(POOL_BACKUP_THREADS <= POOL_THREADS_MAX, "a pool has space for the thread that refuses backups");
 
 /* ---- forwarding to the leader ---- */
 
@@ -175,10 +174,10 @@ _Static_assert(POOL_BACKUP_THREADS <= POOL_THREADS_MAX, "a pool has space for th
 /* Number of buckets in the hash table of RPCs that wait for the leader. */
 #define FORWARD_BUCKETS 256
 
-_Static_assert(FORWARD_MEMORY_WAIT_MS + SERVICE_DEADLINE_MS < FORWARD_DEADLINE_MS,
-               "a request that has waited for memory is answered in time");
-_Static_assert(FORWARD_FIRST_REPEAT_MS < FORWARD_DEADLINE_MS, "a lost read is sent again before its deadline");
-_Static_assert(FORWARD_DEPOSED_MS < FORWARD_DEADLINE_MS, "a write learns of a new leader before its deadline");
+static_assert(FORWARD_MEMORY_WAIT_MS + SERVICE_DEADLINE_MS < FORWARD_DEADLINE_MS,
+              "a request that has waited for memory is answered in time");
+static_assert(FORWARD_FIRST_REPEAT_MS < FORWARD_DEADLINE_MS, "a lost read is sent again before its deadline");
+static_assert(FORWARD_DEPOSED_MS < FORWARD_DEADLINE_MS, "a write learns of a new leader before its deadline");
 
 /* ---- watches ---- */
 
@@ -209,8 +208,8 @@ _Static_assert(FORWARD_DEPOSED_MS < FORWARD_DEADLINE_MS, "a write learns of a ne
 /* Memory counts as scarce for watches once all RPCs together hold this many bytes. */
 #define WATCH_AMPLE_HELD_BYTES (8u << 20)
 
-_Static_assert(WATCH_AMPLE_HELD_BYTES < RPC_OVER_BUDGET_INPUT_BYTES,
-               "time slices get short before requests are refused");
+static_assert(WATCH_AMPLE_HELD_BYTES < RPC_OVER_BUDGET_INPUT_BYTES,
+              "time slices get short before requests are refused");
 
 /* ---- leases, locks and elections ---- */
 
@@ -238,10 +237,10 @@ _Static_assert(WATCH_AMPLE_HELD_BYTES < RPC_OVER_BUDGET_INPUT_BYTES,
 /* Maximum number of internal requests that the event loop handles in one iteration. */
 #define INTERNAL_REQUESTS_AT_ONCE_MAX 256
 
-_Static_assert(1000 * LEASE_TTL_MIN_S >= RECORD_TTL_MIN_MS, "a lease has a valid TTL");
-_Static_assert(FORWARD_DEADLINE_MS < INTERNAL_REQUEST_RETRY_LIMIT_MS,
-               "an internal request that times out is tried again");
-_Static_assert(INTERNAL_REQUEST_RETRY_LIMIT_MS <= LOCK_WITHDRAWAL_RETRY_LIMIT_MS,
-               "a withdrawal adds to the usual patience");
+static_assert(1000 * LEASE_TTL_MIN_S >= RECORD_TTL_MIN_MS, "a lease has a valid TTL");
+static_assert(FORWARD_DEADLINE_MS < INTERNAL_REQUEST_RETRY_LIMIT_MS,
+              "an internal request that times out is tried again");
+static_assert(INTERNAL_REQUEST_RETRY_LIMIT_MS <= LOCK_WITHDRAWAL_RETRY_LIMIT_MS,
+              "a withdrawal adds to the usual patience");
 
 #endif

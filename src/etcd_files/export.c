@@ -13,7 +13,7 @@
 /* Generated lease IDs are positive, as etcd requires, and above those that people choose. */
 #define GENERATED_LEASE_MIN (UINT64_C(1) << 62)
 
-_Static_assert(BBOLT_WRITER_PAGE_SIZE % DUMP_SEAL_BLOCK == 0, "the SHA-256 follows the pages without padding");
+static_assert(BBOLT_WRITER_PAGE_SIZE % DUMP_SEAL_BLOCK == 0, "the SHA-256 follows the pages without padding");
 
 struct export {
     struct export_info info;

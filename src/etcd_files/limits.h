@@ -58,7 +58,7 @@
 /* Maximum number of sorted runs that are merged at a time. */
 #define SORTER_MERGED_MAX 64u
 
-_Static_assert(RECORD_KEY_MAX < SORTER_PAIR_MAX, "the longest key can be sorted");
-_Static_assert(SORTER_PAIR_MAX < SORTER_MEMORY_BYTES, "the memory for sorting holds the largest pair");
+static_assert(RECORD_KEY_MAX < SORTER_PAIR_MAX, "the longest key can be sorted");
+static_assert(SORTER_PAIR_MAX < SORTER_MEMORY_BYTES, "the memory for sorting holds the largest pair");
 
 #endif

@@ -219,18 +219,16 @@ static bool is_protected(const struct redo_auth *a, struct view name)
     return a->is_enabled && auth_is_root(name);
 }
 
-static enum redo_verdict enable(struct redo_auth *a, const struct change *c)
+static enum redo_verdict enable(struct redo_auth *a, const struct change *)
 {
-    (void)c;
     if (!has_root_role(a, view_of_text("root")))
         return REDO_REJECTED;
     a->is_enabled = true;
     return REDO_ACCEPTED;
 }
 
-static enum redo_verdict disable(struct redo_auth *a, const struct change *c)
+static enum redo_verdict disable(struct redo_auth *a, const struct change *)
 {
-    (void)c;
     if (!a->is_enabled)
         return REDO_REJECTED;
     a->is_enabled = false;

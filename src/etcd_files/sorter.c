@@ -18,7 +18,7 @@
 #define ITEM_HEAD_SIZE 12u
 #define ITEM_MAX       (ITEM_HEAD_SIZE + SORTER_PAIR_MAX)
 
-_Static_assert(ITEM_MAX <= SORTER_PIECE_BYTES, "a piece holds any item");
+static_assert(ITEM_MAX <= SORTER_PIECE_BYTES, "a piece holds any item");
 
 struct run {
     uint64_t offset, end; /* in the file, of what is not yet read */

@@ -35,7 +35,8 @@ static const struct pb_field record_fields[] = {
 /* tables[k][b] is the CRC of the byte b followed by k zero bytes. */
 static uint32_t tables[CRC_STEP][256];
 
-__attribute__((constructor)) static void fill_crc_tables(void)
+[[gnu::constructor]]
+static void fill_crc_tables(void)
 {
     for (uint32_t b = 0; b < 256; b++) {
         uint32_t crc = b;

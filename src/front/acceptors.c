@@ -33,11 +33,10 @@ struct acceptors *acceptors_new(struct loop *l)
     return all;
 }
 
-static void on_connection(void *acceptor, uint32_t events)
+static void on_connection(void *acceptor, uint32_t)
 {
     struct acceptor *a = acceptor;
 
-    (void)events;
     a->has_pending = true;
 }
 

@@ -6,8 +6,6 @@
 #ifndef FRONT_ACCEPTORS_H
 #define FRONT_ACCEPTORS_H
 
-#include <stdbool.h>
-
 #include "front/loop.h"
 
 struct acceptors *acceptors_new(struct loop *l);

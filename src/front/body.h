@@ -13,7 +13,6 @@
 #ifndef FRONT_BODY_H
 #define FRONT_BODY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -16,7 +16,6 @@
 #ifndef FRONT_CLIENT_H
 #define FRONT_CLIENT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/queue.h>

@@ -3,7 +3,6 @@
 #ifndef FRONT_HTTP1_H
 #define FRONT_HTTP1_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "front/client.h"

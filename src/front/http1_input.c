@@ -16,7 +16,7 @@
 #define HTTP2_PREFACE "PRI * HTTP/2.0\r\n"
 #define EMPTY_LINE    "\r\n"
 
-_Static_assert(HTTP_HEAD_MAX_BYTES == 40960, "the error of take_head names the limit");
+static_assert(HTTP_HEAD_MAX_BYTES == 40960, "the error of take_head names the limit");
 
 /* ---- the head ---- */
 

@@ -9,8 +9,6 @@
 #include "front/http2_private.h"
 #include "front/limits.h"
 
-#define UNUSED __attribute__((unused))
-
 struct http2 {
     struct client *client;
     const struct http2_protocol *protocol;
@@ -93,7 +91,7 @@ static void convert_fields(const struct http2_field *fields, size_t count, nghtt
 }
 
 static ssize_t on_read(nghttp2_session *session, int32_t id, uint8_t *buffer, size_t size, uint32_t *flags,
-                       UNUSED nghttp2_data_source *source, void *connection)
+                       nghttp2_data_source *, void *connection)
 {
     const struct http2 *h = connection;
     size_t written = 0;
@@ -202,7 +200,7 @@ static int on_begin_headers(nghttp2_session *session, const nghttp2_frame *frame
 }
 
 static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const uint8_t *name, size_t name_size,
-                     const uint8_t *value, size_t value_size, UNUSED uint8_t flags, UNUSED void *connection)
+                     const uint8_t *value, size_t value_size, uint8_t, void *)
 {
     struct http2_stream *s = stream_of(session, frame->hd.stream_id);
 
@@ -211,8 +209,7 @@ static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const
     return 0;
 }
 
-static int on_data(nghttp2_session *session, UNUSED uint8_t flags, int32_t id, const uint8_t *data, size_t size,
-                   UNUSED void *connection)
+static int on_data(nghttp2_session *session, uint8_t, int32_t id, const uint8_t *data, size_t size, void *)
 {
     struct http2_stream *s = stream_of(session, id);
 
@@ -227,7 +224,7 @@ static int on_data(nghttp2_session *session, UNUSED uint8_t flags, int32_t id, c
     return 0;
 }
 
-static int on_frame(nghttp2_session *session, const nghttp2_frame *frame, UNUSED void *connection)
+static int on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *)
 {
     struct http2_stream *s = stream_of(session, frame->hd.stream_id);
     const bool is_of_request = frame->hd.type == NGHTTP2_HEADERS || frame->hd.type == NGHTTP2_DATA;
@@ -237,7 +234,7 @@ static int on_frame(nghttp2_session *session, const nghttp2_frame *frame, UNUSED
     return 0;
 }
 
-static int on_stream_close(nghttp2_session *session, int32_t id, UNUSED uint32_t error, UNUSED void *connection)
+static int on_stream_close(nghttp2_session *session, int32_t id, uint32_t, void *)
 {
     struct http2_stream *s = stream_of(session, id);
 

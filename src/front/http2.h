@@ -6,7 +6,6 @@
 #ifndef FRONT_HTTP2_H
 #define FRONT_HTTP2_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

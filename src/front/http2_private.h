@@ -3,8 +3,6 @@
 #ifndef FRONT_HTTP2_PRIVATE_H
 #define FRONT_HTTP2_PRIVATE_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 #include "front/client.h"
 

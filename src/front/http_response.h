@@ -6,7 +6,6 @@
 #ifndef FRONT_HTTP_RESPONSE_H
 #define FRONT_HTTP_RESPONSE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

@@ -49,9 +49,9 @@
  * a request. */
 #define HTTP_LAST_REQUEST_MS 500
 
-_Static_assert(HTTP_PRESSED_MS <= HTTP_STALL_MS, "a shortage does not make the server more patient");
-_Static_assert(HTTP_STALL_MS <= HTTP_BODY_MS, "a request has time for its longest pause");
-_Static_assert(HTTP_TICK_MS < HTTP_LINGER_MS && HTTP_TICK_MS < HTTP_PRESSED_MS, "a tick is finer than each timeout");
+static_assert(HTTP_PRESSED_MS <= HTTP_STALL_MS, "a shortage does not make the server more patient");
+static_assert(HTTP_STALL_MS <= HTTP_BODY_MS, "a request has time for its longest pause");
+static_assert(HTTP_TICK_MS < HTTP_LINGER_MS && HTTP_TICK_MS < HTTP_PRESSED_MS, "a tick is finer than each timeout");
 
 /* ---- connections and descriptors ---- */
 
@@ -118,8 +118,8 @@ _Static_assert(HTTP_TICK_MS < HTTP_LINGER_MS && HTTP_TICK_MS < HTTP_PRESSED_MS, 
  * larger buffer is freed. */
 #define REQUEST_SPARE_INPUT_BYTES 16384
 
-_Static_assert(HTTP_FIRST_READ_BYTES <= HTTP_HEAD_MAX_BYTES, "the first read does not exceed the longest head");
-_Static_assert(HTTP_FIRST_READ_BYTES <= REQUEST_SPARE_INPUT_BYTES, "a usual request is kept for reuse");
+static_assert(HTTP_FIRST_READ_BYTES <= HTTP_HEAD_MAX_BYTES, "the first read does not exceed the longest head");
+static_assert(HTTP_FIRST_READ_BYTES <= REQUEST_SPARE_INPUT_BYTES, "a usual request is kept for reuse");
 
 /* ---- responses ---- */
 
@@ -139,7 +139,7 @@ _Static_assert(HTTP_FIRST_READ_BYTES <= REQUEST_SPARE_INPUT_BYTES, "a usual requ
  * third of them. A slow client would then appear to have stalled. */
 #define STREAM_UNSENT_MAX_BYTES 65536
 
-_Static_assert(RESPONSE_SMALL_BYTES < RESPONSE_THREAD_BUFFER_BYTES, "a small answer does not free the thread's buffer");
+static_assert(RESPONSE_SMALL_BYTES < RESPONSE_THREAD_BUFFER_BYTES, "a small answer does not free the thread's buffer");
 
 /* ---- the memory budget (memory.h) ----
  *
@@ -170,7 +170,7 @@ _Static_assert(RESPONSE_SMALL_BYTES < RESPONSE_THREAD_BUFFER_BYTES, "a small ans
 /* A series of rejected claims ends once no claim has been rejected for this long. */
 #define MEMORY_REFUSALS_GAP_MS 60000
 
-_Static_assert(HTTP_PRESSED_MS + HTTP_TICK_MS < MEMORY_WAIT_MS, "a wait outlasts a sender that has stalled");
+static_assert(HTTP_PRESSED_MS + HTTP_TICK_MS < MEMORY_WAIT_MS, "a wait outlasts a sender that has stalled");
 
 /* ---- HTTP/2 ---- */
 
@@ -205,7 +205,7 @@ _Static_assert(HTTP_PRESSED_MS + HTTP_TICK_MS < MEMORY_WAIT_MS, "a wait outlasts
  * wait for the event loop to fill the next one. */
 #define PUSHER_BATCHES 4
 
-_Static_assert(PUSHERS_MIN <= POOL_THREADS_MAX, "a pool has space for the pushers");
+static_assert(PUSHERS_MIN <= POOL_THREADS_MAX, "a pool has space for the pushers");
 
 /* Just under one in so many workers is reserved for tenants that have few (worker_queue.h). A lone
  * user of slow requests loses that share of its throughput. It still raises the released alert,

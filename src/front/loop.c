@@ -16,7 +16,7 @@
 #include "front/shedding.h"
 #include "front/stream_private.h"
 
-static _Thread_local const struct loop *loop_of_this_thread;
+static thread_local const struct loop *loop_of_this_thread;
 
 bool loop_is_this_thread(const struct loop *l)
 {
@@ -91,11 +91,10 @@ static uint64_t due_us(const struct loop *l)
     return due;
 }
 
-static void on_timer(void *loop, uint32_t events)
+static void on_timer(void *loop, uint32_t)
 {
     struct loop *l = loop;
 
-    (void)events;
     l->timer_at_us = LOOP_NEVER;
 }
 

@@ -10,7 +10,6 @@
 #define FRONT_POOL_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/queue.h>
 

@@ -13,8 +13,6 @@
 #ifndef FRONT_RELAY_H
 #define FRONT_RELAY_H
 
-#include <stdbool.h>
-
 #include "front/client.h"
 #include "front/loop.h"
 

@@ -17,7 +17,6 @@
 #define FRONT_REQUEST_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"
@@ -171,7 +170,7 @@ struct http_request {
     struct memory_claim claim;
     /* This field is aligned to avoid a data race. A compiler may read several adjacent flags with
      * one wide load, and such a load must not include fields that another thread writes. */
-    _Alignas(8) struct request_shared shared;
+    alignas(8) struct request_shared shared;
 
     /* Fields that are private to src/front. */
     struct client *client;

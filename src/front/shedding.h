@@ -8,8 +8,6 @@
 #ifndef FRONT_SHEDDING_H
 #define FRONT_SHEDDING_H
 
-#include <stdbool.h>
-
 #include "front/loop.h"
 
 /* Ends some connections. Returns false if none may be ended. */

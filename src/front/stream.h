@@ -13,8 +13,6 @@
 #ifndef FRONT_STREAM_H
 #define FRONT_STREAM_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 #include "front/loop.h"
 #include "front/request.h"

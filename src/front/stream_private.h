@@ -5,7 +5,6 @@
 #ifndef FRONT_STREAM_PRIVATE_H
 #define FRONT_STREAM_PRIVATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "front/client.h"

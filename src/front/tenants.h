@@ -5,7 +5,6 @@
 #ifndef FRONT_TENANTS_H
 #define FRONT_TENANTS_H
 
-#include <stdbool.h>
 #include <sys/queue.h>
 
 #include "net/limits.h"

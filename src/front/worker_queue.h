@@ -13,7 +13,6 @@
 #ifndef FRONT_WORKER_QUEUE_H
 #define FRONT_WORKER_QUEUE_H
 
-#include <stdbool.h>
 #include <sys/queue.h>
 
 #include "front/request.h"

@@ -12,7 +12,6 @@
 #ifndef FRONT_WORKERS_H
 #define FRONT_WORKERS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/bytes.h"

@@ -7,7 +7,6 @@
 #define NET_CERTIFICATE_H
 
 #include <openssl/types.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "net/limits.h"

@@ -25,15 +25,10 @@ static pthread_mutex_t lists_lock = PTHREAD_MUTEX_INITIALIZER;
 
 static int slot;
 
-static void free_rules(void *ssl, void *rules, CRYPTO_EX_DATA *data, int index, long number, void *pointer)
+static void free_rules(void *, void *rules, CRYPTO_EX_DATA *, int, long, void *)
 {
     struct loaded_rules *r = rules;
 
-    (void)ssl;
-    (void)data;
-    (void)index;
-    (void)number;
-    (void)pointer;
     if (r != NULL)
         sk_X509_CRL_pop_free(r->lists, X509_CRL_free);
     free(r);

@@ -19,7 +19,7 @@
 #define FDS_SIZE (2 * sizeof(int))
 
 struct control {
-    _Alignas(struct cmsghdr) char space[CMSG_SPACE(FDS_SIZE)];
+    alignas(struct cmsghdr) char space[CMSG_SPACE(FDS_SIZE)];
 };
 
 static int own_channel = -1;

@@ -7,7 +7,6 @@
 #ifndef NET_DEV_CHANNEL_H
 #define NET_DEV_CHANNEL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

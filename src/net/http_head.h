@@ -6,7 +6,6 @@
 #ifndef NET_HTTP_HEAD_H
 #define NET_HTTP_HEAD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,8 +3,6 @@
 #ifndef NET_HTTP_LIST_H
 #define NET_HTTP_LIST_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 
 /* Removes the first item from *list, and sets *item to it without white space and without

@@ -6,8 +6,6 @@
 #ifndef NET_HTTP_MESSAGE_H
 #define NET_HTTP_MESSAGE_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 #include "net/http_head.h"
 

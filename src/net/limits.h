@@ -70,7 +70,7 @@
 /* Maximum bytes of a certificate's common name, in UTF-8 and including the NUL. */
 #define CERTIFICATE_NAME_SIZE 256
 
-_Static_assert(CERTIFICATE_NAME_SIZE - 1 <= ORIGIN_TEXT_MAX, "the history has the whole name of a certified user");
+static_assert(CERTIFICATE_NAME_SIZE - 1 <= ORIGIN_TEXT_MAX, "the history has the whole name of a certified user");
 
 /* Maximum number of secrets in the file that -secret names. With several secrets, a cluster can
  * change its secret without downtime. */
@@ -82,7 +82,7 @@ _Static_assert(CERTIFICATE_NAME_SIZE - 1 <= ORIGIN_TEXT_MAX, "the history has th
 /* A file of secrets must be smaller than this many bytes. */
 #define SECRET_FILE_MAX_BYTES 4096
 
-_Static_assert((SECRET_TEXT_MAX + 2) * SECRET_KEYS_MAX < SECRET_FILE_MAX_BYTES, "a file holds the longest secrets");
+static_assert((SECRET_TEXT_MAX + 2) * SECRET_KEYS_MAX < SECRET_FILE_MAX_BYTES, "a file holds the longest secrets");
 
 /* ---- links between members ---- */
 
@@ -92,7 +92,7 @@ _Static_assert((SECRET_TEXT_MAX + 2) * SECRET_KEYS_MAX < SECRET_FILE_MAX_BYTES, 
 /* Maximum time that a new connection may take to send its whole greeting. */
 #define ACCEPT_QUEUE_TIMEOUT_MS 3000
 
-_Static_assert(RAFT_PEERS_MAX <= ACCEPT_QUEUE_MAX, "all peers can connect at once");
+static_assert(RAFT_PEERS_MAX <= ACCEPT_QUEUE_MAX, "all peers can connect at once");
 
 /* Maximum time for receiving the rest of a frame once its first bytes have arrived. The time to
  * transfer the frame at LINK_RATE_MIN is added. */
@@ -104,7 +104,7 @@ _Static_assert(RAFT_PEERS_MAX <= ACCEPT_QUEUE_MAX, "all peers can connect at onc
 /* Maximum number of buffers (iovecs) from which the payload of one frame is sent. */
 #define LINK_PARTS_MAX 600
 
-_Static_assert(1 + RAFT_APPEND_MAX <= LINK_PARTS_MAX, "an append has a part for its fields and one for each entry");
+static_assert(1 + RAFT_APPEND_MAX <= LINK_PARTS_MAX, "an append has a part for its fields and one for each entry");
 
 /* ---- HTTP ---- */
 

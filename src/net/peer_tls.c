@@ -61,10 +61,8 @@ static int verify_peer(X509_STORE_CTX *chain, void *ssl)
     return error == X509_V_OK ? 1 : reject(chain, error);
 }
 
-static int accept_any(X509_STORE_CTX *chain, void *unused)
+static int accept_any(X509_STORE_CTX *, void *)
 {
-    (void)chain;
-    (void)unused;
     return 1;
 }
 
@@ -160,11 +158,10 @@ int peer_tls_check_own(struct tls_context *c, const struct options *o, struct va
 
 /* etcd needs a certificate that is valid for clients, and raftd one that is valid for servers. Only
  * etcd names its CAs when it requests the certificate, which tells the two apart. */
-static int choose_certificate(SSL *connection, void *unused)
+static int choose_certificate(SSL *connection, void *)
 {
     const struct peer_tls_options *o = SSL_CTX_get_app_data(SSL_get_SSL_CTX(connection));
 
-    (void)unused;
     if (SSL_is_server(connection) || sk_X509_NAME_num(SSL_get0_peer_CA_list(connection)) <= 0)
         return 1;
     SSL_certs_clear(connection);

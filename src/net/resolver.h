@@ -10,7 +10,6 @@
 #define NET_RESOLVER_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 
 #include "net/limits.h"
 #include "net/socket.h"

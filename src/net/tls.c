@@ -76,14 +76,12 @@ int tls_load_pair(SSL_CTX *ssl, const struct tls_files *f, const char *key_label
 
 /* HTTP/2 comes second, as it carries only gRPC. A client that offers other protocols alone gets no
  * response to that, and may try HTTP/1.1. */
-static int choose_protocol(SSL *ssl, const unsigned char **out, unsigned char *size, const unsigned char *offered,
-                           unsigned offered_size, void *arg)
+static int choose_protocol(SSL *, const unsigned char **out, unsigned char *size, const unsigned char *offered,
+                           unsigned offered_size, void *)
 {
     static const unsigned char ours[] = "\x08http/1.1\x02h2";
     unsigned char *chosen = NULL;
 
-    (void)ssl;
-    (void)arg;
     if (SSL_select_next_proto(&chosen, size, ours, sizeof ours - 1, offered, offered_size) != OPENSSL_NPN_NEGOTIATED)
         return SSL_TLSEXT_ERR_NOACK;
     *out = chosen;
@@ -116,11 +114,10 @@ static struct tls *connection_of(X509_STORE_CTX *chain)
 
 /* In the place of OpenSSL's verification. The handshake goes on, whatever the verdict is, and still
  * fails unless the client has the key of its certificate. */
-static int judge_client(X509_STORE_CTX *chain, void *arg)
+static int judge_client(X509_STORE_CTX *chain, void *)
 {
     struct tls *t = connection_of(chain);
 
-    (void)arg;
     certificate_free(t->certificate);
     t->certificate = certificate_new(chain, UNUSABLE_NAME_REJECTS);
     return 1;
@@ -374,11 +371,11 @@ static SSL_SESSION *session_with(SSL *ssl, const struct tls_psk *psk)
     return session;
 }
 
-static int use_psk(SSL *ssl, const EVP_MD *md, const unsigned char **identity, size_t *size, SSL_SESSION **out)
+static int use_psk(SSL *ssl, const EVP_MD * /* that of the only suite */, const unsigned char **identity, size_t *size,
+                   SSL_SESSION **out)
 {
     const struct tls_psk *psk = SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl));
 
-    (void)md; /* that of the only suite */
     *identity = psk->identity;
     *size = sizeof psk->identity;
     *out = session_with(ssl, psk);

@@ -1,6 +1,5 @@
 #include "net/validity.h"
 
-#include <stdbool.h>
 #include <sys/param.h>
 #include <time.h>
 

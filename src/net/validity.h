@@ -7,7 +7,6 @@
 #define NET_VALIDITY_H
 
 #include <openssl/x509.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct validity {

@@ -6,7 +6,6 @@
 #define RAFT_CORE_H
 
 #include <assert.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,7 +3,6 @@
 #ifndef RAFT_FIELD_H
 #define RAFT_FIELD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

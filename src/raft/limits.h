@@ -32,7 +32,7 @@
  * ahead is ignored. */
 #define RAFT_TERM_JUMP_MAX ((uint64_t)1 << 32)
 
-_Static_assert(RAFT_UNFINISHED_MAX < RAFT_BUMP_MIN / 2, "voters tell by its length that a log has jumped");
+static_assert(RAFT_UNFINISHED_MAX < RAFT_BUMP_MIN / 2, "voters tell by its length that a log has jumped");
 
 /* ---- replication ---- */
 
@@ -64,7 +64,7 @@ _Static_assert(RAFT_UNFINISHED_MAX < RAFT_BUMP_MIN / 2, "voters tell by its leng
  * responds. */
 #define RAFT_KEEP_BEHIND_MAX 65536
 
-_Static_assert(RAFT_KEEP_TAIL <= RAFT_KEEP_BEHIND_MAX, "a slow peer is kept no less than any other");
+static_assert(RAFT_KEEP_TAIL <= RAFT_KEEP_BEHIND_MAX, "a slow peer is kept no less than any other");
 
 /* ---- times, in election timeouts ---- */
 

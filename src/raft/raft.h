@@ -31,7 +31,6 @@
 #ifndef RAFT_RAFT_H
 #define RAFT_RAFT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "raft/limits.h"

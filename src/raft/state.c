@@ -52,9 +52,9 @@ static const struct raft_field flight_fields[] = FIELDS(FIELD(in_flight, last), 
 #define READS_NUMBERS  (RAFT_READY_MAX * COUNT(ready_fields))
 #define PEER_NUMBERS   (COUNT(peer_fields) + COUNT(window_fields) + RAFT_WINDOW_MESSAGES_MAX * COUNT(flight_fields))
 
-_Static_assert(OWN_NUMBERS + 2 * CONFIG_NUMBERS + TERMS_NUMBERS + READS_NUMBERS + RAFT_PEERS_MAX * PEER_NUMBERS <=
-                   RAFT_STATE_MAX,
-               "RAFT_STATE_MAX holds the state of any member");
+static_assert(OWN_NUMBERS + 2 * CONFIG_NUMBERS + TERMS_NUMBERS + READS_NUMBERS + RAFT_PEERS_MAX * PEER_NUMBERS <=
+                  RAFT_STATE_MAX,
+              "RAFT_STATE_MAX holds the state of any member");
 
 /* A cursor in the array that is being saved or loaded. */
 struct row {

@@ -28,8 +28,8 @@ static const char *node_text(const struct event_names *names, const char *key, c
     return out;
 }
 
-__attribute__((format(printf, 4, 5))) static enum log_level say(char *out, size_t size, enum log_level level,
-                                                                const char *format, ...)
+[[gnu::format(printf, 4, 5)]]
+static enum log_level say(char *out, size_t size, enum log_level level, const char *format, ...)
 {
     va_list args;
 

@@ -27,15 +27,15 @@
 /* Stack size of each task and receiver thread, in bytes. */
 #define NODE_STACK_BYTES (192u << 10)
 
-_Static_assert(RAFT_MEMBERS_MAX - 1 + NODE_NON_MEMBERS <= RAFT_PEERS_MAX,
-               "the core can reply to each peer that has a link");
+static_assert(RAFT_MEMBERS_MAX - 1 + NODE_NON_MEMBERS <= RAFT_PEERS_MAX,
+              "the core can reply to each peer that has a link");
 
 /* ---- links from other members ---- */
 
 /* Idle timeout of a link, which is a connection on which another member sends to this one. An idle
  * link is closed, and the other member reopens it when needed. */
 #define RECEIVER_IDLE_MS 60000
-_Static_assert(2 * LINK_PROBE_MS < RECEIVER_IDLE_MS, "probes keep the links between voters open");
+static_assert(2 * LINK_PROBE_MS < RECEIVER_IDLE_MS, "probes keep the links between voters open");
 /* Idle timeout of a link from a non-member. It is shorter because each such link occupies one of
  * the few receivers for non-members. */
 #define RECEIVER_NON_MEMBER_IDLE_MS 5000
@@ -65,10 +65,10 @@ _Static_assert(2 * LINK_PROBE_MS < RECEIVER_IDLE_MS, "probes keep the links betw
 /* Interval at which the scrubber task verifies a few more records of the store. */
 #define NODE_SCRUB_MS 500
 
-_Static_assert(BULK_BATCH_BYTES > JOURNAL_RECORD_MAX, "full batches of a bulk write bypass the journal");
-_Static_assert(TAIL_WINDOW_BYTES + BULK_BATCHES * BULK_BATCH_BYTES < TAIL_UNFINISHED_BYTES,
-               "one bulk write does not fill the tail");
-_Static_assert(SERVICE_RENEWAL_FREE_BYTES < KV_RESERVE_MIN, "the store's reserve takes a renewal");
+static_assert(BULK_BATCH_BYTES > JOURNAL_RECORD_MAX, "full batches of a bulk write bypass the journal");
+static_assert(TAIL_WINDOW_BYTES + BULK_BATCHES * BULK_BATCH_BYTES < TAIL_UNFINISHED_BYTES,
+              "one bulk write does not fill the tail");
+static_assert(SERVICE_RENEWAL_FREE_BYTES < KV_RESERVE_MIN, "the store's reserve takes a renewal");
 
 /* ---- waiting ---- */
 
@@ -89,8 +89,8 @@ _Static_assert(SERVICE_RENEWAL_FREE_BYTES < KV_RESERVE_MIN, "the store's reserve
  * as events. A condition that holds for less time may not appear in GET /events. */
 #define NODE_CONDITIONS_POLL_MS 1000
 
-_Static_assert(BATCH_WINDOW_MAX_US / 1000 < SERVICE_DEADLINE_MS, "a write outlasts the longest batch window");
-_Static_assert(RETENTION_FREEING_MS < SERVICE_DEADLINE_MS, "a write can wait for the space of the history");
+static_assert(BATCH_WINDOW_MAX_US / 1000 < SERVICE_DEADLINE_MS, "a write outlasts the longest batch window");
+static_assert(RETENTION_FREEING_MS < SERVICE_DEADLINE_MS, "a write can wait for the space of the history");
 
 /* ---- received snapshots ---- */
 
@@ -104,7 +104,7 @@ _Static_assert(RETENTION_FREEING_MS < SERVICE_DEADLINE_MS, "a write can wait for
 /* Maximum size of a member list in a log line, in bytes. A longer list is truncated. */
 #define EVENT_SERVERS_MAX 760
 
-_Static_assert(EVENT_SERVERS_MAX < LOG_MESSAGE_SIZE, "the list leaves space in its message");
+static_assert(EVENT_SERVERS_MAX < LOG_MESSAGE_SIZE, "the list leaves space in its message");
 
 /* Maximum number and total bytes of the entries in one transaction of log_apply. */
 #define RECOVER_BATCH_ENTRIES 128u

@@ -74,7 +74,7 @@ static const struct {
 };
 #define SINGLE_TASKS (sizeof single_tasks / sizeof single_tasks[0])
 
-_Static_assert(SINGLE_TASKS + RAFT_MEMBERS_MAX <= NODE_TASKS_MAX, "a set of tasks has a bit for each");
+static_assert(SINGLE_TASKS + RAFT_MEMBERS_MAX <= NODE_TASKS_MAX, "a set of tasks has a bit for each");
 
 static struct task *add_task(struct node *n, const struct task_ops *ops, unsigned which)
 {
@@ -223,9 +223,8 @@ static int open_descriptors(struct node *n, const struct secret *secret, struct 
     return 0;
 }
 
-static uint64_t read_wall_ms(const void *clock)
+static uint64_t read_wall_ms(const void *)
 {
-    (void)clock; /* there is one */
     return clock_wall_ms();
 }
 

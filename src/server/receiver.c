@@ -58,11 +58,10 @@ static bool is_duplicate(struct receiver *old, const struct shared *s, const str
 }
 
 /* Whether r may serve a non-member: whether fewer than NODE_NON_MEMBERS threads do so. */
-static bool admit_non_member(struct receiver *r, const struct shared *s)
+static bool admit_non_member(struct receiver *r, const struct shared * /* the lock is held */)
 {
     unsigned non_members = 0;
 
-    (void)s; /* the lock is held */
     for (unsigned i = 0; i < r->node->receiver_count; i++)
         non_members += r->node->receivers[i].non_member;
     r->non_member = non_members < NODE_NON_MEMBERS;

@@ -40,7 +40,8 @@ uint64_t replay_hash(const struct replay *p)
 
 /* After a fault all later states would be wrong, too. So nothing is repeated until the next
  * recorded state. */
-__attribute__((format(printf, 2, 3))) static void fault(struct replay *p, const char *format, ...)
+[[gnu::format(printf, 2, 3)]]
+static void fault(struct replay *p, const char *format, ...)
 {
     va_list args;
 

@@ -26,7 +26,7 @@ struct deferred {
     bool has_published;   /* readers may wait for that */
 };
 
-_Static_assert(NODE_TASKS_MAX <= 32 && REQUEST_NOTIFIER < 32, "struct deferred has a bit for each");
+static_assert(NODE_TASKS_MAX <= 32 && REQUEST_NOTIFIER < 32, "struct deferred has a bit for each");
 
 static bool is_new_leader(const struct raft_event *e)
 {

@@ -228,12 +228,11 @@ static uint64_t walk_store(struct walk *w)
     return keys;
 }
 
-static int inspect_row(void *walk, const struct history_row *row, const struct record *old)
+static int inspect_row(void *walk, const struct history_row *row, const struct record *)
 {
     struct walk *w = walk;
     const struct metadata *m = &w->kv.state.metadata;
 
-    (void)old;
     w->last_revision = row->position.revision;
     report_progress(w, "verifying the history", w->last_revision - m->compact_revision,
                     m->store_revision - m->compact_revision);
@@ -419,12 +418,11 @@ static void walk_tables(struct walk *w, uint64_t entries)
 }
 
 /* Checks that a record of the journal can be applied to the log. */
-static int inspect_write(void *context, uint64_t generation, const struct log_write *write, struct raft_pos base)
+static int inspect_write(void *context, uint64_t, const struct log_write *write, struct raft_pos base)
 {
     struct walk *w = context;
     struct why why;
 
-    (void)generation;
     if (log_state_check(&w->log, write, base, &why) != 0) {
         verify_error(w->v, "the journal: %s", why.text);
         return ERR_STOPPED; /* later records make no sense then */

@@ -18,7 +18,8 @@ struct verify {
     void *context;
     unsigned errors; /* the number of errors found so far */
 };
-void verify_error(struct verify *v, const char *format, ...) __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void verify_error(struct verify *v, const char *format, ...);
 
 /* The result of verify_store: a summary of the store. */
 struct verify_store {

@@ -8,7 +8,6 @@
 #ifndef WIRE_BACKUP_NAME_H
 #define WIRE_BACKUP_NAME_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

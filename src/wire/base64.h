@@ -3,8 +3,6 @@
 #ifndef WIRE_BASE64_H
 #define WIRE_BASE64_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 
 /* Each group of three bytes becomes four characters. */

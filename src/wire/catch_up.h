@@ -7,7 +7,6 @@
 #ifndef WIRE_CATCH_UP_H
 #define WIRE_CATCH_UP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

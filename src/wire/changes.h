@@ -10,7 +10,6 @@
 #define WIRE_CHANGES_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 
 #include "base/bytes.h"
 #include "raft/raft.h"

@@ -23,7 +23,7 @@
 #define PLANNED       0x80u           /* in the byte of an undo's scope: a plan follows */
 #define PLAN_SIZE     (8 + 4 + 4 + 4) /* without its runs, prefixes and user */
 
-_Static_assert(COMMAND_PART_MAX <= VALUE_MAX, "a part must fit into an entry");
+static_assert(COMMAND_PART_MAX <= VALUE_MAX, "a part must fit into an entry");
 
 bool command_is_restore(const struct command *c)
 {
@@ -308,7 +308,8 @@ static uint32_t encoded_size(struct command *c)
     return (uint32_t)size;
 }
 
-__attribute__((flatten)) struct entry *command_entry(const struct command *c)
+[[gnu::flatten]]
+struct entry *command_entry(const struct command *c)
 {
     CHECK(c->key.size <= (c->has_envelope ? COMMAND_KEY_MAX : OLD_KEY_MAX));
     CHECK(c->value.size <= VALUE_MAX);
@@ -329,7 +330,8 @@ __attribute__((flatten)) struct entry *command_entry(const struct command *c)
 
 /* A write is decoded twice on each member. With the walk inlined, the compiler drops its encoding
  * branches and keeps the cursor in registers. */
-__attribute__((flatten)) int command_decode(struct view in, struct command *out)
+[[gnu::flatten]]
+int command_decode(struct view in, struct command *out)
 {
     struct codec c = codec_decoder(in);
     struct command decoded = {0};

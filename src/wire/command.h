@@ -6,7 +6,6 @@
 #ifndef WIRE_COMMAND_H
 #define WIRE_COMMAND_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -56,8 +56,8 @@ static void walk_prefix(struct codec *c, struct prefix *p)
 
 /* The number of a dump's format is one less than that of its store's. */
 #define STORE_FORMAT_AHEAD 1u
-_Static_assert(DUMP_FORMAT_OLDEST + STORE_FORMAT_AHEAD == FORMAT_OLDEST, "a dump of the oldest store can be read");
-_Static_assert(DUMP_FORMAT + STORE_FORMAT_AHEAD == COMMAND_FORMAT_NEWEST, "a dump of the newest store can be read");
+static_assert(DUMP_FORMAT_OLDEST + STORE_FORMAT_AHEAD == FORMAT_OLDEST, "a dump of the oldest store can be read");
+static_assert(DUMP_FORMAT + STORE_FORMAT_AHEAD == COMMAND_FORMAT_NEWEST, "a dump of the newest store can be read");
 
 static void walk_auth_mode(struct codec *c, struct dump_header *h)
 {

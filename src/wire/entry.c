@@ -10,7 +10,7 @@
 #include "base/err.h"
 #include "wire/limits.h"
 
-_Static_assert(ENTRY_AT_RESERVED + 3 == ENTRY_HEADER_SIZE, "the header ends with three reserved bytes");
+static_assert(ENTRY_AT_RESERVED + 3 == ENTRY_HEADER_SIZE, "the header ends with three reserved bytes");
 
 void entry_position_walk(struct codec *c, uint64_t *index_or_term)
 {

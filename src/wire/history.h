@@ -5,7 +5,6 @@
 #ifndef WIRE_HISTORY_H
 #define WIRE_HISTORY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

@@ -3,7 +3,6 @@
 #ifndef WIRE_HISTORY_FILTER_H
 #define WIRE_HISTORY_FILTER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/bytes.h"

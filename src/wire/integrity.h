@@ -5,7 +5,6 @@
 #ifndef WIRE_INTEGRITY_H
 #define WIRE_INTEGRITY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

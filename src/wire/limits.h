@@ -39,7 +39,7 @@
  * takes 2 more bytes if the number of steps that it skips needs 32 bits. */
 #define TXN_STEP_BYTES 35u
 
-_Static_assert(COMMAND_KEY_MAX < 1 << 14, "a command has two flags above the size of its key");
+static_assert(COMMAND_KEY_MAX < 1 << 14, "a command has two flags above the size of its key");
 
 /* ---- users and roles ---- */
 
@@ -61,7 +61,7 @@ _Static_assert(COMMAND_KEY_MAX < 1 << 14, "a command has two flags above the siz
  * reached, and can make a small user record more than twice as large. */
 #define AUTH_STATE_BOUND_BYTES (3 * (uint64_t)AUTH_STATE_MAX_BYTES)
 
-_Static_assert(AUTH_NAME_MAX <= ORIGIN_TEXT_MAX, "the history has the whole name of a user");
+static_assert(AUTH_NAME_MAX <= ORIGIN_TEXT_MAX, "the history has the whole name of a user");
 
 /* ---- entries ---- */
 
@@ -72,11 +72,11 @@ _Static_assert(AUTH_NAME_MAX <= ORIGIN_TEXT_MAX, "the history has the whole name
 /* Upper bound of indexes and terms, so that additions cannot overflow. */
 #define ENTRY_POSITION_LIMIT (UINT64_C(1) << 62)
 
-_Static_assert(OPTIONS_VALUE_SIZE_MAX + RECORD_KEY_MAX < COMMAND_PART_MAX,
-               "the largest key and value fit into a command");
-_Static_assert(UNDO_RUNS_MAX_BYTES + HISTORY_PREFIXES_MAX * (4 + COMMAND_KEY_MAX) < COMMAND_PART_MAX,
-               "the largest undo fits into an entry");
-_Static_assert(ENTRY_POSITION_LIMIT <= RAFT_INDEX_MAX, "the core takes every index that decodes");
+static_assert(OPTIONS_VALUE_SIZE_MAX + RECORD_KEY_MAX < COMMAND_PART_MAX,
+              "the largest key and value fit into a command");
+static_assert(UNDO_RUNS_MAX_BYTES + HISTORY_PREFIXES_MAX * (4 + COMMAND_KEY_MAX) < COMMAND_PART_MAX,
+              "the largest undo fits into an entry");
+static_assert(ENTRY_POSITION_LIMIT <= RAFT_INDEX_MAX, "the core takes every index that decodes");
 
 /* Maximum size of a member's name in bytes, with the NUL. A name consists of letters, digits, "-",
  * "_" and ".". */
@@ -90,7 +90,7 @@ _Static_assert(ENTRY_POSITION_LIMIT <= RAFT_INDEX_MAX, "the core takes every ind
  * suffices. */
 #define MEMBERS_SIZE_MAX 16384
 
-_Static_assert(MEMBERS_SIZE_MAX <= ENTRY_PAYLOAD_MAX, "a configuration fits into an entry");
+static_assert(MEMBERS_SIZE_MAX <= ENTRY_PAYLOAD_MAX, "a configuration fits into an entry");
 
 /* ---- frames between members, and recordings ---- */
 
@@ -131,8 +131,8 @@ _Static_assert(MEMBERS_SIZE_MAX <= ENTRY_PAYLOAD_MAX, "a configuration fits into
  * command_failures). */
 #define COMMAND_COMPARES_REPORTED 128u
 
-_Static_assert(OPTIONS_VALUE_SIZE_MAX + RECORD_KEY_MAX < TXN_OUTPUT_MAX, "a transaction can read the largest record");
-_Static_assert(COMMAND_COMPARES_REPORTED % 64 == 0, "a result has a bit for each comparison in words of 64");
+static_assert(OPTIONS_VALUE_SIZE_MAX + RECORD_KEY_MAX < TXN_OUTPUT_MAX, "a transaction can read the largest record");
+static_assert(COMMAND_COMPARES_REPORTED % 64 == 0, "a result has a bit for each comparison in words of 64");
 
 /* Maximum size, in bytes, of the list of changes that one batch of entries makes (changes.h):
  * enough for the deletion of 300 000 keys. */
@@ -168,8 +168,8 @@ _Static_assert(COMMAND_COMPARES_REPORTED % 64 == 0, "a result has a bit for each
 /* Maximum nesting depth of arrays and objects in a JSON field that the reader ignores. */
 #define JSON_LINE_DEPTH_MAX 64
 
-_Static_assert(JSON_LINE_MAX_BYTES >= JSON_ESCAPED_MAX * OPTIONS_VALUE_SIZE_MAX + JSON_PAIR_REST_BYTES,
-               "a line holds the largest value, with each byte escaped");
+static_assert(JSON_LINE_MAX_BYTES >= JSON_ESCAPED_MAX * OPTIONS_VALUE_SIZE_MAX + JSON_PAIR_REST_BYTES,
+              "a line holds the largest value, with each byte escaped");
 
 /* Length of an unfinished line, in bytes, at which the reader tests whether the line can still
  * become valid JSON. This keeps a file without a newline from being buffered whole. */
@@ -202,6 +202,6 @@ _Static_assert(JSON_LINE_MAX_BYTES >= JSON_ESCAPED_MAX * OPTIONS_VALUE_SIZE_MAX 
  * unless one is silent, or the new archive is disproved. */
 #define ARCHIVES_MAX 8u
 
-_Static_assert(JSON_LINE_BEGIN_BYTES <= JSON_LINE_SCANNED_BYTES, "the brace is looked for in bytes that have come");
+static_assert(JSON_LINE_BEGIN_BYTES <= JSON_LINE_SCANNED_BYTES, "the brace is looked for in bytes that have come");
 
 #endif

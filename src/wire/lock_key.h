@@ -5,8 +5,6 @@
 #ifndef WIRE_LOCK_KEY_H
 #define WIRE_LOCK_KEY_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 
 #define LOCK_KEY_PREFIX       "lock/"

@@ -16,10 +16,10 @@
 /* The first byte from FORMAT_PACKED on. The older encodings begin with the count of members. */
 #define FORMAT_7_MARK 0xffu
 
-_Static_assert(3 + RAFT_MEMBERS_MAX * (8 + 1 + 1 + 8 + 4 + MEMBER_NAME_MAX + 2 * (4 + ADDRESS_MAX) + 1 + 8 + 1 + 8) +
-                       MEMBERS_REMOVED_MAX * (8 + 4 + MEMBER_NAME_MAX + 4 + ADDRESS_MAX + 8) <=
-                   MEMBERS_SIZE_MAX,
-               "the longest list fits");
+static_assert(3 + RAFT_MEMBERS_MAX * (8 + 1 + 1 + 8 + 4 + MEMBER_NAME_MAX + 2 * (4 + ADDRESS_MAX) + 1 + 8 + 1 + 8) +
+                      MEMBERS_REMOVED_MAX * (8 + 4 + MEMBER_NAME_MAX + 4 + ADDRESS_MAX + 8) <=
+                  MEMBERS_SIZE_MAX,
+              "the longest list fits");
 
 void member_name_generate(uint64_t random_bits, char out[MEMBER_NAME_MAX])
 {

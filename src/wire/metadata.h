@@ -9,7 +9,6 @@
 #ifndef WIRE_METADATA_H
 #define WIRE_METADATA_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/codec.h"

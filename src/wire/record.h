@@ -7,7 +7,6 @@
 #ifndef WIRE_RECORD_H
 #define WIRE_RECORD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -16,9 +16,9 @@
  * size. */
 #define INPUT_MAX ((4 + 2 * RAFT_MEMBERS_MAX) * VARINT_MAX * RAFT_APPEND_MAX + 32 * VARINT_MAX)
 
-_Static_assert(RECORDING_HEADER_SIZE + 200 + MEMBERS_SIZE_MAX + RAFT_STATE_MAX * VARINT_MAX + INPUT_MAX <=
-                   RECORDING_BLOCK_MAX,
-               "an input fits into a new block");
+static_assert(RECORDING_HEADER_SIZE + 200 + MEMBERS_SIZE_MAX + RAFT_STATE_MAX * VARINT_MAX + INPUT_MAX <=
+                  RECORDING_BLOCK_MAX,
+              "an input fits into a new block");
 
 #define VERB_HAS(name, text, has) [RAFT_DO_##name] = (has),
 static const unsigned verb_has[RAFT_VERB_END] = {RAFT_VERBS(VERB_HAS)};

@@ -5,7 +5,6 @@
 #ifndef WIRE_ROW_RUNS_H
 #define WIRE_ROW_RUNS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

@@ -6,7 +6,6 @@
 #ifndef WIRE_SNAPSHOT_TRANSFER_H
 #define WIRE_SNAPSHOT_TRANSFER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

@@ -13,7 +13,6 @@
 #ifndef WIRE_TXN_H
 #define WIRE_TXN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

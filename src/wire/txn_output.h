@@ -7,7 +7,6 @@
 #ifndef WIRE_TXN_OUTPUT_H
 #define WIRE_TXN_OUTPUT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

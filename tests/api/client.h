@@ -3,7 +3,6 @@
 #ifndef TESTS_API_CLIENT_H
 #define TESTS_API_CLIENT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "cmd/apis.h"
@@ -42,7 +41,8 @@ struct client *connect_client_from(struct world *w, unsigned host); /* from 127.
 void close_client(struct client *c);                                /* NULL is allowed */
 void send_bytes(struct client *c, const void *data, size_t size);
 void send_text(struct client *c, const char *text);
-void send_format(struct client *c, const char *format, ...) __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void send_format(struct client *c, const char *format, ...);
 
 struct response {
     int status;  /* 0: the connection ended without a response */

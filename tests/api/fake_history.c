@@ -62,9 +62,8 @@ struct service_page service_changes_page(const struct service_changes *c)
     return (struct service_page){.revision = fake_history.changes[c->given - 1].position.revision, .passed = 3};
 }
 
-bool service_changes_rest(const struct service_changes *c, struct service_page *out)
+bool service_changes_rest(const struct service_changes *, struct service_page *)
 {
-    (void)c, (void)out;
     return false;
 }
 
@@ -93,28 +92,22 @@ void service_undo_plan(struct node *n, const struct service_undo *undo, undo_vis
     }
 }
 
-void service_undo_plan_clear(struct service_undo_plan *plan)
+void service_undo_plan_clear(struct service_undo_plan *)
 {
-    (void)plan;
 }
 
-bool service_undo_is_within_quotas(struct node *n, const struct service_undo_plan *plan, struct service_result *r)
+bool service_undo_is_within_quotas(struct node *, const struct service_undo_plan *plan, struct service_result *)
 {
-    (void)n;
-    (void)r;
     return plan->quotas == 0;
 }
 
-enum service_undo_space service_undo_space(struct node *n, const struct service_undo_plan *plan)
+enum service_undo_space service_undo_space(struct node *, const struct service_undo_plan *)
 {
-    (void)n, (void)plan;
     return fake_history.is_full ? UNDO_LACKS_SPACE : UNDO_FITS;
 }
 
-void service_undo(struct node *n, const struct service_undo_plan *plan, const struct origin *origin,
-                  struct service_result *r)
+void service_undo(struct node *n, const struct service_undo_plan *plan, const struct origin *, struct service_result *r)
 {
-    (void)origin;
     r->code = service_undo_space(n, plan) == UNDO_FITS ? SERVICE_OK : SERVICE_NO_SPACE;
     if (r->code != SERVICE_OK)
         return;

@@ -241,9 +241,8 @@ static void do_write(struct node *n, const struct service_write *w, struct servi
     notifier_notify(&n->notifier);
 }
 
-void service_write(struct node *n, const struct service_write *w, unsigned deadline_ms, struct service_result *r)
+void service_write(struct node *n, const struct service_write *w, unsigned, struct service_result *r)
 {
-    (void)deadline_ms;
     pause_ms(n->fake.delay_ms);
     do_write(n, w, r);
 }
@@ -268,10 +267,9 @@ static void do_get(struct node *n, struct view key, enum service_consistency c, 
     pthread_mutex_unlock(&n->lock);
 }
 
-void service_get(struct node *n, struct view key, enum service_consistency c, unsigned deadline_ms, struct bytes *value,
+void service_get(struct node *n, struct view key, enum service_consistency c, unsigned, struct bytes *value,
                  struct service_result *r)
 {
-    (void)deadline_ms;
     pause_ms(n->fake.delay_ms);
     do_get(n, key, c, value, r);
 }
@@ -279,10 +277,9 @@ void service_get(struct node *n, struct view key, enum service_consistency c, un
 /* The fake has no leases, so it looks for a key that no test sets. */
 #define NO_SUCH_KEY "\xff lease"
 
-void service_get_lease(struct node *n, uint64_t id, enum service_consistency c, unsigned deadline_ms,
-                       struct bytes *value, struct service_result *r)
+void service_get_lease(struct node *n, uint64_t, enum service_consistency c, unsigned deadline_ms, struct bytes *value,
+                       struct service_result *r)
 {
-    (void)id;
     service_get(n, view_of_text(NO_SUCH_KEY), c, deadline_ms, value, r);
 }
 
@@ -321,10 +318,8 @@ void *service_call_owner(const struct service_call *c)
     return c->owner;
 }
 
-void service_call_set_stopwatch(struct service_call *c, struct stopwatch *stopwatch)
+void service_call_set_stopwatch(struct service_call *, struct stopwatch *)
 {
-    (void)c;
-    (void)stopwatch;
 }
 
 void service_call_free(struct service_call *c)
@@ -334,9 +329,8 @@ void service_call_free(struct service_call *c)
     free(c);
 }
 
-void service_call_write(struct node *n, struct service_call *c, const struct service_write *w)
+void service_call_write(struct node *, struct service_call *c, const struct service_write *w)
 {
-    (void)n;
     c->reads = false;
     c->wait_until = 0;
     c->write = *w;
@@ -359,9 +353,8 @@ void service_call_get(struct service_call *c, struct view key, enum service_cons
     c->wait_until = 0;
 }
 
-void service_call_get_lease(struct service_call *c, uint64_t id, enum service_consistency consistency)
+void service_call_get_lease(struct service_call *c, uint64_t, enum service_consistency consistency)
 {
-    (void)id;
     service_call_get(c, view_of_text(NO_SUCH_KEY), consistency);
 }
 
@@ -375,10 +368,8 @@ void service_call_scan_barrier(struct service_call *c, enum service_consistency 
     service_call_barrier(c, consistency);
 }
 
-void service_call_limit(struct service_call *c, uint64_t ms)
+void service_call_limit(struct service_call *, uint64_t)
 {
-    (void)c;
-    (void)ms;
 }
 
 void service_call_wait(struct service_call *c, struct view key, uint64_t revision, unsigned ms)
@@ -409,10 +400,8 @@ uint64_t service_call_due(const struct service_call *c)
     return 1000 * (c->wait_until > c->until ? c->wait_until : c->until);
 }
 
-void service_call_poll(struct node *n, struct service_call *c)
+void service_call_poll(struct node *, struct service_call *)
 {
-    (void)n;
-    (void)c;
 }
 
 static bool waits(struct node *n, const struct service_call *c)
@@ -427,15 +416,12 @@ static bool waits(struct node *n, const struct service_call *c)
     return same && clock_now_ms() < c->wait_until;
 }
 
-void service_record_response(struct node *n, uint64_t store_revision)
+void service_record_response(struct node *, uint64_t)
 {
-    (void)n;
-    (void)store_revision;
 }
 
-void service_record_iteration(struct node *n)
+void service_record_iteration(struct node *)
 {
-    (void)n;
 }
 
 struct service_call *service_calls_take(struct node *n)
@@ -521,9 +507,8 @@ void service_range_seek(struct service_range *range, struct view key)
 }
 
 /* The fake has no bookmarks, and no leases. */
-void service_range_mark(struct service_range *range)
+void service_range_mark(struct service_range *)
 {
-    (void)range;
 }
 
 bool service_range_skim(struct service_range *range, struct record *out, struct service_result *r)
@@ -531,10 +516,8 @@ bool service_range_skim(struct service_range *range, struct record *out, struct 
     return service_range_next(range, out, r);
 }
 
-bool service_range_lease_ttl(struct service_range *range, const struct record *record, uint64_t *ttl_ms,
-                             struct service_result *r)
+bool service_range_lease_ttl(struct service_range *, const struct record *, uint64_t *ttl_ms, struct service_result *)
 {
-    (void)range, (void)record, (void)r;
     *ttl_ms = 0;
     return true;
 }
@@ -545,17 +528,14 @@ void service_range_close(struct service_range *range)
 }
 
 /* It has no history: tests/e2e has the tests of watches. */
-static struct changes *no_changes(void *node, raft_index index, raft_index *last)
+static struct changes *no_changes(void *, raft_index, raft_index *last)
 {
-    (void)node;
-    (void)index;
     *last = 100;
     return NULL;
 }
 
-static struct feed_reach no_reach(void *node)
+static struct feed_reach no_reach(void *)
 {
-    (void)node;
     return (struct feed_reach){.first = 101, .last = 100};
 }
 
@@ -564,31 +544,26 @@ struct feed_source service_feed(struct node *n)
     return (struct feed_source){.context = n, .changes = no_changes, .reach = no_reach};
 }
 
-bool service_read_catch_up(struct node *n, const atomic_bool *is_cancelled, struct catch_up_batch *e)
+bool service_read_catch_up(struct node *, const atomic_bool *, struct catch_up_batch *)
 {
-    (void)n, (void)is_cancelled, (void)e;
     return false;
 }
 
-bool service_needs_salvage(struct node *n, struct why *why)
+bool service_needs_salvage(struct node *, struct why *)
 {
-    (void)n, (void)why;
     return false;
 }
 
 /* ---- for etcd's API: no other members, no leases, no read transactions ---- */
 
-void service_read_txn(struct node *n, uint64_t index, struct view steps, struct budget *budget, struct bytes *output,
-                      struct service_result *r)
+void service_read_txn(struct node *, uint64_t, struct view, struct budget *, struct bytes *, struct service_result *r)
 {
-    (void)n, (void)index, (void)steps, (void)budget, (void)output;
     r->code = SERVICE_BUSY;
 }
 
-struct service_range *service_range_open_after(struct node *n, uint64_t index, const struct service_range_query *query,
-                                               struct budget *budget, struct service_result *r)
+struct service_range *service_range_open_after(struct node *, uint64_t, const struct service_range_query *,
+                                               struct budget *, struct service_result *r)
 {
-    (void)n, (void)index, (void)query, (void)budget;
     r->code = SERVICE_BUSY;
     return NULL;
 }
@@ -599,9 +574,8 @@ void service_range_return(struct service_range *range)
     CHECK(range == NULL);
 }
 
-bool service_range_pause(struct service_range *range)
+bool service_range_pause(struct service_range *)
 {
-    (void)range;
     abort();
 }
 
@@ -610,68 +584,57 @@ void service_range_tick(struct service_range *range)
     CHECK(range == NULL);
 }
 
-bool service_range_resume(struct service_range *range, struct budget *budget)
+bool service_range_resume(struct service_range *, struct budget *)
 {
-    (void)range, (void)budget;
     abort();
 }
 
-void service_read_leased(struct node *n, uint64_t index, uint64_t lease, struct budget *budget, struct bytes *output,
-                         struct service_result *r)
+void service_read_leased(struct node *, uint64_t, uint64_t, struct budget *, struct bytes *, struct service_result *r)
 {
-    (void)n, (void)index, (void)lease, (void)budget, (void)output;
     r->code = SERVICE_BUSY;
 }
 
-void service_walk_leased(struct node *n, uint64_t index, const struct service_lease_walk *walk, struct budget *budget,
+void service_walk_leased(struct node *, uint64_t, const struct service_lease_walk *, struct budget *,
                          struct service_result *r)
 {
-    (void)n, (void)index, (void)walk, (void)budget;
     r->code = SERVICE_BUSY;
 }
 
-void service_read_hash(struct node *n, uint64_t index, struct budget *budget, uint64_t *hash, struct service_result *r)
+void service_read_hash(struct node *, uint64_t, struct budget *, uint64_t *hash, struct service_result *r)
 {
-    (void)n, (void)index, (void)budget;
     *hash = 0;
     r->code = SERVICE_BUSY;
 }
 
-void service_read_keys_hash(struct node *n, uint64_t index, struct budget *budget, struct service_keys_hash *keys,
+void service_read_keys_hash(struct node *, uint64_t, struct budget *, struct service_keys_hash *,
                             struct service_result *r)
 {
-    (void)n, (void)index, (void)budget, (void)keys;
     r->code = SERVICE_BUSY;
 }
 
-bool service_mask_hash(struct node *n, struct content_hash *hash)
+bool service_mask_hash(struct node *, struct content_hash *hash)
 {
-    (void)n;
     hash->value = 0;
     return false;
 }
 
-enum service_code service_time_left(struct node *n, const struct record *found, uint64_t *ms)
+enum service_code service_time_left(struct node *, const struct record *found, uint64_t *ms)
 {
-    (void)n;
     *ms = found->ttl_ms;
     return SERVICE_OK;
 }
 
-void service_flush(struct node *n)
+void service_flush(struct node *)
 {
-    (void)n;
 }
 
-bool service_send(struct node *n, uint64_t member, struct bytes *message)
+bool service_send(struct node *, uint64_t, struct bytes *)
 {
-    (void)n, (void)member, (void)message;
     return false;
 }
 
-struct bytes service_receive(struct node *n)
+struct bytes service_receive(struct node *)
 {
-    (void)n;
     return (struct bytes){.size = 0};
 }
 
@@ -685,11 +648,9 @@ struct service_backup {
     bool failed;
 };
 
-void service_backup_open(struct node *n, enum backup_scope scope, enum service_consistency c, unsigned deadline_ms,
+void service_backup_open(struct node *n, enum backup_scope, enum service_consistency c, unsigned,
                          struct service_backup **out, struct service_result *r)
 {
-    (void)scope;
-    (void)deadline_ms;
     if (begin(n, r)) {
         struct service_backup *b = xcalloc(1, sizeof *b);
 
@@ -703,10 +664,8 @@ void service_backup_open(struct node *n, enum backup_scope scope, enum service_c
     pthread_mutex_unlock(&n->lock);
 }
 
-void service_backup_use_etcd_format(struct service_backup *b, struct view file_users, struct service_result *r)
+void service_backup_use_etcd_format(struct service_backup *, struct view, struct service_result *r)
 {
-    (void)b;
-    (void)file_users;
     r->code = SERVICE_FAILED;
     snprintf(r->text, sizeof r->text, "the fake has no real dump to convert");
 }
@@ -719,26 +678,21 @@ void service_scheduled_list(struct node *n, struct service_scheduled *out, struc
     pthread_mutex_unlock(&n->lock);
 }
 
-bool service_scheduled_is_ahead(struct node *n, const struct backup_name *name)
+bool service_scheduled_is_ahead(struct node *, const struct backup_name *)
 {
-    (void)n;
-    (void)name;
     return false;
 }
 
-void service_scheduled_open(struct node *n, const struct backup_name *name, struct service_backup **out,
+void service_scheduled_open(struct node *n, const struct backup_name *, struct service_backup **,
                             struct service_result *r)
 {
-    (void)name;
-    (void)out;
     if (begin(n, r))
         r->code = SERVICE_NOT_FOUND;
     pthread_mutex_unlock(&n->lock);
 }
 
-void service_scheduled_request(struct node *n, struct backup_request *out, struct service_result *r)
+void service_scheduled_request(struct node *n, struct backup_request *, struct service_result *r)
 {
-    (void)out;
     if (begin(n, r))
         r->code = SERVICE_CONFLICT;
     pthread_mutex_unlock(&n->lock);
@@ -817,11 +771,8 @@ struct service_bulk {
     enum service_code code;
 };
 
-void service_bulk_open(struct node *n, struct origin origin, unsigned deadline_ms, struct service_bulk **out,
-                       struct service_result *r)
+void service_bulk_open(struct node *n, struct origin, unsigned, struct service_bulk **out, struct service_result *r)
 {
-    (void)origin;
-    (void)deadline_ms;
     if (begin(n, r)) {
         *out = xcalloc(1, sizeof **out);
         (*out)->node = n;
@@ -860,9 +811,8 @@ void service_bulk_close(struct service_bulk *b, uint64_t *written, struct servic
 /* ---- restores: the bytes of a dump are counted, and "bad" is invalid; pairs replace all data
  * ---- */
 
-uint64_t service_upload_limit(struct node *n)
+uint64_t service_upload_limit(struct node *)
 {
-    (void)n;
     return FAKE_UPLOAD_LIMIT;
 }
 
@@ -896,11 +846,10 @@ static void receive_upload(struct node *n, struct reader *backup, struct service
     fake_free(fresh);
 }
 
-void service_upload(struct node *n, struct origin origin, struct reader *backup, struct service_result *r)
+void service_upload(struct node *n, struct origin, struct reader *backup, struct service_result *r)
 {
     bool begun = begin(n, r);
 
-    (void)origin;
     n->fake.uploads_open += begun;
     pthread_mutex_unlock(&n->lock);
     if (begun)
@@ -958,11 +907,10 @@ static void predict_outcome(const struct service_reconfig *c, struct service_res
     snprintf(r->text, sizeof r->text, "after this: 2 voters and 1 learner, can lose 0");
 }
 
-void service_reconfigure(struct node *n, struct service_reconfig *c, unsigned deadline_ms, struct service_result *r)
+void service_reconfigure(struct node *n, struct service_reconfig *c, unsigned, struct service_result *r)
 {
     struct fake_call *const calls[] = {&n->fake.added, &n->fake.expected, &n->fake.updated, &n->fake.removed};
 
-    (void)deadline_ms;
     if (begin(n, r))
         record_call(calls[c->kind], c, c->name);
     if (r->code == SERVICE_OK && c->kind == RECONFIG_ADD) {
@@ -977,9 +925,8 @@ void service_reconfigure(struct node *n, struct service_reconfig *c, unsigned de
     pthread_mutex_unlock(&n->lock);
 }
 
-void service_transfer(struct node *n, const char *name_or_id, unsigned deadline_ms, struct service_result *r)
+void service_transfer(struct node *n, const char *name_or_id, unsigned, struct service_result *r)
 {
-    (void)deadline_ms;
     if (begin(n, r))
         record_call(&n->fake.transferred, NULL, name_or_id);
     pthread_mutex_unlock(&n->lock);
@@ -997,10 +944,9 @@ uint64_t service_invited(struct node *n, const struct service_invitation *i, str
 }
 
 /* The MAC of a request is its method, target and body. */
-bool service_knows_secret(struct node *n, struct view method, struct view target, struct view body, struct view mac,
+bool service_knows_secret(struct node *, struct view method, struct view target, struct view body, struct view mac,
                           char challenge[SERVICE_CHALLENGE_MAX])
 {
-    (void)n;
     snprintf(challenge, SERVICE_CHALLENGE_MAX, "WWW-Authenticate: Raftd 00");
     return view_equal(text_cut(&mac, ' '), method) && view_equal(text_cut(&mac, ' '), target) && view_equal(mac, body);
 }
@@ -1027,50 +973,42 @@ void service_status(struct node *n, struct service_status *out)
     };
 }
 
-unsigned service_peers(struct node *n, struct service_peer out[RAFT_MEMBERS_MAX])
+unsigned service_peers(struct node *, struct service_peer out[RAFT_MEMBERS_MAX])
 {
-    (void)n;
     out[0] = (struct service_peer){.id = 2};
     return 1;
 }
 
-void service_conditions(struct node *n, struct conditions *out)
+void service_conditions(struct node *, struct conditions *out)
 {
-    (void)n;
     memset(out, 0, sizeof *out);
 }
 
 /* The fake keeps no reports: tests/e2e/archive/status.sh has those. */
-const struct quota_list *service_quota_list(const struct node *n)
+const struct quota_list *service_quota_list(const struct node *)
 {
     static const struct quota_list none;
 
-    (void)n;
     return &none;
 }
 
-void service_archives(struct node *n, struct service_archives *out)
+void service_archives(struct node *, struct service_archives *out)
 {
-    (void)n;
     memset(out, 0, sizeof *out);
 }
 
-int service_report_archive(struct node *n, const struct archive_report *report)
+int service_report_archive(struct node *, const struct archive_report *)
 {
-    (void)n;
-    (void)report;
     return ERR_INVALID;
 }
 
-struct service_load service_load(struct node *n)
+struct service_load service_load(struct node *)
 {
-    (void)n;
     return (struct service_load){.is_leader = true};
 }
 
-struct service_events *service_events(struct node *n)
+struct service_events *service_events(struct node *)
 {
-    (void)n;
     return xcalloc(1, sizeof(struct service_events));
 }
 

@@ -37,29 +37,22 @@ void service_survey_free(struct service_survey *survey)
     free(survey);
 }
 
-bool service_survey_take_questions(struct node *n)
+bool service_survey_take_questions(struct node *)
 {
-    (void)n;
     return false;
 }
 
-void service_survey_respond(struct node *n, struct view response)
+void service_survey_respond(struct node *, struct view)
 {
-    (void)n;
-    (void)response;
     DIE("a reply without a question");
 }
 
-bool service_list_leases(struct node *n, struct service_leases *out)
+bool service_list_leases(struct node *, struct service_leases *)
 {
-    (void)n;
-    (void)out;
     return false;
 }
 
-bool service_list_locks(struct node *n, struct service_locks *out)
+bool service_list_locks(struct node *, struct service_locks *)
 {
-    (void)n;
-    (void)out;
     return false;
 }

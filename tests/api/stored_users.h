@@ -2,8 +2,6 @@
 #ifndef TESTS_API_STORED_USERS_H
 #define TESTS_API_STORED_USERS_H
 
-#include <stdbool.h>
-
 #include "auth/users.h"
 
 extern struct auth_status stored_status; /* for the next change */

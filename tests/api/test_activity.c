@@ -120,9 +120,8 @@ END_TEST
 
 /* ---- watches ---- */
 
-static struct watch_client some_client(const struct watch *w)
+static struct watch_client some_client(const struct watch *)
 {
-    (void)w;
     return (struct watch_client){.api = "etcd", .ip = "10.0.0.1", .user = "web"};
 }
 

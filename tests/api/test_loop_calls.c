@@ -14,16 +14,13 @@
 
 static const struct loop_part *part;
 
-void loop_add_part(struct loop *l, const struct loop_part *hooks, void *state)
+void loop_add_part(struct loop *, const struct loop_part *hooks, void *)
 {
-    (void)l;
-    (void)state;
     part = hooks;
 }
 
-bool loop_is_this_thread(const struct loop *l)
+bool loop_is_this_thread(const struct loop *)
 {
-    (void)l;
     return true;
 }
 

@@ -8,9 +8,8 @@ static struct samples all;
 static struct counts counts;
 static uint64_t now_ms;
 
-struct service_load service_load(struct node *n)
+struct service_load service_load(struct node *)
 {
-    (void)n;
     return (struct service_load){.uptime_ms = now_ms};
 }
 

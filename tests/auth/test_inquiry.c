@@ -151,8 +151,8 @@ END_TEST
 static void (*_Atomic change_before_refusal)(void);
 
 /* The linker redirects this call (Makefile.inc), which follows a failed permission check. */
-__typeof__(users_explain) real_users_explain __asm__("__real_users_explain");
-__typeof__(users_explain) wrap_users_explain __asm__("__wrap_users_explain");
+typeof(users_explain) real_users_explain __asm__("__real_users_explain");
+typeof(users_explain) wrap_users_explain __asm__("__wrap_users_explain");
 
 void wrap_users_explain(struct users *users, const struct user *u, enum permission_type permission, struct view key,
                         struct bytes *out)
@@ -303,11 +303,10 @@ static atomic_bool bcrypt_hangs;
 static atomic_uint guesses, guesses_allowed; /* bcrypts of "guess"; further ones hang */
 
 /* In the place of libcrypt's, so that a test can count its calls and hold them up. */
-char *crypt_rn(const char *phrase, const char *setting, void *data, int size)
+char *crypt_rn(const char *phrase, const char *, void *data, int size)
 {
     const unsigned guess = strcmp(phrase, "guess") == 0 ? ++guesses : 0;
 
-    (void)setting;
     bcrypts++;
     while (bcrypt_hangs || guess > guesses_allowed)
         wait_ms(1);

@@ -1,6 +1,5 @@
 /* Which changes to the settings of raftd-offsite make a new destination. */
 #include <limits.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>

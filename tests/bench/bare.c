@@ -8,12 +8,11 @@
 
 #include <civetweb.h>
 
-static int respond(struct mg_connection *connection, void *unused)
+static int respond(struct mg_connection *connection, void *)
 {
     static const char response[] = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
     char body[4096];
 
-    (void)unused;
     while (mg_read(connection, body, sizeof body) > 0)
         ;
     mg_write(connection, response, sizeof response - 1);

@@ -3,8 +3,6 @@
 #ifndef BENCH_CLOUD_COSTS_H
 #define BENCH_CLOUD_COSTS_H
 
-#include <stdbool.h>
-
 #define CLOUD_COSTS_USAGE "With cloud=, one more line per file: FILE KB-WRITTEN DISK-WRITES (per server and call).\n"
 
 struct disk_writes {

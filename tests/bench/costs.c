@@ -4,7 +4,6 @@
 #include <glob.h>
 #include <linux/perf_event.h>
 #include <math.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -5,7 +5,6 @@
 #ifndef BENCH_ETCD_HOLDERS_H
 #define BENCH_ETCD_HOLDERS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The part of a caller that this module uses. The caller only sets `lock`. */

@@ -235,11 +235,10 @@ static void learn_mod_revisions(struct grpc_channel *channel)
     load.mode = mode;
 }
 
-static void lease_received(struct grpc_call *call, struct view message)
+static void lease_received(struct grpc_call *, struct view message)
 {
     struct etcd_lease_response response;
 
-    (void)call;
     CHECK(pb_decode(etcd_lease_response, message, &response));
     load.granted_lease = response.ID;
 }
@@ -291,7 +290,8 @@ static void announce_start(void)
 
 /* ---- arguments ---- */
 
-static _Noreturn void refuse(const char *what)
+[[noreturn]]
+static void refuse(const char *what)
 {
     warnx("%s", what);
     fputs(usage, stderr);

@@ -111,11 +111,10 @@ static void add_op(struct bytes *txn, const char *branch, const char *kind, cons
 
 /* ---- single calls ---- */
 
-static void make_fill(struct caller *c, struct bytes *out)
+static void make_fill(struct caller *, struct bytes *out)
 {
     const unsigned count = MAX(1, MIN(BATCH_KEYS, FILL_BYTES / dataset.value_size));
 
-    (void)c;
     for (unsigned i = 0; i < count && state.filled < dataset.keys; i++) {
         struct key_name name;
         const struct etcd_put_request put = put_of(state.filled++, &name);
@@ -134,18 +133,16 @@ static void make_put(struct caller *c, struct bytes *out)
     pb_encode(out, etcd_put_request, &put);
 }
 
-static bool has_revision(struct caller *c, struct view message)
+static bool has_revision(struct caller *, struct view message)
 {
     struct etcd_empty response;
 
-    (void)c;
     return pb_decode(etcd_empty, message, &response) && revision_in(response.header) > 0;
 }
 
 /* A transaction must not write a key twice, so each Put has its own share of the keys. */
-static void make_batch(struct caller *c, struct bytes *out)
+static void make_batch(struct caller *, struct bytes *out)
 {
-    (void)c;
     for (unsigned i = 0; i < BATCH_KEYS; i++) {
         struct key_name name;
         const struct etcd_put_request put = put_of(i + BATCH_KEYS * choose_below(dataset.keys / BATCH_KEYS), &name);
@@ -155,11 +152,10 @@ static void make_batch(struct caller *c, struct bytes *out)
 }
 
 /* Each new key follows a random filled key. */
-static void make_batch_of_new_keys(struct caller *c, struct bytes *out)
+static void make_batch_of_new_keys(struct caller *, struct bytes *out)
 {
     const unsigned suffix = (unsigned)random();
 
-    (void)c;
     for (unsigned i = 0; i < BATCH_KEYS; i++) {
         struct key_name name;
         struct etcd_put_request put = put_of(choose_below(dataset.keys), &name);
@@ -171,13 +167,12 @@ static void make_batch_of_new_keys(struct caller *c, struct bytes *out)
     }
 }
 
-static bool check_batch(struct caller *c, struct view message)
+static bool check_batch(struct caller *, struct view message)
 {
     struct etcd_txn_response response;
     struct view item;
     unsigned count = 0;
 
-    (void)c;
     if (!pb_decode(etcd_txn_response, message, &response) || !response.succeeded)
         return false;
     while (pb_take(&response.responses, &item))
@@ -254,18 +249,16 @@ static void make_toggle(const char *suffix, struct bytes *out)
     add_op(out, "failure", "request_delete_range", &(struct etcd_delete_request){.key = put.key});
 }
 
-static void make_create(struct caller *c, struct bytes *out)
+static void make_create(struct caller *, struct bytes *out)
 {
     char suffix[16];
 
-    (void)c;
     snprintf(suffix, sizeof suffix, "-%08x", (unsigned)random());
     make_toggle(suffix, out);
 }
 
-static void make_churn(struct caller *c, struct bytes *out)
+static void make_churn(struct caller *, struct bytes *out)
 {
-    (void)c;
     make_toggle(random() % 2 == 0 ? "" : "-", out);
 }
 

@@ -26,12 +26,11 @@ static bool is_right_record(unsigned watch, struct view encoded)
     return record.value.size == plan.value_size && covers(watch, modes_key_of(record.key));
 }
 
-static void events_received(struct grpc_call *call, struct view message)
+static void events_received(struct grpc_call *, struct view message)
 {
     struct etcd_watch_response response;
     struct view item;
 
-    (void)call;
     CHECK(pb_decode(etcd_watch_response, message, &response));
     if (response.canceled)
         errx(1, "a watch was cancelled");
@@ -48,9 +47,8 @@ static void events_received(struct grpc_call *call, struct view message)
     }
 }
 
-static void stream_ended(struct grpc_call *call, bool succeeded)
+static void stream_ended(struct grpc_call *call, bool)
 {
-    (void)succeeded;
     errx(1, "the stream of the watches has ended: %s", call->status_text);
 }
 

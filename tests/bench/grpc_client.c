@@ -29,15 +29,12 @@ static unsigned channel_count;
 
 /* ---- callbacks of nghttp2 ---- */
 
-static ssize_t give_data(nghttp2_session *session, int32_t stream, uint8_t *out, size_t room, uint32_t *flags,
-                         nghttp2_data_source *source, void *user)
+static ssize_t give_data(nghttp2_session *, int32_t, uint8_t *out, size_t room, uint32_t *flags,
+                         nghttp2_data_source *source, void *)
 {
     struct grpc_call *call = source->ptr;
     const size_t size = MIN(room, call->out.size - call->sent);
 
-    (void)session;
-    (void)stream;
-    (void)user;
     if (size == 0 && call->is_stream)
         return NGHTTP2_ERR_DEFERRED;
     memcpy(out, call->out.data + call->sent, size);
@@ -47,14 +44,11 @@ static ssize_t give_data(nghttp2_session *session, int32_t stream, uint8_t *out,
     return (ssize_t)size;
 }
 
-static int on_data(nghttp2_session *session, uint8_t flags, int32_t stream, const uint8_t *data, size_t size,
-                   void *user)
+static int on_data(nghttp2_session *session, uint8_t, int32_t stream, const uint8_t *data, size_t size, void *)
 {
     struct grpc_call *call = nghttp2_session_get_stream_user_data(session, stream);
     size_t taken = 0;
 
-    (void)flags;
-    (void)user;
     bytes_append(&call->in, data, size);
     while (call->in.size - taken >= FRAME_HEADER_SIZE) {
         uint32_t message_size = 0;
@@ -72,12 +66,10 @@ static int on_data(nghttp2_session *session, uint8_t flags, int32_t stream, cons
 }
 
 static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const uint8_t *name, size_t name_size,
-                     const uint8_t *value, size_t value_size, uint8_t flags, void *user)
+                     const uint8_t *value, size_t value_size, uint8_t, void *)
 {
     struct grpc_call *call = nghttp2_session_get_stream_user_data(session, frame->hd.stream_id);
 
-    (void)flags;
-    (void)user;
     if (view_equal(view_of(name, name_size), view_of_text("grpc-status")))
         call->has_status_ok = view_equal(view_of(value, value_size), view_of_text("0"));
     if (view_equal(view_of(name, name_size), view_of_text("grpc-message")))
@@ -85,12 +77,10 @@ static int on_header(nghttp2_session *session, const nghttp2_frame *frame, const
     return 0;
 }
 
-static int on_close(nghttp2_session *session, int32_t stream, uint32_t error, void *user)
+static int on_close(nghttp2_session *session, int32_t stream, uint32_t, void *)
 {
     struct grpc_call *call = nghttp2_session_get_stream_user_data(session, stream);
 
-    (void)error;
-    (void)user;
     bytes_reset(&call->out);
     call->ended(call, call->has_status_ok);
     return 0;

@@ -5,7 +5,6 @@
  * each: the servers share the machine with it. A lost connection is opened again, so that a load
  * outlives its server. */
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -58,7 +57,8 @@ static struct {
 #define HOST " HTTP/1.1\r\nHost: localhost\r\n"
 
 /* The text, followed by so many bytes of load.rest. */
-__attribute__((format(printf, 3, 4))) static void write_request(struct request *r, size_t rest, const char *format, ...)
+[[gnu::format(printf, 3, 4)]]
+static void write_request(struct request *r, size_t rest, const char *format, ...)
 {
     va_list args;
     int size;
@@ -106,9 +106,8 @@ static void mixed(struct request *r)
 }
 
 /* Random bytes: a file system might compress others. */
-static void prepare_fill(const char *unused)
+static void prepare_fill(const char *)
 {
-    (void)unused;
     for (int i = 0; i < FILL_MAX; i++)
         bytes_append_char(&load.rest, (char)('!' + random() % ('~' - '!')));
 }

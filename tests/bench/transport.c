@@ -19,7 +19,8 @@
 
 static SSL_CTX *context;
 
-static _Noreturn void fail_tls(const char *what)
+[[noreturn]]
+static void fail_tls(const char *what)
 {
     ERR_print_errors_fp(stderr);
     errx(1, "TLS error: %s", what);

@@ -215,7 +215,8 @@ void await_watches(unsigned count)
 /* ---- the notation ---- */
 
 /* Returns real JSON, for the caller to clear. */
-static struct bytes __attribute__((format(printf, 1, 0))) expand(const char *format, va_list arguments)
+[[gnu::format(printf, 1, 0)]]
+static struct bytes expand(const char *format, va_list arguments)
 {
     struct bytes json = {.limit = NO_LIMIT};
     char *text = NULL;
@@ -397,10 +398,8 @@ long put_with_ttl(const char *key, const char *value, unsigned ttl_ms)
 
 /* ---- gRPC ---- */
 
-#define UNUSED __attribute__((unused))
-
-static ssize_t give_data(UNUSED nghttp2_session *s, UNUSED int32_t id, uint8_t *buffer, size_t size,
-                         UNUSED uint32_t *flags, UNUSED nghttp2_data_source *source, UNUSED void *context)
+static ssize_t give_data(nghttp2_session *, int32_t, uint8_t *buffer, size_t size, uint32_t *, nghttp2_data_source *,
+                         void *)
 {
     if (stream.unsent.size == 0)
         return NGHTTP2_ERR_DEFERRED;
@@ -411,16 +410,14 @@ static ssize_t give_data(UNUSED nghttp2_session *s, UNUSED int32_t id, uint8_t *
     return (ssize_t)size;
 }
 
-static int take_data(UNUSED nghttp2_session *s, UNUSED uint8_t flags, UNUSED int32_t id, const uint8_t *data,
-                     size_t size, UNUSED void *context)
+static int take_data(nghttp2_session *, uint8_t, int32_t, const uint8_t *data, size_t size, void *)
 {
     bytes_append(&stream.received, data, size);
     return 0;
 }
 
-static int take_header(UNUSED nghttp2_session *s, UNUSED const nghttp2_frame *frame, const uint8_t *name,
-                       UNUSED size_t name_size, const uint8_t *value, UNUSED size_t value_size, UNUSED uint8_t flags,
-                       UNUSED void *context)
+static int take_header(nghttp2_session *, const nghttp2_frame *, const uint8_t *name, size_t, const uint8_t *value,
+                       size_t, uint8_t, void *)
 {
     if (strcmp((const char *)name, "grpc-status") == 0) {
         stream.ended = true;

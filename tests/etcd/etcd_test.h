@@ -19,8 +19,6 @@
 
 #include "../server/node_test.h"
 
-#define FORMAT(position) __attribute__((format(printf, position, (position) + 1)))
-
 #define VALUE_MAX (1u << 20) /* -max-value-size of the member */
 #define ZERO_BYTE "'AA=='"   /* as a key: the first of all; as a range_end: no bound */
 
@@ -78,7 +76,8 @@ void require_leader(void);
 const char *letters(size_t count);
 
 /* Posts to /v3/PATH. The first message of the response becomes the response to look at. */
-void post(const char *path, const char *format, ...) FORMAT(2);
+[[gnu::format(printf, 2, 3)]]
+void post(const char *path, const char *format, ...);
 /* Both succeed, and return the store's revision. */
 long put(const char *key, const char *value);
 long erase(const char *key);
@@ -88,7 +87,8 @@ long put_with_ttl(const char *key, const char *value, unsigned ttl_ms);
 /* The gateway takes one request for each call, so a stream with several needs gRPC. The client has
  * one such stream at a time. */
 void open_stream(const char *grpc_path);
-void send_message(const char *format, ...) FORMAT(1);
+[[gnu::format(printf, 1, 2)]]
+void send_message(const char *format, ...);
 void send_protobuf(struct view message);
 /* Runs of messages that are to arrive together: they leave with the next receive_message. */
 void hold_messages(void);
@@ -105,7 +105,8 @@ json_t *field_at(const char *path); /* NULL: the response has none */
 long number_at(const char *path);   /* 0: the response has none */
 
 /* NULL if the response is as expected; else both, as a text. */
-const char *difference(const char *format, ...) FORMAT(1);
+[[gnu::format(printf, 1, 2)]]
+const char *difference(const char *format, ...);
 
 /* A macro, so that a failure names the line of the test. */
 #define expect(...)                                                                                                    \

@@ -17,7 +17,7 @@
 typedef void change(void);
 
 static change *_Atomic after_admission, *_Atomic before_key_check, *_Atomic after_key_check;
-static _Thread_local change *_Atomic before_lock;
+static thread_local change *_Atomic before_lock;
 static struct auth_status status;
 static _Atomic bool is_disabled;
 static char token[256];
@@ -65,14 +65,14 @@ static void run_once(change *_Atomic *moment)
 }
 
 /* The linker redirects the calls of these functions (Makefile.inc). */
-__typeof__(request_begin) real_request_begin __asm__("__real_request_begin");
-__typeof__(request_begin) wrap_request_begin __asm__("__wrap_request_begin");
-__typeof__(users_may_key) real_users_may_key __asm__("__real_users_may_key");
-__typeof__(users_may_key) wrap_users_may_key __asm__("__wrap_users_may_key");
-__typeof__(service_auth_status) real_service_auth_status __asm__("__real_service_auth_status");
-__typeof__(service_auth_status) wrap_service_auth_status __asm__("__wrap_service_auth_status");
-__typeof__(pthread_mutex_lock) real_pthread_mutex_lock __asm__("__real_pthread_mutex_lock");
-__typeof__(pthread_mutex_lock) wrap_pthread_mutex_lock __asm__("__wrap_pthread_mutex_lock");
+typeof(request_begin) real_request_begin __asm__("__real_request_begin");
+typeof(request_begin) wrap_request_begin __asm__("__wrap_request_begin");
+typeof(users_may_key) real_users_may_key __asm__("__real_users_may_key");
+typeof(users_may_key) wrap_users_may_key __asm__("__wrap_users_may_key");
+typeof(service_auth_status) real_service_auth_status __asm__("__real_service_auth_status");
+typeof(service_auth_status) wrap_service_auth_status __asm__("__wrap_service_auth_status");
+typeof(pthread_mutex_lock) real_pthread_mutex_lock __asm__("__real_pthread_mutex_lock");
+typeof(pthread_mutex_lock) wrap_pthread_mutex_lock __asm__("__wrap_pthread_mutex_lock");
 
 enum admission wrap_request_begin(struct api_context *api, const struct new_request *request, struct user *user)
 {

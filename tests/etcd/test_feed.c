@@ -31,19 +31,17 @@ struct client {
     bool is_stalled;       /* it takes one change in a turn, and puts that back */
 };
 
-static struct changes *give_list(void *context, raft_index index, raft_index *applied)
+static struct changes *give_list(void *, raft_index index, raft_index *applied)
 {
-    (void)context;
     *applied = last;
     return index >= forgotten && index < last ? changes_ref(lists[index + 1]) : NULL;
 }
 
-static struct entry *give_entry(void *context, raft_index index)
+static struct entry *give_entry(void *, raft_index index)
 {
     struct entry *copy = NULL;
     struct view bytes;
 
-    (void)context;
     entry_reads++;
     if (index <= forgotten)
         return NULL;
@@ -54,11 +52,10 @@ static struct entry *give_entry(void *context, raft_index index)
     return copy;
 }
 
-static struct feed_reach give_reach(void *context)
+static struct feed_reach give_reach(void *)
 {
     const struct metadata metadata = kv_store_metadata(store);
 
-    (void)context;
     return (struct feed_reach){.first = metadata.first, .last = last, .metadata = metadata};
 }
 

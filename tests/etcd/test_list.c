@@ -43,7 +43,7 @@ int failing_range_next(struct kv_range *r, struct record *out)
 }
 
 /* The same for clock_now_ms. Only the thread of the test skips time, so the member sees no jump. */
-static _Thread_local uint64_t skipped_ms;
+static thread_local uint64_t skipped_ms;
 uint64_t real_clock_now_ms(void) __asm__("__real_clock_now_ms");
 uint64_t skipping_clock_now_ms(void) __asm__("__wrap_clock_now_ms");
 

@@ -19,7 +19,8 @@ static bool has_succeeded(void)
 }
 
 /* Whether a Txn succeeds whose one comparison has these fields. */
-static bool FORMAT(1) holds(const char *format, ...)
+[[gnu::format(printf, 1, 2)]]
+static bool holds(const char *format, ...)
 {
     char fields[200];
     va_list arguments;

@@ -25,7 +25,8 @@
     } while (0)
 
 /* Sends a create_request with these fields, and receives the next message. */
-static void FORMAT(1) create(const char *format, ...)
+[[gnu::format(printf, 1, 2)]]
+static void create(const char *format, ...)
 {
     char fields[1000];
     va_list arguments;

@@ -42,9 +42,8 @@ bool counted_span_has(struct key_span span, struct view key)
     return real_span_has(span, key);
 }
 
-static struct changes *give_list(void *context, raft_index index, raft_index *last)
+static struct changes *give_list(void *, raft_index index, raft_index *last)
 {
-    (void)context;
     *last = ENTRIES;
     return index < ENTRIES ? changes_ref(list) : NULL;
 }

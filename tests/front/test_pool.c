@@ -32,17 +32,15 @@ int refusable_create(pthread_t *t, const pthread_attr_t *attributes, void *(*run
     return real_create(t, attributes, run, arg);
 }
 
-static void work(void *owner)
+static void work(void *)
 {
-    (void)owner;
     begun++;
     while (is_held)
         usleep(1000);
 }
 
-static void count_done(void *owner)
+static void count_done(void *)
 {
-    (void)owner;
     done++;
 }
 

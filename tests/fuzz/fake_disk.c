@@ -91,10 +91,9 @@ int log_store_state(struct log_store *s, struct log_state *out)
     return 0;
 }
 
-int log_store_read(struct log_store *s, raft_index first, raft_index last, uint64_t max_bytes, unsigned max_count,
+int log_store_read(struct log_store *s, raft_index first, raft_index last, uint64_t, unsigned max_count,
                    struct entry **out, unsigned *count)
 {
-    (void)max_bytes;
     if (first <= s->base.index || first > s->last)
         return ERR_NOT_FOUND;
     for (*count = 0; *count < max_count && first + *count <= last && first + *count <= s->last; ++*count)
@@ -102,22 +101,17 @@ int log_store_read(struct log_store *s, raft_index first, raft_index last, uint6
     return 0;
 }
 
-raft_index log_store_kept_from(const struct log_store *s, raft_index keep_from)
+raft_index log_store_kept_from(const struct log_store *, raft_index keep_from)
 {
-    (void)s;
     return keep_from;
 }
 
-void log_store_record_applied(struct log_store *s, struct log_applied applied)
+void log_store_record_applied(struct log_store *, struct log_applied)
 {
-    (void)s;
-    (void)applied;
 }
 
-raft_index log_store_applied(const struct log_store *s, raft_index published)
+raft_index log_store_applied(const struct log_store *, raft_index)
 {
-    (void)published;
-    (void)s;
     return 0;
 }
 
@@ -127,9 +121,8 @@ void log_store_used(const struct log_store *s, uint64_t *bytes, uint64_t *entrie
     *bytes = 100 * *entries;
 }
 
-bool log_store_wants_checkpoint(struct log_store *s)
+bool log_store_wants_checkpoint(struct log_store *)
 {
-    (void)s;
     return false;
 }
 
@@ -141,12 +134,11 @@ int kv_store_position(struct kv_store *s, struct kv_position *out)
     return 0;
 }
 
-int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count, const bool *awaited,
+int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigned count, const bool *,
                        struct command_result *results, uint64_t *hashes, struct changes **changes)
 {
     struct command c;
 
-    (void)awaited;
     if (fake_faults.store != 0) {
         s->now = s->committed;
         return fake_faults.store;
@@ -177,46 +169,39 @@ int kv_store_apply_for(struct kv_store *s, struct entry *const *entries, unsigne
 }
 
 /* The decider does not run here. */
-unsigned kv_store_decide(struct kv_store *s, struct metadata *metadata, struct entry *const *entries, unsigned count,
-                         struct command_result *results, struct changes **changes)
+unsigned kv_store_decide(struct kv_store *, struct metadata *, struct entry *const *, unsigned, struct command_result *,
+                         struct changes **)
 {
-    (void)s, (void)metadata, (void)entries, (void)count, (void)results, (void)changes;
     return 0;
 }
 
-uint64_t kv_store_used(const struct kv_store *s)
+uint64_t kv_store_used(const struct kv_store *)
 {
-    (void)s;
     return 0;
 }
 
-struct metadata kv_store_metadata(const struct kv_store *s)
+struct metadata kv_store_metadata(const struct kv_store *)
 {
-    (void)s;
     return (struct metadata){.format = FORMAT_OLDEST};
 }
 
-int kv_store_explain(const struct kv_store *s, int err, struct why *why)
+int kv_store_explain(const struct kv_store *, int err, struct why *why)
 {
-    (void)s;
     return why_set(why, err, "the store cannot be written: %s", err_text(err));
 }
 
-bool kv_store_needs_trim(const struct kv_store *s)
+bool kv_store_needs_trim(const struct kv_store *)
 {
-    (void)s;
     return false;
 }
 
-bool kv_queue_can_shrink(const struct kv_store *s)
+bool kv_queue_can_shrink(const struct kv_store *)
 {
-    (void)s;
     return false;
 }
 
-uint64_t kv_store_steps(const struct kv_store *s)
+uint64_t kv_store_steps(const struct kv_store *)
 {
-    (void)s;
     return 0;
 }
 
@@ -251,11 +236,8 @@ int kv_store_sync(struct kv_store *s, raft_index *synced)
     return 0;
 }
 
-int kv_store_load(struct kv_store *s, uint64_t cluster, const char *path, const atomic_bool *cancel)
+int kv_store_load(struct kv_store *s, uint64_t, const char *, const atomic_bool *)
 {
-    (void)cluster;
-    (void)path;
-    (void)cancel;
     if (fake_faults.load != 0)
         return fake_faults.load;
     s->now = s->committed = fake_faults.incoming;
@@ -264,13 +246,8 @@ int kv_store_load(struct kv_store *s, uint64_t cluster, const char *path, const 
 
 static struct dump_id dumped;
 
-int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const char *path, const atomic_bool *cancel,
-                  struct dump_id *out)
+int kv_store_dump(struct kv_store *s, uint64_t, const char *, const char *, const atomic_bool *, struct dump_id *out)
 {
-    (void)cluster;
-    (void)fresh;
-    (void)path;
-    (void)cancel;
     if (fake_faults.store != 0)
         return fake_faults.store;
     *out = dumped = (struct dump_id){s->committed.applied, FAKE_DUMP_SIZE, s->committed.hash};
@@ -289,11 +266,9 @@ struct kv_space kv_store_space(struct kv_store *s)
                              .used = kv_store_used(s)};
 }
 
-void kv_cost_complete(struct kv_store *s, struct entry *e, uint64_t negligible)
+void kv_cost_complete(struct kv_store *, struct entry *, uint64_t)
 {
-    (void)s; /* it has no pages to copy */
-    (void)e;
-    (void)negligible;
+    /* It has no pages to copy. */
 }
 
 struct kv_space kv_store_measure_space(struct kv_store *s)
@@ -301,15 +276,13 @@ struct kv_space kv_store_measure_space(struct kv_store *s)
     return kv_store_space(s);
 }
 
-uint64_t kv_store_history_pending(const struct kv_store *s)
+uint64_t kv_store_history_pending(const struct kv_store *)
 {
-    (void)s;
     return 0;
 }
 
-int kv_store_quarantine(struct kv_store *s, const char *reason)
+int kv_store_quarantine(struct kv_store *s, const char *)
 {
-    (void)reason;
     s->now.quarantined = s->committed.quarantined = true;
     return 0;
 }
@@ -320,64 +293,44 @@ int kv_store_end_quarantine(struct kv_store *s)
     return 0;
 }
 
-int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, unsigned max, uint64_t bytes,
-                           unsigned *checked)
+int kv_store_scrub_history(struct kv_store *, struct kv_history_pass *, unsigned, uint64_t, unsigned *checked)
 {
-    (void)s;
-    (void)pass;
-    (void)max;
-    (void)bytes;
     *checked = 0;
     return ERR_NOT_FOUND;
 }
 
 /* It has no users. */
-int kv_store_read_auth(struct kv_store *s, struct bytes *records)
+int kv_store_read_auth(struct kv_store *, struct bytes *)
 {
-    (void)s;
-    (void)records;
     return 0;
 }
 
-int kv_store_scrub_auth(struct kv_store *s, unsigned *checked)
+int kv_store_scrub_auth(struct kv_store *, unsigned *checked)
 {
-    (void)s;
     *checked = 0;
     return ERR_NOT_FOUND;
 }
 
-int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned max, unsigned *checked)
+int kv_store_scrub_leases(struct kv_store *, struct bytes *, unsigned, unsigned *checked)
 {
-    (void)s;
-    (void)after;
-    (void)max;
     *checked = 0;
     return ERR_NOT_FOUND;
 }
 
 /* This store has no pages. */
-bool kv_store_find_corrupt_page(struct kv_store *s, uint64_t max_bytes, uint64_t *page)
+bool kv_store_find_corrupt_page(struct kv_store *, uint64_t, uint64_t *page)
 {
-    (void)s;
-    (void)max_bytes;
     *page = 0;
     return false;
 }
 
-int kv_store_scrub_pages(struct kv_store *s, struct kv_page_pass *pass, const atomic_bool *cancel)
+int kv_store_scrub_pages(struct kv_store *, struct kv_page_pass *, const atomic_bool *)
 {
-    (void)s;
-    (void)pass;
-    (void)cancel;
     return ERR_NOT_FOUND;
 }
 
-int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned max, uint64_t bytes, unsigned *checked)
+int kv_store_scrub(struct kv_store *, struct bytes *, unsigned, uint64_t, unsigned *checked)
 {
-    (void)s;
-    (void)after;
-    (void)max;
-    (void)bytes;
     *checked = 0;
     return ERR_NOT_FOUND;
 }
@@ -388,9 +341,8 @@ struct dump_file {
     bool open;
 };
 
-struct dump_file *dump_file_new(const char *path)
+struct dump_file *dump_file_new(const char *)
 {
-    (void)path;
     return xcalloc(1, sizeof(struct dump_file));
 }
 
@@ -425,44 +377,34 @@ int dump_file_create(struct dump_file *f)
     return 0;
 }
 
-void dump_file_set_pace(struct dump_file *f, enum dump_file_pace pace)
+void dump_file_set_pace(struct dump_file *, enum dump_file_pace)
 {
-    (void)f;
-    (void)pace;
 }
 
-int dump_file_write(struct dump_file *f, uint64_t offset, struct view bytes)
+int dump_file_write(struct dump_file *f, uint64_t, struct view)
 {
-    (void)offset;
-    (void)bytes;
     f->open = true;
     return fake_faults.store;
 }
 
-void kv_store_remove_snapshot(struct kv_store *s, const char *path)
+void kv_store_remove_snapshot(struct kv_store *, const char *path)
 {
-    (void)s;
     (void)dump_file_remove(path);
 }
 
-int dump_file_remove(const char *path)
+int dump_file_remove(const char *)
 {
-    (void)path;
     return 0;
 }
 
-int dump_file_peek(const char *path, uint64_t *cluster, struct raft_pos *pos)
+int dump_file_peek(const char *, uint64_t *, struct raft_pos *pos)
 {
-    (void)path;
-    (void)cluster;
     *pos = fake_faults.incoming.applied;
     return 0;
 }
 
-int dump_file_valid_size(const char *path, const atomic_bool *cancel, uint64_t *whole)
+int dump_file_valid_size(const char *, const atomic_bool *, uint64_t *whole)
 {
-    (void)path;
-    (void)cancel;
     *whole = 0;
     return 0;
 }
@@ -479,10 +421,8 @@ struct link *link_new(void)
     return xcalloc(1, sizeof(struct link));
 }
 
-void link_set_secret(struct link *l, const struct secret *s)
+void link_set_secret(struct link *, const struct secret *)
 {
-    (void)l;
-    (void)s;
 }
 
 void link_free(struct link *l)
@@ -495,9 +435,8 @@ void link_close(struct link *l)
     l->open = false;
 }
 
-struct round_trip link_round_trip(const struct link *l)
+struct round_trip link_round_trip(const struct link *)
 {
-    (void)l;
     return (struct round_trip){0};
 }
 
@@ -514,12 +453,8 @@ static int link_respond_now(struct link *l, struct refusal *refusal)
     return fake_faults.link;
 }
 
-int link_open(struct link *l, const struct address *to, const struct hello *hello, int timeout_ms,
-              struct refusal *refusal)
+int link_open(struct link *l, const struct address *, const struct hello *, int, struct refusal *refusal)
 {
-    (void)to;
-    (void)hello;
-    (void)timeout_ms;
     l->welcomed = fake_faults.welcome;
     return link_respond_now(l, refusal);
 }
@@ -529,56 +464,43 @@ const struct welcome *link_welcomed(const struct link *l)
     return &l->welcomed;
 }
 
-int link_check(struct link *l, struct refusal *refusal)
+int link_check(struct link *, struct refusal *)
 {
-    (void)l, (void)refusal;
     return 0;
 }
 
-int link_send_now(struct link *l, enum frame_type type, struct iovec *parts, int count, struct refusal *refusal)
+int link_send_now(struct link *l, enum frame_type, struct iovec *, int, struct refusal *refusal)
 {
-    (void)type;
-    (void)parts;
-    (void)count;
     return link_respond_now(l, refusal);
 }
 
-int link_send_rest(struct link *l, int timeout_ms, struct refusal *refusal)
+int link_send_rest(struct link *l, int, struct refusal *refusal)
 {
-    (void)timeout_ms;
     return link_respond_now(l, refusal);
 }
 
-int link_send(struct link *l, enum frame_type type, struct iovec *parts, int count, int timeout_ms,
-              struct refusal *refusal)
+int link_send(struct link *l, enum frame_type type, struct iovec *parts, int count, int, struct refusal *refusal)
 {
-    (void)timeout_ms;
     return link_send_now(l, type, parts, count, refusal);
 }
 
-void link_set_expectation(struct link *l, const struct expectation *e)
+void link_set_expectation(struct link *, const struct expectation *)
 {
-    (void)l;
-    (void)e;
 }
 
-void link_interrupt(struct link *l)
+void link_interrupt(struct link *)
 {
-    (void)l;
 }
 
 /* ---- log lines: none ---- */
 
-bool logger_enabled(enum log_level level)
+bool logger_enabled(enum log_level)
 {
-    (void)level;
     return false;
 }
 
-void logger_write(enum log_level level, const char *format, ...)
+void logger_write(enum log_level, const char *, ...)
 {
-    (void)level;
-    (void)format;
 }
 
 /* ---- a run ---- */

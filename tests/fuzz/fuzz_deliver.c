@@ -103,9 +103,8 @@ static bool members_can_be(struct members *m)
 /* ---- start and stop ---- */
 
 /* The cluster is established, so no unauthenticated message may stop it. */
-static uint64_t read_wall_ms(const void *clock)
+static uint64_t read_wall_ms(const void *)
 {
-    (void)clock;
     return PROVISIONAL_MS + w.now;
 }
 

@@ -22,7 +22,6 @@
 #include "server/node.h"
 #include "wire/txn.h"
 
-#define UNUSED           __attribute__((unused))
 #define PATIENCE_MS      60000
 #define MESSAGE_MAX      16384
 #define GRPC_FRAME_BYTES 5  /* before each message */
@@ -102,7 +101,7 @@ static uint16_t reserve_port(char text[ADDRESS_MAX])
     return ntohs(address.sin_port);
 }
 
-static int remove_one(const char *path, UNUSED const struct stat *st, UNUSED int type, UNUSED struct FTW *at)
+static int remove_one(const char *path, const struct stat *, int, struct FTW *)
 {
     return remove(path);
 }
@@ -216,8 +215,8 @@ static struct client_call {
 static unsigned call_count;
 static bool pinged;
 
-static ssize_t read_body(UNUSED nghttp2_session *s, int32_t stream, uint8_t *buffer, size_t size, uint32_t *flags,
-                         UNUSED nghttp2_data_source *source, UNUSED void *context)
+static ssize_t read_body(nghttp2_session *, int32_t stream, uint8_t *buffer, size_t size, uint32_t *flags,
+                         nghttp2_data_source *, void *)
 {
     struct client_call *call = &calls[stream / 2];
 
@@ -229,16 +228,14 @@ static ssize_t read_body(UNUSED nghttp2_session *s, int32_t stream, uint8_t *buf
     return size > 0 || call->ended ? (ssize_t)size : NGHTTP2_ERR_DEFERRED;
 }
 
-static int on_data(UNUSED nghttp2_session *s, UNUSED uint8_t flags, int32_t stream, const uint8_t *data, size_t size,
-                   UNUSED void *context)
+static int on_data(nghttp2_session *, uint8_t, int32_t stream, const uint8_t *data, size_t size, void *)
 {
     bytes_append(&calls[stream / 2].in, data, size);
     return 0;
 }
 
-static int on_header(UNUSED nghttp2_session *s, const nghttp2_frame *frame, const uint8_t *name,
-                     UNUSED size_t name_size, const uint8_t *value, size_t size, UNUSED uint8_t flags,
-                     UNUSED void *context)
+static int on_header(nghttp2_session *, const nghttp2_frame *frame, const uint8_t *name, size_t, const uint8_t *value,
+                     size_t size, uint8_t, void *)
 {
     struct client_call *call = &calls[frame->hd.stream_id / 2];
 
@@ -250,7 +247,7 @@ static int on_header(UNUSED nghttp2_session *s, const nghttp2_frame *frame, cons
     return 0;
 }
 
-static int on_frame(UNUSED nghttp2_session *s, const nghttp2_frame *frame, UNUSED void *context)
+static int on_frame(nghttp2_session *, const nghttp2_frame *frame, void *)
 {
     if (frame->hd.type == NGHTTP2_GOAWAY)
         DIE("GOAWAY %u: %.*s", frame->goaway.error_code, (int)frame->goaway.opaque_data_len,
@@ -259,7 +256,7 @@ static int on_frame(UNUSED nghttp2_session *s, const nghttp2_frame *frame, UNUSE
     return 0;
 }
 
-static int on_invalid(UNUSED nghttp2_session *s, UNUSED const nghttp2_frame *frame, int error, UNUSED void *context)
+static int on_invalid(nghttp2_session *, const nghttp2_frame *, int error, void *)
 {
     DIE("invalid frame: %s", nghttp2_strerror(error));
 }

@@ -31,15 +31,13 @@ static void mend_head(int fd, struct view file, uint64_t offset)
     CHECK(file_write(fd, offset + CHECKSUM_AT, bytes, sizeof bytes) == 0);
 }
 
-static void check_progress(void *context, enum import_step step, unsigned percent)
+static void check_progress(void *, enum import_step step, unsigned percent)
 {
-    (void)context;
     CHECK(step <= IMPORT_KEYS && percent <= 100);
 }
 
-static void check_excess(void *context, const struct record *r)
+static void check_excess(void *, const struct record *r)
 {
-    (void)context;
     CHECK(r->key.size > COMMAND_KEY_MAX);
 }
 

@@ -148,11 +148,10 @@ static void append(void)
 
 /* ---- reading it again ---- */
 
-static int take(void *context, uint64_t generation, const struct log_write *write, struct raft_pos base)
+static int take(void *, uint64_t generation, const struct log_write *write, struct raft_pos base)
 {
     const struct journal_record *r = &w.records[w.replayed++];
 
-    (void)context;
     for (raft_index i = write->first; i <= write->last; i++)
         CHECK(entry_pos(write->entries[i - write->first]).index == i);
     if (w.forged)

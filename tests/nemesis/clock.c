@@ -20,7 +20,6 @@
 #include <semaphore.h>
 #include <stdarg.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -69,7 +68,8 @@ static int64_t true_ns(clockid_t id)
     return t.tv_sec * SECOND + t.tv_nsec;
 }
 
-__attribute__((constructor)) static void set_constant_rate(void)
+[[gnu::constructor]]
+static void set_constant_rate(void)
 {
     const char *rate = getenv("CLOCK_RATE");
 

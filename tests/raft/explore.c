@@ -570,7 +570,8 @@ static void tell_way_to(uint32_t state)
     expand(&story.before);
 }
 
-_Noreturn void explore_failed(const char *rule)
+[[noreturn]]
+void explore_failed(const char *rule)
 {
     struct deed last = deed;
     uint32_t at = current;
@@ -592,7 +593,8 @@ _Noreturn void explore_failed(const char *rule)
     _exit(1);
 }
 
-_Noreturn void explore_no_room(const char *what)
+[[noreturn]]
+void explore_no_room(const char *what)
 {
     printf("%s: no room for %s\n", story.searching ? "the way there is too long to be told" : "not closed", what);
     exit(story.searching ? 1 : 2);

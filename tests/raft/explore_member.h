@@ -21,7 +21,6 @@
 #ifndef TESTS_RAFT_EXPLORE_MEMBER_H
 #define TESTS_RAFT_EXPLORE_MEMBER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 
@@ -97,7 +96,9 @@ void message_tell(uint32_t message, FILE *out);
 void members_count(uint32_t *member_count, uint32_t *message_count, uint64_t *steps);
 
 /* Defined by the search: reports a broken rule. */
-_Noreturn void explore_failed(const char *rule);
-_Noreturn void explore_no_room(const char *what); /* not an error, but the search cannot continue */
+[[noreturn]]
+void explore_failed(const char *rule);
+[[noreturn]]
+void explore_no_room(const char *what); /* not an error, but the search cannot continue */
 
 #endif

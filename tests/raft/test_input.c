@@ -106,9 +106,8 @@ END_TEST
 
 static unsigned heard[RAFT_VERB_END];
 
-static void on_input(void *context, const struct raft *r, const struct raft_input *in)
+static void on_input(void *context, const struct raft *, const struct raft_input *in)
 {
-    (void)r;
     ck_assert_ptr_eq(context, heard);
     heard[in->verb]++;
 }

@@ -16,7 +16,7 @@
 #define ELECTION  100
 #define HEARTBEAT 20
 
-#define MAYBE __attribute__((unused)) static
+#define MAYBE [[maybe_unused]] static
 
 static raft_time now = 1000;
 

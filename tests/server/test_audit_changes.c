@@ -17,9 +17,8 @@
 static const struct kv_observer *observer;
 static const struct origin origin = {.time_ms = 1000, .user = {(const uint8_t *)"web", 3}};
 
-void kv_store_observe(struct kv_store *s, const struct kv_observer *o)
+void kv_store_observe(struct kv_store *, const struct kv_observer *o)
 {
-    (void)s;
     observer = o;
 }
 

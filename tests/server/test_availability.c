@@ -59,7 +59,7 @@ static const enum service_use columns[] = {
     USE_PROPOSAL, USE_WRITE,  USE_MEMBERSHIP, USE_READ,       USE_LOCAL_READ,        USE_WATCH,
     USE_BACKUP,   USE_READYZ, USE_LEADER,     USE_CONNECTION, USE_DEADLINE_EXTENSION};
 #define COLUMNS (sizeof columns / sizeof columns[0])
-_Static_assert(COLUMNS == SERVICE_USES, "each use has a column");
+static_assert(COLUMNS == SERVICE_USES, "each use has a column");
 
 struct row {
     unsigned facts, unless;
@@ -145,153 +145,125 @@ static bool has(enum fact fact)
 
 /* ---- the functions that the gate consults ---- */
 
-bool raft_is_leader(const struct raft *r)
+bool raft_is_leader(const struct raft *)
 {
-    (void)r;
     return !has(FOLLOWS);
 }
 
-raft_id raft_leader(const struct raft *r)
+raft_id raft_leader(const struct raft *)
 {
-    (void)r;
     return has(LACKS_LEADER) ? 0 : SELF;
 }
 
-bool raft_is_transferring(const struct raft *r)
+bool raft_is_transferring(const struct raft *)
 {
-    (void)r;
     return has(TRANSFERS);
 }
 
-raft_term raft_current_term(const struct raft *r)
+raft_term raft_current_term(const struct raft *)
 {
-    (void)r;
     return TERM;
 }
 
-raft_index raft_applied_index(const struct raft *r)
+raft_index raft_applied_index(const struct raft *)
 {
-    (void)r;
     return APPLIED;
 }
 
-struct raft_status raft_status(const struct raft *r)
+struct raft_status raft_status(const struct raft *)
 {
-    (void)r;
     return (struct raft_status){.applied = APPLIED};
 }
 
-bool integrity_needs_salvage(const struct shared *s)
+bool integrity_needs_salvage(const struct shared *)
 {
-    (void)s;
     return has(NEEDS_SALVAGE);
 }
 
-bool integrity_is_quarantined(const struct shared *s)
+bool integrity_is_quarantined(const struct shared *)
 {
-    (void)s;
     return has(IS_QUARANTINED);
 }
 
-struct why integrity_public_reason(const struct shared *s)
+struct why integrity_public_reason(const struct shared *)
 {
-    (void)s;
     return (struct why){"the corruption"};
 }
 
-bool revision_bump_is_pending(const struct shared *s)
+bool revision_bump_is_pending(const struct shared *)
 {
-    (void)s;
     return has(BUMPS);
 }
 
-bool split_brain_is_contested(const struct shared *s, raft_time now)
+bool split_brain_is_contested(const struct shared *, raft_time)
 {
-    (void)s;
-    (void)now;
     return has(IS_CONTESTED);
 }
 
-enum service_code split_brain_check_keys(const struct shared *s)
+enum service_code split_brain_check_keys(const struct shared *)
 {
-    (void)s;
     return has(HAS_YIELDED) ? APART : OK;
 }
 
-struct why split_brain_explain(const struct shared *s)
+struct why split_brain_explain(const struct shared *)
 {
-    (void)s;
     return (struct why){"the other cluster"};
 }
 
-bool bootstrap_is_complete(const struct shared *s)
+bool bootstrap_is_complete(const struct shared *)
 {
-    (void)s;
     return !has(IS_FORMING);
 }
 
-struct why bootstrap_explain(const struct shared *s)
+struct why bootstrap_explain(const struct shared *)
 {
-    (void)s;
     return (struct why){"the missing members"};
 }
 
-bool seeds_delay_keys(const struct shared *s)
+bool seeds_delay_keys(const struct shared *)
 {
-    (void)s;
     return has(CHECKS_SEEDS);
 }
 
-bool stall_is_noticed(const struct shared *s)
+bool stall_is_noticed(const struct shared *)
 {
-    (void)s;
     return has(IS_STALLED);
 }
 
-struct space_budget space_budget(const struct shared *s)
+struct space_budget space_budget(const struct shared *)
 {
-    (void)s;
     return (struct space_budget){.is_exhausted = has(IS_FULL)};
 }
 
-bool retention_waits_for_space(const struct shared *s, raft_time now)
+bool retention_waits_for_space(const struct shared *, raft_time)
 {
-    (void)s;
-    (void)now;
     return has(AWAITS_SPACE);
 }
 
-bool format_upgrade_has_old_store(const struct shared *s)
+bool format_upgrade_has_old_store(const struct shared *)
 {
-    (void)s;
     return has(HAS_OLD_STORE);
 }
 
-bool snapshot_replaces_store(const struct shared *s, const struct raft_status *status)
+bool snapshot_replaces_store(const struct shared *, const struct raft_status *)
 {
-    (void)s;
-    (void)status;
     return has(NEEDS_SNAPSHOT);
 }
 
-bool deliver_caught_up(const struct shared *s)
+bool deliver_caught_up(const struct shared *)
 {
-    (void)s;
     return !has(LAGS);
 }
 
-const struct member *membership_find(const struct membership *d, raft_id id)
+const struct member *membership_find(const struct membership *, raft_id)
 {
-    (void)d;
-    (void)id;
     return NULL;
 }
 
-const struct raft_config *raft_config_committed(const struct raft *r)
+const struct raft_config *raft_config_committed(const struct raft *)
 {
     static struct raft_config config = {.count = 1, .members = {{.id = SELF}}};
 
-    (void)r;
     config.members[0].role = has(AWAITS_VOTE) ? RAFT_LEARNER : RAFT_VOTER;
     return &config;
 }

@@ -467,18 +467,13 @@ static struct {
     pthread_t helper, worker;
 } helped;
 
-static raft_time helped_due(const struct shared *s, unsigned which)
+static raft_time helped_due(const struct shared *, unsigned)
 {
-    (void)s;
-    (void)which;
     return helped.due;
 }
 
-static void helped_take(struct shared *s, raft_time now, void *job)
+static void helped_take(struct shared *, raft_time, void *)
 {
-    (void)s;
-    (void)now;
-    (void)job;
     ck_assert_uint_eq(helped.taken, helped.done);
     helped.taken++;
     helped.due = RAFT_NEVER;
@@ -492,9 +487,8 @@ static void make_helped_due(void)
     node_unlock(helped.node, &s);
 }
 
-static bool helped_work_now(void *job)
+static bool helped_work_now(void *)
 {
-    (void)job;
     helped.helper = pthread_self();
     if (helped.interrupted) {
         sleep_ms(20);
@@ -503,18 +497,14 @@ static bool helped_work_now(void *job)
     return helped.suffices;
 }
 
-static void helped_work(void *job)
+static void helped_work(void *)
 {
-    (void)job;
     helped.worker = pthread_self();
     helped.worked++;
 }
 
-static void helped_done(struct shared *s, raft_time now, void *job)
+static void helped_done(struct shared *, raft_time, void *)
 {
-    (void)s;
-    (void)now;
-    (void)job;
     helped.done++;
 }
 

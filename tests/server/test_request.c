@@ -710,18 +710,14 @@ END_TEST
 
 /* ---- waits for a change of a key ---- */
 
-static int find_any(void *context, struct view key, unsigned flags, struct record *out)
+static int find_any(void *, struct view key, unsigned, struct record *out)
 {
-    (void)context;
-    (void)flags;
     *out = (struct record){.key = key, .revision = 1};
     return 0;
 }
 
-static int write_none(void *context, const struct key_change *change)
+static int write_none(void *, const struct key_change *)
 {
-    (void)context;
-    (void)change;
     return 0;
 }
 

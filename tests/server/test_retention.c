@@ -31,9 +31,8 @@ static uint64_t right_time(void)
     return 100000 * MINUTE_MS + m.now;
 }
 
-static uint64_t read_wall_ms(const void *clock)
+static uint64_t read_wall_ms(const void *)
 {
-    (void)clock;
     return (uint64_t)((int64_t)right_time() + clock_error_ms);
 }
 

@@ -13,9 +13,8 @@ static struct test_member m;
 static struct foreign_call call;
 static uint64_t age_ms;
 
-static uint64_t read_wall_ms(const void *clock)
+static uint64_t read_wall_ms(const void *)
 {
-    (void)clock;
     return CREATED_MS + age_ms;
 }
 

@@ -23,7 +23,7 @@ int limited_create(pthread_t *t, const pthread_attr_t *attributes, void *(*run)(
     return real_create(t, attributes, run, arg);
 }
 
-static _Thread_local bool is_test_thread;
+static thread_local bool is_test_thread;
 static atomic_uint eventfds_of_others;
 
 int real_eventfd(unsigned count, int flags) __asm__("__real_eventfd");

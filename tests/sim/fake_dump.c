@@ -81,14 +81,13 @@ int dump_file_peek(const char *path, uint64_t *cluster, struct raft_pos *pos)
     return err;
 }
 
-int dump_file_valid_size(const char *path, const atomic_bool *cancel, uint64_t *whole)
+int dump_file_valid_size(const char *path, const atomic_bool *, uint64_t *whole)
 {
     struct reader *r = reader_of_view(bytes_view(file_at(path)));
     bool valid = dump_read_header(r);
     struct history_row row;
     struct record record;
 
-    (void)cancel;
     while (valid) {
         *whole = r->offset;
         valid = dump_read_row(r, &row, &record) || dump_read_auth(r, &record) || reader_next(r, &record);
@@ -137,10 +136,8 @@ int dump_file_create(struct dump_file *f)
     return 0;
 }
 
-void dump_file_set_pace(struct dump_file *f, enum dump_file_pace pace)
+void dump_file_set_pace(struct dump_file *, enum dump_file_pace)
 {
-    (void)f;
-    (void)pace;
 }
 
 int dump_file_write(struct dump_file *f, uint64_t offset, struct view bytes)
@@ -158,9 +155,8 @@ int dump_file_write(struct dump_file *f, uint64_t offset, struct view bytes)
     return 0;
 }
 
-void kv_store_remove_snapshot(struct kv_store *s, const char *path)
+void kv_store_remove_snapshot(struct kv_store *, const char *path)
 {
-    (void)s;
     (void)dump_file_remove(path);
 }
 
@@ -242,14 +238,12 @@ static void fit_chunks(struct machine *m)
     m->shared.snapshot.chunk_size = (uint32_t)MIN(m->world->config.chunk * times, SNAPSHOT_CHUNK_BYTES_MAX);
 }
 
-int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *fresh, const char *path, const atomic_bool *cancel,
+int kv_store_dump(struct kv_store *s, uint64_t cluster, const char *, const char *path, const atomic_bool *,
                   struct dump_id *out)
 {
     struct machine *m = s->machine;
     struct dump_file *f = NULL;
 
-    (void)fresh;
-    (void)cancel;
     if (m->disk_full && sim_random_event(m->world, 500))
         return ERR_NO_SPACE;
     if (s->committed.corrupt != 0)
@@ -309,15 +303,12 @@ static int decode(struct kv_store *s, struct view in, struct store_state *state)
     return err;
 }
 
-int kv_store_load(struct kv_store *s, uint64_t cluster, const char *path, const atomic_bool *cancel)
+int kv_store_load(struct kv_store *s, uint64_t, const char *, const atomic_bool *)
 {
     struct machine *m = s->machine;
     struct store_state state = {.hash = 0};
     int err = 0;
 
-    (void)cluster;
-    (void)path;
-    (void)cancel;
     CHECK(s->now.applied.index == s->committed.applied.index);
     if (m->disk_full && sim_random_event(m->world, 500))
         return ERR_NO_SPACE;

@@ -123,27 +123,20 @@ struct kv_rows sim_rows_committed(struct kv_store *s)
 }
 
 /* No fault corrupts a row. */
-int kv_store_scrub_history(struct kv_store *s, struct kv_history_pass *pass, unsigned max, uint64_t bytes,
-                           unsigned *checked)
+int kv_store_scrub_history(struct kv_store *, struct kv_history_pass *, unsigned, uint64_t, unsigned *checked)
 {
-    (void)s;
-    (void)pass;
-    (void)max;
-    (void)bytes;
     *checked = 0;
     return ERR_NOT_FOUND;
 }
 
 /* Nothing is ever deleted. */
-bool kv_store_needs_trim(const struct kv_store *s)
+bool kv_store_needs_trim(const struct kv_store *)
 {
-    (void)s;
     return false;
 }
 
-bool kv_queue_can_shrink(const struct kv_store *s)
+bool kv_queue_can_shrink(const struct kv_store *)
 {
-    (void)s;
     return false;
 }
 

@@ -368,9 +368,8 @@ int kv_store_commit(struct kv_store *s)
     return 0;
 }
 
-int kv_store_explain(const struct kv_store *s, int err, struct why *why)
+int kv_store_explain(const struct kv_store *, int err, struct why *why)
 {
-    (void)s;
     return why_set(why, err, "the store cannot be written: %s", err_text(err));
 }
 
@@ -400,9 +399,8 @@ int kv_store_bump(struct kv_store *s, const struct entry *e, uint64_t *hash)
 }
 
 /* More than any transaction changes, so the entries applied decide when to commit. */
-uint64_t kv_store_used(const struct kv_store *s)
+uint64_t kv_store_used(const struct kv_store *)
 {
-    (void)s;
     return UINT64_MAX;
 }
 
@@ -418,11 +416,9 @@ struct kv_space kv_store_space(struct kv_store *s)
                              .used = kv_store_used(s)};
 }
 
-void kv_cost_complete(struct kv_store *s, struct entry *e, uint64_t negligible)
+void kv_cost_complete(struct kv_store *, struct entry *, uint64_t)
 {
-    (void)s; /* it has no pages to copy */
-    (void)e;
-    (void)negligible;
+    /* It has no pages to copy. */
 }
 
 struct kv_space kv_store_measure_space(struct kv_store *s)
@@ -430,9 +426,8 @@ struct kv_space kv_store_measure_space(struct kv_store *s)
     return kv_store_space(s);
 }
 
-uint64_t kv_store_history_pending(const struct kv_store *s)
+uint64_t kv_store_history_pending(const struct kv_store *)
 {
-    (void)s;
     return 0;
 }
 
@@ -482,9 +477,8 @@ static int find_committed(void *context, struct view key, unsigned flags, struct
     return kv_read_txn_get(t, key_name(first_from(t->records, key)), out);
 }
 
-const struct kv_tables *kv_read_txn_tables(struct kv_read_txn *t, struct budget *budget)
+const struct kv_tables *kv_read_txn_tables(struct kv_read_txn *t, struct budget *)
 {
-    (void)budget;
     t->tables = (struct kv_tables){.context = t, .find = find_committed, .rows = sim_rows_committed(t->store)};
     return &t->tables;
 }
@@ -515,30 +509,18 @@ raft_index kv_store_readable(const struct kv_store *s)
 }
 
 /* The simulator's clients use no leases. */
-int kv_store_get_lease(struct kv_store *s, struct view key, struct bytes *value, struct record *out,
-                       struct kv_as_of *as_of)
+int kv_store_get_lease(struct kv_store *, struct view, struct bytes *, struct record *, struct kv_as_of *)
 {
-    (void)s;
-    (void)key;
-    (void)value;
-    (void)out;
-    (void)as_of;
     return ERR_NOT_FOUND;
 }
 
-int kv_read_txn_get_lease(struct kv_read_txn *t, struct view key, struct record *out)
+int kv_read_txn_get_lease(struct kv_read_txn *, struct view, struct record *)
 {
-    (void)t;
-    (void)key;
-    (void)out;
     return ERR_NOT_FOUND;
 }
 
-int kv_read_txn_next_lease(struct kv_read_txn *t, struct view after, struct record *out)
+int kv_read_txn_next_lease(struct kv_read_txn *, struct view, struct record *)
 {
-    (void)t;
-    (void)after;
-    (void)out;
     return ERR_NOT_FOUND;
 }
 
@@ -588,35 +570,26 @@ int kv_store_end_quarantine(struct kv_store *s)
     return 0;
 }
 
-int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned max, unsigned *checked)
+int kv_store_scrub_leases(struct kv_store *, struct bytes *, unsigned, unsigned *checked)
 {
-    (void)s;
-    (void)after;
-    (void)max;
     *checked = 0;
     return ERR_NOT_FOUND;
 }
 
 /* This store has no pages. */
-bool kv_store_find_corrupt_page(struct kv_store *s, uint64_t max_bytes, uint64_t *page)
+bool kv_store_find_corrupt_page(struct kv_store *, uint64_t, uint64_t *page)
 {
-    (void)s;
-    (void)max_bytes;
     *page = 0;
     return false;
 }
 
-int kv_store_scrub_pages(struct kv_store *s, struct kv_page_pass *pass, const atomic_bool *cancel)
+int kv_store_scrub_pages(struct kv_store *, struct kv_page_pass *, const atomic_bool *)
 {
-    (void)s;
-    (void)pass;
-    (void)cancel;
     return ERR_NOT_FOUND;
 }
 
-int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned max, uint64_t bytes, unsigned *checked)
+int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned max, uint64_t, unsigned *checked)
 {
-    (void)bytes;
     for (*checked = 0; *checked < max; (*checked)++) {
         unsigned next = after->size == 0 ? 0 : key_number(bytes_view(after)) + 1;
 

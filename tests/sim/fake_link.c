@@ -41,9 +41,8 @@ bool link_is_open(const struct link *l)
     return l->conn != NULL;
 }
 
-struct round_trip link_round_trip(const struct link *l)
+struct round_trip link_round_trip(const struct link *)
 {
-    (void)l;
     return (struct round_trip){0};
 }
 
@@ -94,11 +93,10 @@ int link_send_now(struct link *l, enum frame_type type, struct iovec *parts, int
 }
 
 /* The thread waits for the bandwidth, which exceeds LINK_RATE_MIN, or up to its deadline. */
-int link_send_rest(struct link *l, int timeout_ms, struct refusal *refusal)
+int link_send_rest(struct link *l, int timeout_ms, struct refusal *)
 {
     struct world *w = sim_world();
 
-    (void)refusal;
     if (net_send_wait(w, l->conn) > 0) {
         w->work_extra += net_send_wait(w, l->conn);
         return 0;
@@ -118,19 +116,16 @@ int link_send(struct link *l, enum frame_type type, struct iovec *parts, int cou
     return err == LINK_UNSENT ? link_send_rest(l, timeout_ms, refusal) : err;
 }
 
-void link_set_secret(struct link *l, const struct secret *secret)
+void link_set_secret(struct link *, const struct secret *)
 {
-    (void)l; /* no forged frames here */
-    (void)secret;
+    /* The simulator forges no frames. */
 }
 
-void link_set_expectation(struct link *l, const struct expectation *e)
+void link_set_expectation(struct link *, const struct expectation *)
 {
-    (void)l;
-    (void)e;
 }
 
-void link_interrupt(struct link *l)
+void link_interrupt(struct link *)
 {
-    (void)l; /* no task waits in the simulator */
+    /* No task waits in the simulator. */
 }

@@ -135,9 +135,8 @@ int log_store_write(struct log_store *s, const struct log_write *w)
     return 0;
 }
 
-bool log_store_wants_checkpoint(struct log_store *s)
+bool log_store_wants_checkpoint(struct log_store *)
 {
-    (void)s;
     return false;
 }
 
@@ -192,9 +191,8 @@ int log_store_read(struct log_store *s, raft_index first, raft_index last, uint6
     return 0;
 }
 
-raft_index log_store_kept_from(const struct log_store *s, raft_index keep_from)
+raft_index log_store_kept_from(const struct log_store *, raft_index keep_from)
 {
-    (void)s;
     return keep_from;
 }
 
@@ -205,9 +203,8 @@ void log_store_record_applied(struct log_store *s, struct log_applied applied)
         s->applied = applied.pos;
 }
 
-raft_index log_store_applied(const struct log_store *s, raft_index published)
+raft_index log_store_applied(const struct log_store *s, raft_index)
 {
-    (void)published;
     return disk_term_at(s, s->applied.index) == s->applied.term ? s->applied.index : 0;
 }
 

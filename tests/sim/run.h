@@ -2,7 +2,6 @@
 #ifndef SIM_RUN_H
 #define SIM_RUN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

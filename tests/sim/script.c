@@ -76,8 +76,8 @@ static const struct field {
 #undef FIELD
 };
 #define FIELDS (sizeof fields / sizeof fields[0])
-_Static_assert(FIELDS + 2 == sizeof(struct sim_config) / sizeof(uint64_t),
-               "each field but seed and faults is in the table");
+static_assert(FIELDS + 2 == sizeof(struct sim_config) / sizeof(uint64_t),
+              "each field but seed and faults is in the table");
 
 static uint64_t *value_of(struct sim_config *c, const struct field *f)
 {

@@ -11,7 +11,6 @@
 #define SIM_SIM_H
 
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "api_common/feed.h"
@@ -874,7 +873,8 @@ struct version *model_version(const struct key_fact *k, raft_index index);
 struct store_record model_record(const struct world *w, unsigned key, raft_index revision);
 
 /* ---- checks: each calls sim_fail if a rule is broken ---- */
-void sim_fail(struct world *w, const char *check, const char *format, ...) __attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]]
+void sim_fail(struct world *w, const char *check, const char *format, ...);
 void checker_clear(struct checker *c);
 /* a hash of the committed log up to `pos` */
 uint64_t check_chain(struct world *w, struct raft_pos pos);

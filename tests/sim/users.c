@@ -140,9 +140,8 @@ int kv_store_read_auth(struct kv_store *s, struct bytes *records)
 }
 
 /* No fault corrupts these records. */
-int kv_store_scrub_auth(struct kv_store *s, unsigned *checked)
+int kv_store_scrub_auth(struct kv_store *, unsigned *checked)
 {
-    (void)s;
     *checked = 0;
     return ERR_NOT_FOUND;
 }

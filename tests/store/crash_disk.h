@@ -12,8 +12,6 @@
 #ifndef STORE_CRASH_DISK_H
 #define STORE_CRASH_DISK_H
 
-#include <stdbool.h>
-
 /* How many states a test should examine: RAFTD_CRASH_STATES=N. SEED=N chooses other states. */
 unsigned crash_disk_states(void);
 /* Makes temp_make use a file system in memory, if there is one: thousands of states are written,

@@ -3,7 +3,6 @@
 #ifndef STORE_HISTORY_H
 #define STORE_HISTORY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "store/datadir.h"

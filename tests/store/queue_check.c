@@ -149,10 +149,10 @@ static void check_store(struct kv_store *s)
 }
 
 /* The linker redirects these calls (Makefile.inc). */
-__typeof__(kv_store_open) real_kv_store_open __asm__("__real_kv_store_open");
-__typeof__(kv_store_open) wrap_kv_store_open __asm__("__wrap_kv_store_open");
-__typeof__(kv_store_commit) real_kv_store_commit __asm__("__real_kv_store_commit");
-__typeof__(kv_store_commit) wrap_kv_store_commit __asm__("__wrap_kv_store_commit");
+typeof(kv_store_open) real_kv_store_open __asm__("__real_kv_store_open");
+typeof(kv_store_open) wrap_kv_store_open __asm__("__wrap_kv_store_open");
+typeof(kv_store_commit) real_kv_store_commit __asm__("__real_kv_store_commit");
+typeof(kv_store_commit) wrap_kv_store_commit __asm__("__wrap_kv_store_commit");
 
 int wrap_kv_store_open(const char *path, uint64_t max_size, unsigned readers, struct kv_store **out, struct why *why)
 {

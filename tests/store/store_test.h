@@ -2,7 +2,6 @@
 #ifndef STORE_TEST_H
 #define STORE_TEST_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "../suite.h"

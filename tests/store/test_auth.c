@@ -25,9 +25,8 @@ static struct bytes roles, permissions; /* of the next change */
 static struct bytes buffer;
 static unsigned faults, whole_updates;
 
-static void count_whole(void *context, const struct auth_update *update)
+static void count_whole(void *, const struct auth_update *update)
 {
-    (void)context;
     whole_updates += update->is_whole;
 }
 
@@ -42,10 +41,8 @@ static void close_store(void)
     kv_store_close(s);
 }
 
-static void count_fault(void *context, const char *line)
+static void count_fault(void *, const char *)
 {
-    (void)context;
-    (void)line;
     faults++;
 }
 

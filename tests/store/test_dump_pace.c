@@ -13,13 +13,12 @@ enum { PIECES = KV_DUMP_PAUSE_PIECES + 8 };
 static unsigned steps_left, sleeps;
 
 /* The linker redirects these calls (Makefile.inc). */
-__typeof__(kv_store_steps) wrap_kv_store_steps __asm__("__wrap_kv_store_steps");
-__typeof__(clock_now_ms) wrap_clock_now_ms __asm__("__wrap_clock_now_ms");
-__typeof__(nanosleep) wrap_nanosleep __asm__("__wrap_nanosleep");
+typeof(kv_store_steps) wrap_kv_store_steps __asm__("__wrap_kv_store_steps");
+typeof(clock_now_ms) wrap_clock_now_ms __asm__("__wrap_clock_now_ms");
+typeof(nanosleep) wrap_nanosleep __asm__("__wrap_nanosleep");
 
-uint64_t wrap_kv_store_steps(const struct kv_store *s)
+uint64_t wrap_kv_store_steps(const struct kv_store *)
 {
-    (void)s;
     return PIECES - (steps_left > 0 ? steps_left-- : 0);
 }
 
@@ -30,10 +29,8 @@ uint64_t wrap_clock_now_ms(void)
     return ++now;
 }
 
-int wrap_nanosleep(const struct timespec *duration, struct timespec *remaining)
+int wrap_nanosleep(const struct timespec *, struct timespec *)
 {
-    (void)duration;
-    (void)remaining;
     sleeps++;
     return 0;
 }

@@ -281,11 +281,8 @@ static void expect_change(const struct history_change *c, raft_index revision, u
     ck_assert(view_equal(c->origin.user, T("ann")) && view_equal(c->origin.client, T("192.0.2.1")));
 }
 
-static bool wants_all(void *context, struct history_position place, struct view key)
+static bool wants_all(void *, struct history_position, struct view)
 {
-    (void)context;
-    (void)place;
-    (void)key;
     return true;
 }
 

@@ -97,11 +97,8 @@ static uint64_t keys(void)
     return count;
 }
 
-static int accept_any(void *context, struct view key, const MDB_val *value)
+static int accept_any(void *, struct view, const MDB_val *)
 {
-    (void)context;
-    (void)key;
-    (void)value;
     return 0;
 }
 

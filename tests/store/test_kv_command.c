@@ -47,9 +47,8 @@ static void setup(void)
     bytes_init(&encoded, 1u << 20);
 }
 
-static void fail_with(void *context, const char *line)
+static void fail_with(void *, const char *line)
 {
-    (void)context;
     ck_abort_msg("verify: %s", line);
 }
 

@@ -29,9 +29,8 @@ static void open_store(void)
     ck_assert_int_eq(kv_store_open(temp_path("kv"), 1u << 30, 4, &s, NULL), 0);
 }
 
-static void fail_with(void *context, const char *line)
+static void fail_with(void *, const char *line)
 {
-    (void)context;
     ck_abort_msg("verify: %s", line);
 }
 
@@ -367,10 +366,8 @@ START_TEST(after_the_format_upgrade_the_old_key_of_a_lease_is_a_key_like_any_oth
 }
 END_TEST
 
-static void ignore_line(void *context, const char *line)
+static void ignore_line(void *, const char *)
 {
-    (void)context;
-    (void)line;
 }
 
 START_TEST(a_corrupt_lease_is_found_by_a_read_the_scrub_and_verify)

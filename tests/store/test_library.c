@@ -17,7 +17,7 @@ static enum trait { SHORT_KEYS, LARGE_HEADER, OTHER_NAMES, LATE_SPILL, OTHER_FRE
 static const char *const faults[] = {"key size", "page header", "spill", "spill", "free pages"};
 
 #define FIND_REAL(name)                                                                                                \
-    __typeof__(name) *real = NULL;                                                                                     \
+    typeof(name) *real = NULL;                                                                                         \
     memcpy(&real, &(void *){dlsym(RTLD_NEXT, #name)}, sizeof real)
 
 static bool is_1_0_installed(void)
@@ -116,9 +116,8 @@ static void teardown(void)
     temp_remove(temp_path(""));
 }
 
-static void note_fault(void *context, const char *fault)
+static void note_fault(void *, const char *fault)
 {
-    (void)context;
     why_set(&why, 0, "%s", fault);
 }
 

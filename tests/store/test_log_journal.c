@@ -706,9 +706,8 @@ START_TEST(the_page_cache_is_used_if_the_alignment_is_insufficient)
 }
 END_TEST
 
-static void fail_with(void *context, const char *fault)
+static void fail_with(void *, const char *fault)
 {
-    (void)context;
     ck_abort_msg("%s", fault);
 }
 

@@ -159,11 +159,10 @@ static void expect_model(void)
 
 static char reported[4096];
 
-static void note(void *context, const char *error)
+static void note(void *, const char *error)
 {
     const size_t used = strlen(reported);
 
-    (void)context;
     snprintf(reported + used, sizeof reported - used, "%s\n", error);
 }
 

@@ -107,9 +107,8 @@ static void expect_keys(unsigned first, unsigned end)
     ck_assert_uint_eq(stats.keys, end - first);
 }
 
-static void print_fault(void *context, const char *line)
+static void print_fault(void *, const char *line)
 {
-    (void)context;
     puts(line);
 }
 

@@ -210,9 +210,8 @@ static void compare_scans(struct readers r, unsigned direction)
     ck_assert(is_equal && err == ERR_NOT_FOUND);
 }
 
-static int accept_row(void *context, const struct history_row *row, const struct record *old)
+static int accept_row(void *, const struct history_row *, const struct record *)
 {
-    (void)context, (void)row, (void)old;
     return 0;
 }
 
@@ -247,9 +246,8 @@ static void compare_and_close(struct readers r)
     kv_read_txn_close(r.plain);
 }
 
-static void ignore_error(void *context, const char *error)
+static void ignore_error(void *, const char *)
 {
-    (void)context, (void)error;
 }
 
 static unsigned errors_of_closed_store(void)
@@ -600,11 +598,11 @@ END_TEST
 
 /* ---- obsolete index items after a restart ---- */
 
-static _Thread_local unsigned items_visited;
+static thread_local unsigned items_visited;
 
 /* A cursor calls this for each index item that it visits. The linker redirects the calls. */
-__typeof__(queue_presence) real_queue_presence __asm__("__real_queue_presence");
-__typeof__(queue_presence) wrap_queue_presence __asm__("__wrap_queue_presence");
+typeof(queue_presence) real_queue_presence __asm__("__real_queue_presence");
+typeof(queue_presence) wrap_queue_presence __asm__("__wrap_queue_presence");
 
 enum presence wrap_queue_presence(const struct queue *q, const struct key_state *k)
 {

@@ -120,9 +120,8 @@ static struct kv_position position_of(struct kv_store *of)
     return p;
 }
 
-static void print(void *context, const char *fault)
+static void print(void *, const char *fault)
 {
-    (void)context;
     fprintf(stderr, "%s\n", fault);
 }
 

@@ -198,17 +198,15 @@ static bool names(const struct kv_loss *loss, struct view key)
     return loss->kind == KV_LOSS_LONG_KEY && key.size > 480;
 }
 
-static void note_loss(void *context, const struct kv_loss *loss)
+static void note_loss(void *, const struct kv_loss *loss)
 {
-    (void)context;
     reports[loss->kind]++;
     for (unsigned i = 0; i < KEYS; i++)
         is_reported[i] |= names(loss, key_of(i));
 }
 
-static void fail_at_fault(void *context, const char *fault)
+static void fail_at_fault(void *, const char *fault)
 {
-    (void)context;
     ck_abort_msg("the new store is invalid: %s", fault);
 }
 

@@ -62,9 +62,8 @@ static void setup(void)
     last = 2;
 }
 
-static void fail_for_fault(void *context, const char *fault)
+static void fail_for_fault(void *, const char *fault)
 {
-    (void)context;
     ck_abort_msg("%s", fault);
 }
 

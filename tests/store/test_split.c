@@ -458,9 +458,8 @@ static void expect_model_in_store(struct placing where)
     kv_read_txn_close(t);
 }
 
-static void fail_for_fault(void *context, const char *fault)
+static void fail_for_fault(void *, const char *fault)
 {
-    (void)context;
     ck_abort_msg("%s", fault);
 }
 

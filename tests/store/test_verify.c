@@ -20,11 +20,10 @@
 
 static char reported[4096];
 
-static void note(void *context, const char *fault)
+static void note(void *, const char *fault)
 {
     size_t used = strlen(reported);
 
-    (void)context;
     snprintf(reported + used, sizeof reported - used, "%s\n", fault);
 }
 

@@ -1,6 +1,5 @@
 /* If OpenSSL cannot allocate, the process exits as it does for any other lack of memory. */
 #include <openssl/crypto.h>
-#include <stdbool.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -10,14 +9,13 @@
 
 static bool has_memory = true;
 
-static void *allocate(size_t size, const char *file, int line)
+static void *allocate(size_t size, const char *, int)
 {
-    (void)file;
-    (void)line;
     return has_memory ? malloc(size) : NULL;
 }
 
-static _Noreturn void sign_without_memory(void)
+[[noreturn]]
+static void sign_without_memory(void)
 {
     uint8_t key[CONTENT_LOGIN_KEY_SIZE];
 

@@ -8,8 +8,6 @@
 #ifndef API_EXCHANGE_ACCESS_H
 #define API_EXCHANGE_ACCESS_H
 
-#include <stdbool.h>
-
 #include "api/exchange/exchange.h"
 #include "api_common/request_begin.h"
 #include "auth/users.h"

@@ -3,7 +3,6 @@
 #ifndef API_EXCHANGE_BODY_H
 #define API_EXCHANGE_BODY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "api/exchange/exchange.h"

@@ -9,7 +9,6 @@
 #ifndef API_EXCHANGE_ETAG_H
 #define API_EXCHANGE_ETAG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "wire/command.h"

@@ -11,7 +11,6 @@
 #ifndef API_EXCHANGE_EXCHANGE_H
 #define API_EXCHANGE_EXCHANGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "api/api.h"

@@ -3,7 +3,6 @@
 #define API_EXCHANGE_JSON_FIELDS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

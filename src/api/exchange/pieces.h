@@ -7,8 +7,6 @@
 #ifndef API_EXCHANGE_PIECES_H
 #define API_EXCHANGE_PIECES_H
 
-#include <stdbool.h>
-
 #include "api/exchange/exchange.h"
 
 /* Sends the buffered part of the body once it has reached the size of a piece. The headers, with

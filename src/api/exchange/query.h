@@ -4,7 +4,6 @@
 #ifndef API_EXCHANGE_QUERY_H
 #define API_EXCHANGE_QUERY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,8 +3,6 @@
 #ifndef API_EXCHANGE_RATE_LIMITS_H
 #define API_EXCHANGE_RATE_LIMITS_H
 
-#include <stdbool.h>
-
 #include "api/exchange/exchange.h"
 
 /* Checks the rate limits before the handler runs. Returns true if the handler may run, and false if

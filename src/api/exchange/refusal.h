@@ -4,7 +4,6 @@
 #ifndef API_EXCHANGE_REFUSAL_H
 #define API_EXCHANGE_REFUSAL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "api/exchange/exchange.h"

@@ -5,8 +5,6 @@
 #ifndef API_HISTORY_FILTER_QUERY_H
 #define API_HISTORY_FILTER_QUERY_H
 
-#include <stdbool.h>
-
 #include "api/exchange/exchange.h"
 #include "wire/history_filter.h"
 

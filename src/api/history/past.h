@@ -5,8 +5,6 @@
 #ifndef API_HISTORY_PAST_H
 #define API_HISTORY_PAST_H
 
-#include <stdbool.h>
-
 #include "api/exchange/exchange.h"
 #include "server/service/service_history.h"
 

@@ -3,7 +3,6 @@
 #ifndef API_KV_LISTING_H
 #define API_KV_LISTING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "api/exchange/exchange.h"

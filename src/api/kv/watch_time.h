@@ -6,7 +6,6 @@
 #ifndef API_KV_WATCH_TIME_H
 #define API_KV_WATCH_TIME_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "api_common/calls.h"

@@ -14,7 +14,8 @@
 struct metric_labels {
     char text[METRIC_LABELS_SIZE];
 };
-struct metric_labels metric_labels(const char *format, ...) __attribute__((format(printf, 1, 2)));
+[[gnu::format(printf, 1, 2)]]
+struct metric_labels metric_labels(const char *format, ...);
 
 /* Appends the HELP and TYPE lines that precede all samples of a metric. */
 void metric_family(struct bytes *out, const char *name, const char *type, const char *help);

@@ -4,7 +4,6 @@
 #ifndef API_PROFILES_PROFILE_H
 #define API_PROFILES_PROFILE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "api/exchange/exchange.h"

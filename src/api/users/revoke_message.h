@@ -4,8 +4,6 @@
 #ifndef API_USERS_REVOKE_MESSAGE_H
 #define API_USERS_REVOKE_MESSAGE_H
 
-#include <stdbool.h>
-
 #include "api/users/user_request.h"
 #include "base/bytes.h"
 

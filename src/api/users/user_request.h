@@ -3,7 +3,6 @@
 #ifndef API_USERS_USER_REQUEST_H
 #define API_USERS_USER_REQUEST_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "api/exchange/exchange.h"

@@ -227,10 +227,8 @@ static void rotate(struct exchange *x, const struct user_request *r)
         commit_with_token(x, r, AUTH_USER_ROTATE);
 }
 
-static void ignore_facts(void *context, const struct user_info *facts)
+static void ignore_facts(void *, const struct user_info *)
 {
-    (void)context;
-    (void)facts;
 }
 
 /* The store takes limits for any name, but one that nobody has is probably misspelt. */

@@ -201,9 +201,8 @@ static int read_tls_setting(struct config *c, struct view key, const yaml_node_t
 }
 
 /* As in etcd, a repeated section replaces the earlier one as a whole. */
-static int find_section(struct config *c, struct view key, const yaml_node_t *value, struct why *why)
+static int find_section(struct config *c, struct view key, const yaml_node_t *value, struct why *)
 {
-    (void)why;
     for (enum side side = CLIENTS; side < SIDES; side++)
         if (text_equals_in_any_case(key, section_names[side]))
             c->sections[side] = is_empty(value) ? NULL : value;

@@ -62,7 +62,8 @@ int flags_get_number(const struct flags *f, const char *name, uint64_t *out, str
 bool flags_is_false(const struct flags *f, const char *name);
 void flags_record_unknown(struct flags *f, struct view name);
 /* Adds a line, with the cause and the remedy, to f->warnings. */
-void flags_warn(struct flags *f, const char *format, ...) __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void flags_warn(struct flags *f, const char *format, ...);
 /* Returns `err`, the result of a step. If f->errors is set, it instead reports any error there, and
  * returns 0 so that the caller continues. */
 int flags_collect(const struct flags *f, int err, const struct why *why);

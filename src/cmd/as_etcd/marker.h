@@ -8,7 +8,6 @@
 #ifndef CMD_AS_ETCD_MARKER_H
 #define CMD_AS_ETCD_MARKER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/err.h"

@@ -140,7 +140,8 @@ static void read_membership(const struct member_dir *m, struct start_directory *
 
 /* If this function were inlined, its paths and the caller's would exceed the limit on stack
  * frames. */
-__attribute__((noinline)) static struct start_directory gather_facts(const struct member_dir *m)
+[[gnu::noinline]]
+static struct start_directory gather_facts(const struct member_dir *m)
 {
     const char *top = m->top.text;
     struct start_directory facts = {
@@ -239,7 +240,8 @@ static bool is_data_of(const char *path, const char *top)
 }
 
 /* Returns the --data-dir of `path`, which may be raftd-data itself, even as a symbolic link. */
-__attribute__((noinline)) static struct path top_of(const char *path)
+[[gnu::noinline]]
+static struct path top_of(const char *path)
 {
     struct path top = path_parent(path);
 
@@ -282,7 +284,8 @@ static int is_movable(const struct dirent *e)
 
 /* --data-dir may be a mount point, and may contain the operator's files. If this function were
  * inlined, its paths and the caller's would exceed the limit on stack frames. */
-__attribute__((noinline)) static int move_each_file(const char *from, const char *to, struct why *why)
+[[gnu::noinline]]
+static int move_each_file(const char *from, const char *to, struct why *why)
 {
     const struct path source = path_add(from, "/"), target = path_add(to, "/");
     struct dirent **names = NULL;

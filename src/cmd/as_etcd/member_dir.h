@@ -19,8 +19,6 @@
 #ifndef CMD_AS_ETCD_MEMBER_DIR_H
 #define CMD_AS_ETCD_MEMBER_DIR_H
 
-#include <stdbool.h>
-
 #include "cmd/as_etcd/marker.h"
 #include "cmd/start/plan.h"
 #include "store/disk/file.h"

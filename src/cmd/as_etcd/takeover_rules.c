@@ -160,9 +160,8 @@ static bool is_better_candidate(const struct takeover_view *v, const struct take
     return is_candidate(r) && r->is_supported && is_better(r->log, v->self.log);
 }
 
-static bool is_importing(const struct takeover_view *v, const struct takeover_report *r)
+static bool is_importing(const struct takeover_view *, const struct takeover_report *r)
 {
-    (void)v;
     return r->is_importing;
 }
 

@@ -85,11 +85,10 @@ static int error_of(const struct reader *r, struct why *why)
     return r->err;
 }
 
-static void report_dumping(void *context, uint64_t added)
+static void report_dumping(void *context, uint64_t)
 {
     struct conversion *c = context;
 
-    (void)added;
     progress_line_count(&c->progress, "reading the store", dump_file_size(c->dump), 0);
 }
 

@@ -3,8 +3,6 @@
 #ifndef CMD_OFFLINE_NEW_CLUSTER_H
 #define CMD_OFFLINE_NEW_CLUSTER_H
 
-#include <stdbool.h>
-
 #include "base/err.h"
 #include "raft/raft.h"
 

@@ -3,7 +3,6 @@
 #ifndef CMD_OFFLINE_PROGRESS_H
 #define CMD_OFFLINE_PROGRESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "wire/reader.h"

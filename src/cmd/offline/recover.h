@@ -2,8 +2,6 @@
 #ifndef CMD_OFFLINE_RECOVER_H
 #define CMD_OFFLINE_RECOVER_H
 
-#include <stdbool.h>
-
 #include "store/datadir.h"
 
 /* Makes a stopped member the only member of a new cluster, like "raftd recover -force-new-cluster

@@ -18,9 +18,8 @@
 static struct replay replay = {.verb = "none"}; /* on_abort reads it */
 
 /* raft_check or an assertion has printed which invariant is violated. */
-static void on_abort(int number)
+static void on_abort(int)
 {
-    (void)number;
     fflush(stdout);
     dprintf(STDERR_FILENO, "raftd: an invariant is violated at input %" PRIu64 " (%s) of run %016" PRIx64 "\n",
             replay.next, replay.verb, replay.run);

@@ -58,8 +58,8 @@ void rehearsal_run(struct rehearsal *r);
 struct rehearsal_refusals rehearsal_run_on_directory(const struct options *o, const struct etcd_dir *etcd,
                                                      uint64_t *needed_mib);
 /* Records one finding. */
-void rehearsal_report(struct rehearsal *r, enum finding kind, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]]
+void rehearsal_report(struct rehearsal *r, enum finding kind, const char *format, ...);
 
 /* The two parts of rehearsal_run. The first returns false if the snapshot cannot be read to its
  * end; r->sizes is then unknown. The second compares r->sizes with the quota and with the free

@@ -9,7 +9,7 @@
 #include "store/kv/kv_store.h"
 #include "store/kv/limits.h"
 
-_Static_assert(BALLAST_BYTES_MAX + KV_DISK_RESERVE < REHEARSAL_WORKING_BYTES, "the estimate leaves space for writes");
+static_assert(BALLAST_BYTES_MAX + KV_DISK_RESERVE < REHEARSAL_WORKING_BYTES, "the estimate leaves space for writes");
 
 #define MIB (1u << 20)
 

@@ -30,9 +30,8 @@
 #include "store/disk/file.h"
 #include "store/verify.h"
 
-static void print_error(void *context, const char *text)
+static void print_error(void *, const char *text)
 {
-    (void)context;
     fprintf(stderr, "raftd: %s\n", text);
 }
 
@@ -298,9 +297,8 @@ static void check_backups(const struct options *o, struct verify *v)
                      o->backup_command);
 }
 
-static void log_backup_error(void *context, const char *text)
+static void log_backup_error(void *, const char *text)
 {
-    (void)context;
     log_warn("backups are misconfigured: error=\"%s\"", text);
 }
 

@@ -6,7 +6,6 @@
 #ifndef CTL_ARCHIVE_ARCHIVER_H
 #define CTL_ARCHIVE_ARCHIVER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

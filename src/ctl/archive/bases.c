@@ -34,13 +34,15 @@ struct download {
 /* The child's exit status if the disk is full. No other failure has it. */
 #define EXIT_LACKS_SPACE 28
 
-static _Noreturn void fail_with(int status, const char *cause)
+[[noreturn]]
+static void fail_with(int status, const char *cause)
 {
     warnx("cannot take a base, and will try again: %s", cause);
     _exit(status);
 }
 
-static _Noreturn void fail(const char *cause)
+[[noreturn]]
+static void fail(const char *cause)
 {
     fail_with(EXIT_NOT_APPLIED, cause);
 }
@@ -107,7 +109,8 @@ static void make_unique(struct catalogue *c, struct archive_name *name)
         name->last.time_ms++;
 }
 
-static _Noreturn void run_child(const struct bases *b, const struct change_stream *s)
+[[noreturn]]
+static void run_child(const struct bases *b, const struct change_stream *s)
 {
     struct download d = {.directory = b->catalogue->directory,
                          .file = dump_file_new(path_of_draft(b).text),

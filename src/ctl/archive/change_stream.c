@@ -101,7 +101,8 @@ static enum watch_end resume_watch(const struct change_stream *s, int pipe)
     return watch_since(s->client, s->writer.flushed.point.revision, pipe);
 }
 
-static _Noreturn void run_child(const struct change_stream *s, int pipe)
+[[noreturn]]
+static void run_child(const struct change_stream *s, int pipe)
 {
     const enum watch_end end = s->needs_series ? watch_from_now(s->client, pipe) : resume_watch(s, pipe);
 

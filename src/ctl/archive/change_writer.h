@@ -5,7 +5,6 @@
 #ifndef CTL_ARCHIVE_CHANGE_WRITER_H
 #define CTL_ARCHIVE_CHANGE_WRITER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

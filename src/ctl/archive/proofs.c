@@ -220,7 +220,8 @@ static enum proof_end run_check(const struct proofs *p)
 }
 
 /* The kernel derives the priority of disk access from that for the CPU. */
-static _Noreturn void run_child(const struct proofs *p)
+[[noreturn]]
+static void run_child(const struct proofs *p)
 {
     if (setpriority(PRIO_PROCESS, 0, PROOF_NICENESS) != 0)
         warn("cannot lower the priority of the proof");

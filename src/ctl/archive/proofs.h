@@ -11,7 +11,6 @@
 #ifndef CTL_ARCHIVE_PROOFS_H
 #define CTL_ARCHIVE_PROOFS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

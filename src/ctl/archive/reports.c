@@ -81,7 +81,8 @@ static char *encode_report(const struct reports *r, const struct news *news)
 
 /* ---- the children ---- */
 
-static _Noreturn void fail(const struct report_recipient *to, const char *cause)
+[[noreturn]]
+static void fail(const struct report_recipient *to, const char *cause)
 {
     if (!to->has_failed)
         warnx("cannot report to %s, and will keep trying: %s", to->address, cause);
@@ -109,7 +110,8 @@ static void check_identity(const struct client *client, const struct report_reci
     client_clear(&anonymous);
 }
 
-static _Noreturn void run_sender(const struct reports *r, const struct report_recipient *to, const struct news *news)
+[[noreturn]]
+static void run_sender(const struct reports *r, const struct report_recipient *to, const struct news *news)
 {
     struct client *client = r->stream->client;
     const struct http_request post = {.method = "POST",
@@ -137,7 +139,8 @@ static bool is_in_servers(const struct client_options *options, const char *addr
 }
 
 /* Each listing begins at another server, because one may be cut off from the cluster. */
-static _Noreturn void run_lister(const struct reports *r, uint64_t cluster)
+[[noreturn]]
+static void run_lister(const struct reports *r, uint64_t cluster)
 {
     const struct request get = {.http = {.path = "/cluster", .limit_ms = CLIENT_RESPONSE_MS}};
     struct client *client = r->stream->client;

@@ -6,7 +6,6 @@
 #ifndef CTL_ARCHIVE_REPORTS_H
 #define CTL_ARCHIVE_REPORTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

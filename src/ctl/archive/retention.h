@@ -2,7 +2,6 @@
 #ifndef CTL_ARCHIVE_RETENTION_H
 #define CTL_ARCHIVE_RETENTION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "ctl/archive_files/catalogue.h"

@@ -7,7 +7,6 @@
 #ifndef CTL_ARCHIVE_UPLOAD_QUEUE_H
 #define CTL_ARCHIVE_UPLOAD_QUEUE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,7 +9,6 @@
 #ifndef CTL_ARCHIVE_FILES_ARCHIVE_NAME_H
 #define CTL_ARCHIVE_FILES_ARCHIVE_NAME_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "store/disk/file.h"

@@ -3,7 +3,6 @@
 #ifndef CTL_ARCHIVE_FILES_CATALOGUE_H
 #define CTL_ARCHIVE_FILES_CATALOGUE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -14,7 +14,6 @@
 #ifndef CTL_ARCHIVE_FILES_CHANGE_FILE_H
 #define CTL_ARCHIVE_FILES_CHANGE_FILE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

@@ -2,7 +2,6 @@
 #ifndef CTL_ARCHIVE_FILES_CHANGE_LINE_H
 #define CTL_ARCHIVE_FILES_CHANGE_LINE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

@@ -13,7 +13,8 @@
 
 /* ---- the syntax of values ---- */
 
-static _Noreturn void refuse_value(const struct ctl_option *o, const char *expected, const char *text)
+[[noreturn]]
+static void refuse_value(const struct ctl_option *o, const char *expected, const char *text)
 {
     errx(EXIT_USAGE, "-%s takes %s, not \"%s\"", o->name, expected, text);
 }
@@ -60,7 +61,8 @@ static struct amount parse_size(const struct ctl_option *o, const char *text)
     return size;
 }
 
-static _Noreturn void refuse_time(const struct ctl_option *o, const char *text)
+[[noreturn]]
+static void refuse_time(const struct ctl_option *o, const char *text)
 {
     refuse_value(o, "a time such as 30s, 1.5s, 1h30m or 7d", text);
 }

@@ -3,7 +3,6 @@
 #ifndef CTL_ARGS_ARGUMENTS_H
 #define CTL_ARGS_ARGUMENTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "ctl/args/options.h"

@@ -54,7 +54,8 @@ static int words_in_name(const struct subcommand *s)
 }
 
 /* NULL: no subcommand is known. The usage of all would push the message off the screen. */
-static _Noreturn void exit_with_usage(const struct subcommand *table, const char *name)
+[[noreturn]]
+static void exit_with_usage(const struct subcommand *table, const char *name)
 {
     if (name != NULL)
         help_print_usage(stderr, table, name);
@@ -63,7 +64,8 @@ static _Noreturn void exit_with_usage(const struct subcommand *table, const char
     exit(EXIT_USAGE);
 }
 
-static _Noreturn void refuse_name(const struct subcommand *table, char *const *words)
+[[noreturn]]
+static void refuse_name(const struct subcommand *table, char *const *words)
 {
     const char *meant = suggest_subcommand(table, words[0], words[1]);
 
@@ -76,7 +78,8 @@ static _Noreturn void refuse_name(const struct subcommand *table, char *const *w
 
 /* ---- help and version, which need no valid option ---- */
 
-static _Noreturn void exit_after_output(void)
+[[noreturn]]
+static void exit_after_output(void)
 {
     output_flush();
     exit(EXIT_DONE);
@@ -87,7 +90,8 @@ static bool begins_with(char *const *words, const char *word)
     return words[0] != NULL && strcmp(words[0], word) == 0;
 }
 
-static _Noreturn void explain(const struct subcommand *table, char *const *words)
+[[noreturn]]
+static void explain(const struct subcommand *table, char *const *words)
 {
     const struct subcommand *named = find_name(table, words);
 

@@ -7,6 +7,7 @@
 /* Asks the user the question, and returns only if the change is confirmed. The user confirms it
  * with -yes, or by typing y on a terminal. Otherwise raftctl exits with EXIT_NOT_APPLIED, or with
  * EXIT_DONE for -dry-run. Pass the question without a question mark. */
-void confirm_or_exit(const struct arguments *args, const char *question, ...) __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void confirm_or_exit(const struct arguments *args, const char *question, ...);
 
 #endif

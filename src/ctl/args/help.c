@@ -1,7 +1,6 @@
 /* The usage and the help. */
 #include "ctl/args/help.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "ctl/args/options.h"

@@ -3,8 +3,6 @@
 #ifndef CTL_ARGS_OPTIONS_H
 #define CTL_ARGS_OPTIONS_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 
 enum option_id {

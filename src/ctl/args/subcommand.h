@@ -3,7 +3,6 @@
 #ifndef CTL_ARGS_SUBCOMMAND_H
 #define CTL_ARGS_SUBCOMMAND_H
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "ctl/args/options.h"

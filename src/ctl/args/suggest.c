@@ -1,7 +1,6 @@
 /* Suggestions for the names of subcommands and options. */
 #include "ctl/args/suggest.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -5,7 +5,6 @@
 #ifndef CTL_ARGS_ZONE_H
 #define CTL_ARGS_ZONE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

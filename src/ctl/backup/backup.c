@@ -60,7 +60,8 @@ static bool end_download(struct download *d, const struct ctl *ctl, const char *
     return is_whole;
 }
 
-static _Noreturn void exit_unsaved(const char *cause, const char *target)
+[[noreturn]]
+static void exit_unsaved(const char *cause, const char *target)
 {
     if (backup_goes_to_stdout(target))
         errx(EXIT_NOT_APPLIED, "%s: discard the output", cause);

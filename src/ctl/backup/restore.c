@@ -2,7 +2,6 @@
  * part of it that differs from the keys of a prefix. */
 #include <err.h>
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -3,8 +3,6 @@
 #ifndef CTL_CLIENT_ADVICE_H
 #define CTL_CLIENT_ADVICE_H
 
-#include <stdbool.h>
-
 #include "ctl/client/http.h"
 
 /* Describes the request that failed. */

@@ -3,7 +3,6 @@
 #ifndef CTL_CLIENT_CLIENT_H
 #define CTL_CLIENT_CLIENT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/address.h"
@@ -84,7 +83,8 @@ enum token_change client_reread_credentials(struct client_options *options);
 enum outcome client_request(struct client *c, const struct request *r);
 /* Prints the message in c->response and exits with the status for `outcome`, which must not be
  * OUTCOME_DONE. */
-_Noreturn void client_exit(const struct client *c, enum outcome outcome);
+[[noreturn]]
+void client_exit(const struct client *c, enum outcome outcome);
 /* Calls client_request, and then client_exit unless the outcome is OUTCOME_DONE. */
 void client_request_or_exit(struct client *c, const struct request *r);
 /* Requests `path`, which must be a route that lists the members, and exits on failure. A server

@@ -4,7 +4,6 @@
 #define CTL_CLIENT_FIELDS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "base/bytes.h"
 

@@ -28,7 +28,7 @@ struct look_up {
     uint64_t expires_ms;                     /* 0 after an error */
     char entry[CLIENT_NAME_ENTRY_MAX_BYTES]; /* "HOST:PORT:IP,IP", or "" */
 };
-_Static_assert(sizeof(struct look_up) <= PIPE_BUF, "one read returns the whole result");
+static_assert(sizeof(struct look_up) <= PIPE_BUF, "one read returns the whole result");
 
 struct host_name {
     char address[ADDRESS_MAX]; /* HOST:PORT */
@@ -99,7 +99,8 @@ static void look_up(const char *address, const char *host, struct look_up *out)
 /* ---- the child ---- */
 
 /* The child must neither run raftctl's signal handlers, nor keep its pipes and file locks open. */
-static _Noreturn void run_child(const struct host_name *name, const char *host, int result_fd)
+[[noreturn]]
+static void run_child(const struct host_name *name, const char *host, int result_fd)
 {
     struct look_up result;
     sigset_t all;

@@ -35,7 +35,8 @@ struct transfer {
     char error[CURL_ERROR_SIZE];
 };
 
-__attribute__((format(printf, 2, 0))) static void add_to_path(struct http_request *r, const char *format, va_list args)
+[[gnu::format(printf, 2, 0)]]
+static void add_to_path(struct http_request *r, const char *format, va_list args)
 {
     const size_t length = r->own_path != NULL ? strlen(r->own_path) : 0;
     char *more = NULL;
@@ -321,9 +322,8 @@ static void read_failure(const struct transfer *t, const struct http_server *ser
 
 /* ---- the request ---- */
 
-static CURLcode use_chain_verify(CURL *curl, void *ssl_context, void *unused)
+static CURLcode use_chain_verify(CURL *, void *ssl_context, void *unused)
 {
-    (void)curl;
     SSL_CTX_set_cert_verify_callback(ssl_context, chain_verify, unused);
     return CURLE_OK;
 }

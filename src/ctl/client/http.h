@@ -3,7 +3,6 @@
 #ifndef CTL_CLIENT_HTTP_H
 #define CTL_CLIENT_HTTP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/address.h"
@@ -115,8 +114,10 @@ struct http_response {
 
 /* http_set_path and http_add_to_path allocate memory, which the caller must free with
  * http_request_clear. */
-void http_set_path(struct http_request *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
-void http_add_to_path(struct http_request *r, const char *format, ...) __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void http_set_path(struct http_request *r, const char *format, ...);
+[[gnu::format(printf, 2, 3)]]
+void http_add_to_path(struct http_request *r, const char *format, ...);
 void http_request_clear(struct http_request *r);
 /* These functions make the request conditional. http_set_if_match requires that the key has this
  * ETag, and http_set_if_none_match that it does not. http_set_if_absent requires that the key does
@@ -131,8 +132,8 @@ void http_perform(const struct http_server *server, const struct http_request *r
                   struct bytes *body);
 
 /* Sets *response to a failure with this `contact` and this message, and clears its other fields. */
-void http_fail(struct http_response *response, enum contact contact, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]]
+void http_fail(struct http_response *response, enum contact contact, const char *format, ...);
 
 bool http_is_success(const struct http_response *response);      /* 2xx */
 bool http_is_client_error(const struct http_response *response); /* 4xx */

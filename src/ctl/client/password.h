@@ -2,8 +2,6 @@
 #ifndef CTL_CLIENT_PASSWORD_H
 #define CTL_CLIENT_PASSWORD_H
 
-#include <stdbool.h>
-
 #include "ctl/client/token.h"
 #include "ctl/limits.h"
 

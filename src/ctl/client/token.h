@@ -2,8 +2,6 @@
 #ifndef CTL_CLIENT_TOKEN_H
 #define CTL_CLIENT_TOKEN_H
 
-#include <stdbool.h>
-
 #define TOKEN_DIGITS    64
 #define TOKEN_SIZE      (TOKEN_DIGITS + 1) /* with the NUL */
 #define TOKEN_HASH_SIZE 65                 /* SHA-256 in hexadecimal, with the NUL */

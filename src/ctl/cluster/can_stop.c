@@ -61,7 +61,8 @@ static bool is_leader(const struct check *c, const json_t *member)
 }
 
 /* Adds a clause to the message. */
-__attribute__((format(printf, 2, 3))) static void say(struct check *c, const char *format, ...)
+[[gnu::format(printf, 2, 3)]]
+static void say(struct check *c, const char *format, ...)
 {
     struct why clause;
     va_list args;

@@ -1,5 +1,4 @@
 /* The subcommands info and metrics: what a member says of its cluster, and of itself. */
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -4,7 +4,6 @@
 #define CTL_CLUSTER_MEMBER_POLL_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "ctl/client/client.h"

@@ -1,11 +1,10 @@
 #include "ctl/cluster/mesh.h"
 
-#include <stdbool.h>
 #include <sys/param.h>
 
 #include "base/check.h"
 
-_Static_assert(RAFT_MEMBERS_MAX <= 20, "trying every group of voters takes only milliseconds");
+static_assert(RAFT_MEMBERS_MAX <= 20, "trying every group of voters takes only milliseconds");
 
 void mesh_link(struct mesh *m, unsigned a, unsigned b)
 {

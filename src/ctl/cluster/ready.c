@@ -15,7 +15,8 @@
 #include "ctl/io/progress.h"
 #include "ctl/limits.h"
 
-static _Noreturn void give_up(enum exit_status status, const char *server, const struct http_response *response)
+[[noreturn]]
+static void give_up(enum exit_status status, const char *server, const struct http_response *response)
 {
     output_flush();
     if (response->contact == CONTACT_RESPONDED)

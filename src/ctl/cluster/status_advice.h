@@ -4,7 +4,6 @@
 #define CTL_CLUSTER_STATUS_ADVICE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "base/bytes.h"
 

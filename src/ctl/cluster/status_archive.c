@@ -1,6 +1,5 @@
 #include "ctl/cluster/status_archive.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "base/text.h"

@@ -3,7 +3,6 @@
  * figures go into such lines, and only on request. */
 #include "ctl/cluster/status_table.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -124,7 +124,8 @@ const char *directory_format_path(struct directory *f, struct view name)
     return (const char *)f->formatted_path.data;
 }
 
-static _Noreturn void fail(struct directory *f, struct view name)
+[[noreturn]]
+static void fail(struct directory *f, struct view name)
 {
     const int cause = errno;
 
@@ -294,7 +295,8 @@ static struct place find_place(struct directory *f, struct view name, enum missi
     return p;
 }
 
-static _Noreturn void fail_on_the_way(struct directory *f, const struct place *p)
+[[noreturn]]
+static void fail_on_the_way(struct directory *f, const struct place *p)
 {
     errno = p->cause;
     fail(f, p->reached);

@@ -9,7 +9,6 @@
 #define CTL_FILES_DIRECTORY_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

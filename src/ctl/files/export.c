@@ -475,7 +475,8 @@ static void update_files(struct follow *f)
     export_once(f->ctl, f);
 }
 
-static _Noreturn void export_until_signal(struct ctl *ctl)
+[[noreturn]]
+static void export_until_signal(struct ctl *ctl)
 {
     const char *prefix = ctl->args.all ? "" : ctl->args.prefix;
     struct follow f = {

@@ -29,14 +29,16 @@ struct gitignore {
     struct bytes query;
 };
 
-static _Noreturn void fail(const struct gitignore *g)
+[[noreturn]]
+static void fail(const struct gitignore *g)
 {
     errx(EXIT_LOCAL_ERROR,
          "nothing was changed: git failed in %s. -gitignore needs git and a work tree; without them, use -exclude",
          g->directory);
 }
 
-static _Noreturn void exec_git(const char *directory, enum git_command command)
+[[noreturn]]
+static void exec_git(const char *directory, enum git_command command)
 {
     /* A hook inherits these. With GIT_DIR alone, git takes the directory for the top of the work
      * tree, and misses the rules above it. */

@@ -4,8 +4,6 @@
 #ifndef CTL_FILES_GITIGNORE_H
 #define CTL_FILES_GITIGNORE_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 
 struct gitignore;

@@ -6,7 +6,6 @@
 #define CTL_FILES_MANIFEST_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "ctl/files/directory.h"

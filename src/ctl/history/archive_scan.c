@@ -100,12 +100,14 @@ void archive_scan_begin(struct archive_scan *s, size_t entry, struct revisions w
     change_file_init(&s->file, has_changes ? descriptor_of(s, entry) : -1, &e->name);
 }
 
-static _Noreturn void exit_after_change(const struct archive_scan *s, size_t entry)
+[[noreturn]]
+static void exit_after_change(const struct archive_scan *s, size_t entry)
 {
     errx(EXIT_REFUSED, "%s has changed or expired during the search: try again", path_of(s, entry).text);
 }
 
-static _Noreturn void exit_at_invalid_change(struct archive_scan *s)
+[[noreturn]]
+static void exit_at_invalid_change(struct archive_scan *s)
 {
     (void)reader_fail(s->file.in, ERR_CORRUPT, "the line is not a valid change");
     errx(EXIT_REFUSED, "%s, %s", path_of(s, s->place.entry).text, s->file.in->why.text);

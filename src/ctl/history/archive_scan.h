@@ -5,7 +5,6 @@
 #ifndef CTL_HISTORY_ARCHIVE_SCAN_H
 #define CTL_HISTORY_ARCHIVE_SCAN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

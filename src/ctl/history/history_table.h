@@ -4,7 +4,6 @@
 #define CTL_HISTORY_HISTORY_TABLE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "ctl/args/arguments.h"
 

@@ -3,7 +3,6 @@
 #ifndef CTL_HISTORY_SEARCH_QUERY_H
 #define CTL_HISTORY_SEARCH_QUERY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

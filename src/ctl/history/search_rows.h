@@ -3,7 +3,6 @@
 #ifndef CTL_HISTORY_SEARCH_ROWS_H
 #define CTL_HISTORY_SEARCH_ROWS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 #ifndef CTL_HISTORY_TIMELINE_H
 #define CTL_HISTORY_TIMELINE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

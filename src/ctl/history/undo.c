@@ -135,7 +135,8 @@ static void print_result(struct ctl *ctl, const json_t *result)
     (void)undo_offer(ctl, stdout, done, field_number(result, "revision"), NULL);
 }
 
-static _Noreturn void exit_after_conflict(const struct ctl *ctl, const struct undoing *u)
+[[noreturn]]
+static void exit_after_conflict(const struct ctl *ctl, const struct undoing *u)
 {
     json_t *refusal = fields_parse(&ctl->client.body);
     const bool reaches_before = field_exists(refusal, "to");
@@ -191,7 +192,8 @@ static void warn_of_empty_prefix(struct ctl *ctl, const json_t *plan)
     }
 }
 
-static _Noreturn void exit_without_work(struct ctl *ctl, const struct undoing *u, const json_t *plan)
+[[noreturn]]
+static void exit_without_work(struct ctl *ctl, const struct undoing *u, const json_t *plan)
 {
     if (!ctl->args.json) {
         print_group(plan, &skipped);
@@ -318,7 +320,8 @@ static void print_way_back(struct ctl *ctl)
     free(prefixes);
 }
 
-static _Noreturn void exit_below_compact_revision(struct ctl *ctl, const struct undoing *u)
+[[noreturn]]
+static void exit_below_compact_revision(struct ctl *ctl, const struct undoing *u)
 {
     warnx("%s", ctl->client.response.why.text);
     if (u->revision != 0)

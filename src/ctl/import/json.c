@@ -12,7 +12,8 @@ struct parser {
     struct cursor cursor;
 };
 
-static _Noreturn void refuse(const struct parser *p, const char *advice)
+[[noreturn]]
+static void refuse(const struct parser *p, const char *advice)
 {
     if (*p->cursor.at == '\0')
         advice = "the file ends too early; check that it is complete";

@@ -2,7 +2,6 @@
  * last line writes nothing. Then it sends the file in parts, and a change of leader costs one. */
 #include <err.h>
 #include <inttypes.h>
-#include <stdbool.h>
 
 #include "ctl/import/import.h"
 #include "ctl/io/exit_status.h"
@@ -70,8 +69,8 @@ static struct part take_part(struct reader *lines, struct view content)
     return part;
 }
 
-static _Noreturn void exit_in_part(struct client *client, enum outcome outcome, const struct spool *file,
-                                   const struct part *part)
+[[noreturn]]
+static void exit_in_part(struct client *client, enum outcome outcome, const struct spool *file, const struct part *part)
 {
     const uint64_t written = part->lines_before + client->response.lines_written;
     const struct why cause = client->response.why;

@@ -14,8 +14,8 @@
 
 /* ---- messages ---- */
 
-__attribute__((format(printf, 4, 0))) static void report(const char *effect, const struct source *s, size_t line,
-                                                         const char *format, va_list arguments)
+[[gnu::format(printf, 4, 0)]]
+static void report(const char *effect, const struct source *s, size_t line, const char *format, va_list arguments)
 {
     struct bytes message = {.limit = BYTES_NO_LIMIT};
     char *cause = NULL;

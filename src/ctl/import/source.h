@@ -34,11 +34,13 @@ void source_close(struct source *s);
 /* These functions print a message with the file's name and the line, and escape any control
  * characters in it. source_refuse then exits with EXIT_REFUSED. source_error returns, so that one
  * run reports many lines, and source_exit_if_invalid exits later. */
-void source_error(struct source *s, size_t line, const char *format, ...) __attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]]
+void source_error(struct source *s, size_t line, const char *format, ...);
 void source_exit_if_invalid(const struct source *s);
-void source_warn(const struct source *s, size_t line, const char *format, ...) __attribute__((format(printf, 3, 4)));
-_Noreturn void source_refuse(const struct source *s, size_t line, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]]
+void source_warn(const struct source *s, size_t line, const char *format, ...);
+[[gnu::format(printf, 3, 4), noreturn]]
+void source_refuse(const struct source *s, size_t line, const char *format, ...);
 
 /* Appends the first character of two UTF-16 code units as UTF-8, and returns the number of units
  * that it has. An unpaired surrogate results in invalid UTF-8. */

@@ -18,12 +18,14 @@ struct parser {
     struct definitions anchors;
 };
 
-static _Noreturn void refuse(const struct parser *p, const char *message)
+[[noreturn]]
+static void refuse(const struct parser *p, const char *message)
 {
     source_refuse(&p->tree->source, p->line, "%s", message);
 }
 
-static _Noreturn void refuse_syntax(const struct parser *p)
+[[noreturn]]
+static void refuse_syntax(const struct parser *p)
 {
     const struct source *source = &p->tree->source;
     const struct yaml_fault fault = yaml_syntax_describe(&p->yaml, view_of_text(source->text));
@@ -80,9 +82,8 @@ static void check_tag(const struct parser *p, const yaml_char_t *tag)
                      "this YAML tag is not supported: remove it, or quote a value that begins with !");
 }
 
-static const struct tree_node *parse_scalar(struct parser *p, unsigned depth)
+static const struct tree_node *parse_scalar(struct parser *p, unsigned)
 {
-    (void)depth;
     return tree_new_scalar(p->tree, is_null(&p->event) ? view_of_text("") : text_of(&p->event), p->line);
 }
 

@@ -8,7 +8,6 @@
 #define CTL_INIT_INIT_CA_H
 
 #include <openssl/types.h>
-#include <stdbool.h>
 #include <time.h>
 
 #include "base/address.h"

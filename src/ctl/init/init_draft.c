@@ -354,11 +354,8 @@ static bool write_file(const struct draft *d, const struct file *f)
 
 /* ---- committing ---- */
 
-static int remove_entry(const char *path, const struct stat *st, int kind, struct FTW *place)
+static int remove_entry(const char *path, const struct stat *, int, struct FTW *)
 {
-    (void)st;
-    (void)kind;
-    (void)place;
     return remove(path);
 }
 
@@ -369,7 +366,8 @@ static void remove_temporary(const struct draft *d)
 }
 
 /* The reason is in errno. */
-static _Noreturn void give_up(const struct draft *d, const char *path)
+[[noreturn]]
+static void give_up(const struct draft *d, const char *path)
 {
     warnx("%s: %s; nothing is changed", path, strerror(errno));
     remove_temporary(d);
@@ -378,9 +376,9 @@ static _Noreturn void give_up(const struct draft *d, const char *path)
 
 /* The place of a file or directory below DRAFT_REPLACED; `top` is d->dir or the temporary
  * directory. */
-__attribute__((noinline)) /* its paths and those of its callers are too many for one frame */
-static struct path
-kept_in(const char *top, const struct draft *d, const struct move *m)
+/* Its paths and those of its callers are too many for one frame. */
+[[gnu::noinline]]
+static struct path kept_in(const char *top, const struct draft *d, const struct move *m)
 {
     return path_of(top, path_of(d->replaced.text, m->name).text);
 }
@@ -397,9 +395,9 @@ static struct path target_of(const struct draft *d, const struct move *m)
 
 /* Takes back the moves before `failed`. That brings the old files back into the temporary directory
  * before they are needed. */
-__attribute__((noinline)) /* as kept_in */
-static void
-undo_moves(const struct draft *d, const struct move *failed)
+/* It has a frame of its own, as kept_in has. */
+[[gnu::noinline]]
+static void undo_moves(const struct draft *d, const struct move *failed)
 {
     for (const struct move *m = TAILQ_PREV(failed, moves, link); m != NULL; m = TAILQ_PREV(m, moves, link)) {
         const bool replaces = m->kind == MOVE_REPLACES;

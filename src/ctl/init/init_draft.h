@@ -11,7 +11,6 @@
 #define CTL_INIT_INIT_DRAFT_H
 
 #include <limits.h>
-#include <stdbool.h>
 
 #include "base/bytes.h"
 

@@ -6,8 +6,6 @@
 #ifndef CTL_INIT_INIT_MACHINES_H
 #define CTL_INIT_INIT_MACHINES_H
 
-#include <stdbool.h>
-
 #include "base/address.h"
 #include "base/bytes.h"
 #include "base/err.h"

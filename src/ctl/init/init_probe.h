@@ -4,7 +4,6 @@
 #ifndef CTL_INIT_INIT_PROBE_H
 #define CTL_INIT_INIT_PROBE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "ctl/init/init_ca.h"

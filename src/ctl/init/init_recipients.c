@@ -70,7 +70,8 @@ static enum keygen_result derive_public_keys(const struct setup *s, struct bytes
     return run_keygen(option, path_of(s->dir, LAYOUT_OFFSITE_KEY).text, out);
 }
 
-static _Noreturn void exit_without_age(void)
+[[noreturn]]
+static void exit_without_age(void)
 {
     errx(EXIT_LOCAL_ERROR, "age-keygen is missing: install it, as with \"apt-get install age\"");
 }

@@ -2,8 +2,6 @@
 #ifndef CTL_INIT_INIT_RECIPIENTS_H
 #define CTL_INIT_INIT_RECIPIENTS_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 #include "ctl/init/init_setup.h"
 

@@ -3,8 +3,6 @@
 #ifndef CTL_INIT_INIT_REMOTE_H
 #define CTL_INIT_INIT_REMOTE_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 
 /* Accepts NAME:PATH, :BACKEND:PATH or an absolute path, if an options file can carry it. */

@@ -110,7 +110,8 @@ static enum progress_of_files load_progress(struct rotation *r)
     return is_trusted_in(s, LAYOUT_CA, &r->old_ca) ? HAS_REISSUED : HAS_DROPPED;
 }
 
-static _Noreturn void demand_phase(int status, const char *phase)
+[[noreturn]]
+static void demand_phase(int status, const char *phase)
 {
     errx(status, "nothing was changed: first run raftctl init rotate-ca %s, and the commands that it prints", phase);
 }

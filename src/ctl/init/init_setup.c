@@ -17,13 +17,14 @@
 /* Probes and health checks ask a member on its own machine. */
 static const char *const loopback_hosts[] = {"localhost", "127.0.0.1", "::1"};
 #define LOOPBACK_HOSTS (sizeof loopback_hosts / sizeof loopback_hosts[0])
-_Static_assert(1 + LOOPBACK_HOSTS + INIT_ALIASES_MAX <= INIT_SERVER_HOSTS_MAX,
-               "a certificate has room for all its hosts");
+static_assert(1 + LOOPBACK_HOSTS + INIT_ALIASES_MAX <= INIT_SERVER_HOSTS_MAX,
+              "a certificate has room for all its hosts");
 
 /* ---- what the user has typed ---- */
 
 /* A word that is right is ASCII, so other bytes are shown as numbers: they may be the mistake. */
-_Noreturn void setup_refuse_word(const char *source, struct view word, const struct why *why)
+[[noreturn]]
+void setup_refuse_word(const char *source, struct view word, const struct why *why)
 {
     fprintf(stderr, "raftctl: %s \"", source);
     for (size_t i = 0; i < word.size && i < ADDRESS_MAX; i++) {

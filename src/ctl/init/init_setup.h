@@ -3,7 +3,6 @@
 #ifndef CTL_INIT_INIT_SETUP_H
 #define CTL_INIT_INIT_SETUP_H
 
-#include <stdbool.h>
 #include <time.h>
 
 #include "base/bytes.h"
@@ -39,7 +38,8 @@ void setup_load_ca(struct setup *s);
 void setup_choose_expiry(struct setup *s, const struct arguments *args);
 
 /* `source` names the origin of a word in error messages. */
-_Noreturn void setup_refuse_word(const char *source, struct view word, const struct why *why);
+[[noreturn]]
+void setup_refuse_word(const char *source, struct view word, const struct why *why);
 struct machine setup_parse_machine(const char *source, struct view word);
 void setup_add_machine(struct setup *s, const char *source, struct view word, const struct machine *m);
 void setup_add_host(struct server_hosts *hosts, const char *host);

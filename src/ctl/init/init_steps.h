@@ -8,7 +8,6 @@
 #define CTL_INIT_INIT_STEPS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <time.h>
 
 #include "base/bytes.h"
@@ -30,11 +29,13 @@ struct steps {
 void steps_init(struct steps *s, const char *dir);
 void steps_clear(struct steps *s);
 /* Adds a paragraph of explanation to the human-readable output. */
-void steps_say(struct steps *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void steps_say(struct steps *s, const char *format, ...);
 /* Adds a raftctl command that the user may want to run. The command selects this cluster itself, so
  * it works regardless of the shell's environment. Its words must not need quoting. The command is
  * omitted from the -json output. */
-void steps_suggest(struct steps *s, const char *format, ...) __attribute__((format(printf, 2, 3)));
+[[gnu::format(printf, 2, 3)]]
+void steps_suggest(struct steps *s, const char *format, ...);
 
 /* These add raftctl init with `words`, for this directory. The first is omitted from the -json
  * output, because the user decides when to run it. */

@@ -5,8 +5,6 @@
 #ifndef CTL_INIT_INIT_UPLOADS_H
 #define CTL_INIT_INIT_UPLOADS_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 #include "ctl/init/init_setup.h"
 

@@ -2,7 +2,6 @@
 #include "ctl/init/init_users.h"
 
 #include <err.h>
-#include <stdbool.h>
 #include <string.h>
 
 #include "base/text.h"

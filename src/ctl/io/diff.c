@@ -5,7 +5,6 @@
  * text after, and is then on the diagonal x - y. */
 #include "ctl/io/diff.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

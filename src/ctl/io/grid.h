@@ -3,7 +3,6 @@
 #define CTL_IO_GRID_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/bytes.h"

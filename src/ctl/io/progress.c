@@ -3,7 +3,6 @@
 #include "ctl/io/progress.h"
 
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <unistd.h>
 

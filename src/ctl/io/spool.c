@@ -4,7 +4,6 @@
 #include <err.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -41,7 +40,8 @@ static const char *temporary_directory(void)
     return chosen != NULL ? chosen : USUAL_DIRECTORY;
 }
 
-static _Noreturn void fail_in_temporary_file(const struct spool *s)
+[[noreturn]]
+static void fail_in_temporary_file(const struct spool *s)
 {
     if (avoids_disk)
         err(EXIT_LOCAL_ERROR, "a temporary file in memory");
@@ -79,7 +79,8 @@ void spool_open(struct spool *s)
         fail_in_temporary_file(s);
 }
 
-static _Noreturn void refuse_more_memory(void)
+[[noreturn]]
+static void refuse_more_memory(void)
 {
     if (avoids_disk)
         errx(EXIT_REFUSED, "nothing was changed: the keys need more than %d MiB of memory. Use a longer prefix",

@@ -1,7 +1,6 @@
 /* Text without the characters that a terminal would obey. */
 #include "ctl/io/visible.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <sys/param.h>

@@ -6,7 +6,6 @@
 #ifndef CTL_IO_VISIBLE_H
 #define CTL_IO_VISIBLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/bytes.h"

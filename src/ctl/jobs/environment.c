@@ -42,7 +42,8 @@ static char *take_text(struct bytes *b)
 }
 
 /* Only the first reason is kept. */
-__attribute__((format(printf, 2, 3))) static void reject(struct variable *v, const char *format, ...)
+[[gnu::format(printf, 2, 3)]]
+static void reject(struct variable *v, const char *format, ...)
 {
     va_list arguments;
 

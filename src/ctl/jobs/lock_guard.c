@@ -50,7 +50,8 @@ static void await_kill_time(int read_end, uint64_t kill_at_ms)
     }
 }
 
-static _Noreturn void be_guard(const struct lock_guard *guard, pid_t job, uint64_t kill_at_ms)
+[[noreturn]]
+static void be_guard(const struct lock_guard *guard, pid_t job, uint64_t kill_at_ms)
 {
     if (detach(guard))
         await_kill_time(guard->read_end, kill_at_ms);
@@ -58,7 +59,8 @@ static _Noreturn void be_guard(const struct lock_guard *guard, pid_t job, uint64
     _exit(EXIT_DONE);
 }
 
-static _Noreturn void fail_unguarded(pid_t job)
+[[noreturn]]
+static void fail_unguarded(pid_t job)
 {
     warn("cannot supervise the command");
     kill_family_of(job);

@@ -4,7 +4,6 @@
 #ifndef CTL_JOBS_LOCK_GUARD_H
 #define CTL_JOBS_LOCK_GUARD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -119,7 +119,8 @@ static void leave_queue(struct lock_ticket *t, uint64_t deadline_ms)
 
 /* raftctl sends one byte after it has left the queue. Without that byte, raftctl has died. The
  * signal that ended it may have gone to the whole process group. */
-static _Noreturn void run_cleaner(struct lock_ticket *t, int socket)
+[[noreturn]]
+static void run_cleaner(struct lock_ticket *t, int socket)
 {
     sigset_t all;
     char byte = 0;

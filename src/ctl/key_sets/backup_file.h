@@ -3,7 +3,6 @@
 #ifndef CTL_KEY_SETS_BACKUP_FILE_H
 #define CTL_KEY_SETS_BACKUP_FILE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

@@ -7,8 +7,6 @@
 #ifndef CTL_KEY_SETS_DIFFERENCE_H
 #define CTL_KEY_SETS_DIFFERENCE_H
 
-#include <stdbool.h>
-
 #include "ctl/args/operand.h"
 #include "ctl/ctl.h"
 #include "ctl/key_sets/large_txn.h"

@@ -3,7 +3,6 @@
 
 #include <err.h>
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -170,7 +169,8 @@ void large_txn_close(struct large_txn *t)
 /* ---- sending ---- */
 
 /* A 412 has a line for each of the first keys whose condition failed, and a 409 none. */
-static _Noreturn void exit_after_conflict(const struct large_txn *t, const struct client *client, const char *effect)
+[[noreturn]]
+static void exit_after_conflict(const struct large_txn *t, const struct client *client, const char *effect)
 {
     json_t *lines = client->response.status == HTTP_PRECONDITION_FAILED ? fields_parse_lines(&client->body) : NULL;
     struct bytes keys = {.limit = BYTES_NO_LIMIT};
@@ -188,8 +188,8 @@ static _Noreturn void exit_after_conflict(const struct large_txn *t, const struc
                                         : "");
 }
 
-static _Noreturn void exit_in_part(const struct large_txn *t, size_t number, const struct client *client,
-                                   enum outcome outcome)
+[[noreturn]]
+static void exit_in_part(const struct large_txn *t, size_t number, const struct client *client, enum outcome outcome)
 {
     const struct http_response *response = &client->response;
     const char *effect = number == 0 ? "nothing was changed" : "the other parts were not written";

@@ -7,7 +7,6 @@
 #ifndef CTL_KEY_SETS_LARGE_TXN_H
 #define CTL_KEY_SETS_LARGE_TXN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

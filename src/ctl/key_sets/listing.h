@@ -2,8 +2,6 @@
 #ifndef CTL_KEY_SETS_LISTING_H
 #define CTL_KEY_SETS_LISTING_H
 
-#include <stdbool.h>
-
 #include "ctl/args/operand.h"
 #include "ctl/ctl.h"
 #include "ctl/io/spool.h"
@@ -47,6 +45,7 @@ bool listing_is_directory_marker(const struct record *r);
 /* Prints a line with the percent-encoded key, and the whole value in quotes. */
 void listing_print_pair(const struct record *pair);
 /* Reports that no key has the prefix, and exits with EXIT_UNMET. */
-_Noreturn void listing_exit_without_keys(const struct operand *prefix);
+[[noreturn]]
+void listing_exit_without_keys(const struct operand *prefix);
 
 #endif

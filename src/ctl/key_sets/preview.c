@@ -3,7 +3,6 @@
 
 #include <err.h>
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "base/text.h"

@@ -5,7 +5,6 @@
 #ifndef CTL_KEY_SETS_PREVIEW_H
 #define CTL_KEY_SETS_PREVIEW_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

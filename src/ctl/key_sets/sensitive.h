@@ -4,8 +4,6 @@
 #ifndef CTL_KEY_SETS_SENSITIVE_H
 #define CTL_KEY_SETS_SENSITIVE_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 
 bool sensitive_key(struct view key);

@@ -3,8 +3,6 @@
 #ifndef CTL_KEY_SETS_SYNTAX_H
 #define CTL_KEY_SETS_SYNTAX_H
 
-#include <stdbool.h>
-
 #include "base/err.h"
 #include "wire/record.h"
 

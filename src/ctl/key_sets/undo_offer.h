@@ -3,7 +3,6 @@
 #ifndef CTL_KEY_SETS_UNDO_OFFER_H
 #define CTL_KEY_SETS_UNDO_OFFER_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "ctl/args/operand.h"

@@ -53,7 +53,8 @@ static void wake_parent(const struct watcher *w)
 }
 
 /* A stream cannot be interrupted, so the watcher exits, and the parent starts another. */
-static _Noreturn void start_over(const struct watcher *w)
+[[noreturn]]
+static void start_over(const struct watcher *w)
 {
     mirror_drop(w->mirror);
     wake_parent(w);
@@ -93,7 +94,8 @@ static enum outcome watch_with_mirror(struct watcher *w, const struct watch_stre
 }
 
 /* A failed watch also wakes the parent, whose update then reports the outage or the refusal. */
-static _Noreturn void watch_prefix(const struct follow *f, const char *prefix)
+[[noreturn]]
+static void watch_prefix(const struct follow *f, const char *prefix)
 {
     struct client *client = &f->ctl->client;
     struct watcher w = {.client = client, .mirror = f->mirror, .parent = getppid()};

@@ -9,7 +9,6 @@
 #define CTL_PROCESS_FOLLOW_H
 
 #include <signal.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -3,7 +3,6 @@
 #define CTL_PROCESS_JOB_H
 
 #include <signal.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 
@@ -44,6 +43,7 @@ bool job_signal_reached_group(const siginfo_t *signal);
 int job_await(pid_t job, uint64_t deadline_ms);
 /* Terminates raftctl by `signal`, which must be one of job_signals. Unlike a normal exit, this also
  * stops a shell loop that runs raftctl, and a service manager regards it as a clean stop. */
-_Noreturn void job_exit_by_signal(int signal);
+[[noreturn]]
+void job_exit_by_signal(int signal);
 
 #endif

@@ -7,7 +7,6 @@
 #ifndef CTL_PROCESS_MIRROR_H
 #define CTL_PROCESS_MIRROR_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

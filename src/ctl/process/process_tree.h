@@ -8,7 +8,6 @@
 #ifndef CTL_PROCESS_PROCESS_TREE_H
 #define CTL_PROCESS_PROCESS_TREE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

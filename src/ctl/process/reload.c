@@ -4,7 +4,6 @@
 
 #include <err.h>
 #include <inttypes.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <unistd.h>

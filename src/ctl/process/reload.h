@@ -7,6 +7,7 @@
 
 /* Opens `f`, and runs its updates until raftctl is terminated by a signal. An update must call
  * follow_output as soon as it has changed a file. `command` may be NULL. */
-_Noreturn void reload_until_signal(struct follow *f, char **command);
+[[noreturn]]
+void reload_until_signal(struct follow *f, char **command);
 
 #endif

@@ -3,8 +3,6 @@
 #ifndef CTL_PROCESS_VARIABLE_NAME_H
 #define CTL_PROCESS_VARIABLE_NAME_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 
 struct variable_spelling {

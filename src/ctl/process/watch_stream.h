@@ -3,7 +3,6 @@
 #define CTL_PROCESS_WATCH_STREAM_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "base/bytes.h"
 #include "ctl/args/operand.h"

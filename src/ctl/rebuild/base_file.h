@@ -3,7 +3,6 @@
 #ifndef CTL_REBUILD_BASE_FILE_H
 #define CTL_REBUILD_BASE_FILE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "ctl/archive_files/catalogue.h"

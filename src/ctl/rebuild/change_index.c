@@ -8,7 +8,7 @@
 #include "ctl/io/exit_status.h"
 #include "ctl/limits.h"
 
-_Static_assert(COMMAND_KEY_MAX + sizeof(struct change_location) <= SORTER_PAIR_MAX, "the sorter takes any key");
+static_assert(COMMAND_KEY_MAX + sizeof(struct change_location) <= SORTER_PAIR_MAX, "the sorter takes any key");
 
 static void exit_if_unsorted(struct change_index *x, int error)
 {

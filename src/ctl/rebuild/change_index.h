@@ -7,8 +7,6 @@
 #ifndef CTL_REBUILD_CHANGE_INDEX_H
 #define CTL_REBUILD_CHANGE_INDEX_H
 
-#include <stdbool.h>
-
 #include "ctl/archive_files/catalogue.h"
 #include "ctl/rebuild/change_walk.h"
 #include "ctl/rebuild/lease_index.h"

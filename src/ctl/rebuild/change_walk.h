@@ -6,7 +6,6 @@
 #ifndef CTL_REBUILD_CHANGE_WALK_H
 #define CTL_REBUILD_CHANGE_WALK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

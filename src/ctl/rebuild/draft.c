@@ -18,7 +18,8 @@ static bool is_stdout(const struct backup_draft *draft)
     return draft->path[0] == '\0';
 }
 
-_Noreturn void backup_draft_fail(struct backup_draft *draft, const char *name)
+[[noreturn]]
+void backup_draft_fail(struct backup_draft *draft, const char *name)
 {
     const int cause = errno;
 

@@ -39,6 +39,7 @@ void backup_draft_append(struct backup_draft *draft, struct view piece);
 void backup_draft_commit(struct backup_draft *draft, const char *target);
 void backup_draft_discard(struct backup_draft *draft);
 /* Ends the process after a system call on the file `name` has failed. */
-_Noreturn void backup_draft_fail(struct backup_draft *draft, const char *name);
+[[noreturn]]
+void backup_draft_fail(struct backup_draft *draft, const char *name);
 
 #endif

@@ -6,7 +6,6 @@
 #ifndef CTL_REBUILD_LEASE_INDEX_H
 #define CTL_REBUILD_LEASE_INDEX_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "etcd_files/sorter.h"

@@ -5,8 +5,6 @@
 #ifndef CTL_REBUILD_MERGE_H
 #define CTL_REBUILD_MERGE_H
 
-#include <stdbool.h>
-
 #include "ctl/archive_files/catalogue.h"
 #include "ctl/rebuild/base_file.h"
 #include "ctl/rebuild/change_index.h"

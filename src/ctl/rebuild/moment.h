@@ -3,7 +3,6 @@
 #ifndef CTL_REBUILD_MOMENT_H
 #define CTL_REBUILD_MOMENT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -40,11 +40,10 @@ static void append_last(struct timeline *t)
 
 /* Only a change ends the list. Members of 0.8.0 gave the checkpoints, and so the names of the
  * files, the times of their own clocks. */
-static bool take_change(void *timeline, const struct change_line *change, const struct change_location *location)
+static bool take_change(void *timeline, const struct change_line *change, const struct change_location *)
 {
     struct timeline *t = timeline;
 
-    (void)location;
     if (change->time_ms != t->last.time_ms)
         append_last(t);
     t->last = (struct archive_point){change->record.revision, change->time_ms};

@@ -3,7 +3,6 @@
 #ifndef CTL_REBUILD_MOMENT_TIME_H
 #define CTL_REBUILD_MOMENT_TIME_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "ctl/archive_files/catalogue.h"

@@ -6,7 +6,6 @@
 #ifndef CTL_REBUILD_PROOF_H
 #define CTL_REBUILD_PROOF_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,7 +3,6 @@
 #ifndef CTL_REBUILD_PROOF_RESULTS_H
 #define CTL_REBUILD_PROOF_RESULTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -65,11 +65,10 @@ static void on_end(int number)
     raise(number);
 }
 
-static void on_suspension(int number)
+static void on_suspension(int)
 {
     const int saved_errno = errno;
 
-    (void)number;
     if (terminal.is_open) {
         screen_close();
         raise(SIGSTOP);
@@ -79,9 +78,8 @@ static void on_suspension(int number)
 }
 
 /* It only interrupts the wait for a key. */
-static void on_resize(int number)
+static void on_resize(int)
 {
-    (void)number;
 }
 
 /* ---- the screen ---- */

@@ -3,7 +3,6 @@
 #ifndef CTL_TOP_TOP_SCREEN_H
 #define CTL_TOP_TOP_SCREEN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

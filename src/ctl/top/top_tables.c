@@ -1,6 +1,5 @@
 #include "ctl/top/top_tables.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>

@@ -4,8 +4,6 @@
 #ifndef ETCD_ADMIN_AUTH_H
 #define ETCD_ADMIN_AUTH_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 #include "etcd/rpc/rpc.h"
 

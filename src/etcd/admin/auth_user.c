@@ -15,7 +15,7 @@
 #include "etcd/rpc/rpc_permissions.h"
 #include "etcd/rpc/rpc_waits.h"
 
-_Static_assert(PASSWORD_MAX_BYTES == 72, "etcd's error names the limit");
+static_assert(PASSWORD_MAX_BYTES == 72, "etcd's error names the limit");
 
 /* False: the rpc has failed, or waits. */
 static bool may_change(struct rpc *r, struct view name)

@@ -3,8 +3,6 @@
 #ifndef ETCD_ADMIN_HEALTH_H
 #define ETCD_ADMIN_HEALTH_H
 
-#include <stdbool.h>
-
 #include "api_common/context.h"
 #include "base/bytes.h"
 #include "base/err.h"

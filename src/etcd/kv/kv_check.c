@@ -5,7 +5,7 @@
 #include "etcd/rpc/rpc_fail.h"
 #include "etcd/rpc/rpc_permissions.h"
 
-_Static_assert(COMMAND_KEY_MAX == 4096, "the error of kv_check_sizes names the limit");
+static_assert(COMMAND_KEY_MAX == 4096, "the error of kv_check_sizes names the limit");
 
 /* An enum of protobuf can have any number. */
 static bool is_known(int64_t value, int64_t last_known)

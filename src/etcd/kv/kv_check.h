@@ -5,8 +5,6 @@
 #ifndef ETCD_KV_KV_CHECK_H
 #define ETCD_KV_KV_CHECK_H
 
-#include <stdbool.h>
-
 #include "etcd/message/messages.h"
 #include "etcd/rpc/rpc.h"
 #include "wire/txn.h"

@@ -6,8 +6,6 @@
 #ifndef ETCD_KV_KV_DUPLICATES_H
 #define ETCD_KV_KV_DUPLICATES_H
 
-#include <stdbool.h>
-
 #include "wire/txn.h"
 
 struct planned_txn_step {

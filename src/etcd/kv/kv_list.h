@@ -2,8 +2,6 @@
 #ifndef ETCD_KV_KV_LIST_H
 #define ETCD_KV_KV_LIST_H
 
-#include <stdbool.h>
-
 #include "etcd/rpc/rpc.h"
 
 /* Returns whether the RPC's request can be served by streaming. The request must already have been

@@ -18,8 +18,6 @@
 #ifndef ETCD_KV_KV_PLAN_H
 #define ETCD_KV_KV_PLAN_H
 
-#include <stdbool.h>
-
 #include "etcd/message/messages.h"
 #include "etcd/rpc/rpc.h"
 

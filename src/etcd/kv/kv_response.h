@@ -4,8 +4,6 @@
 #ifndef ETCD_KV_KV_RESPONSE_H
 #define ETCD_KV_KV_RESPONSE_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 #include "etcd/message/messages.h"
 #include "etcd/rpc/rpc.h"

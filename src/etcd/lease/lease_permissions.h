@@ -22,7 +22,6 @@
 #ifndef ETCD_LEASE_LEASE_PERMISSIONS_H
 #define ETCD_LEASE_LEASE_PERMISSIONS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "etcd/rpc/rpc.h"

@@ -54,9 +54,8 @@ static void free_candidate(struct candidate *c)
 }
 
 /* If it has failed, the key goes with its lease. */
-static void after_withdrawal(void *candidate, const struct internal_request_outcome *outcome)
+static void after_withdrawal(void *candidate, const struct internal_request_outcome *)
 {
-    (void)outcome;
     free_candidate(candidate);
 }
 

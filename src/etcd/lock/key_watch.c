@@ -4,11 +4,10 @@
 #include "etcd/limits.h"
 #include "etcd/message/key_range.h"
 
-static void serve(struct watch *in_feed, uint64_t until_us)
+static void serve(struct watch *in_feed, uint64_t)
 {
     struct key_watch *w = in_feed->owner;
 
-    (void)until_us;
     w->on_due(w);
 }
 

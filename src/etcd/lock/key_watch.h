@@ -4,8 +4,6 @@
 #ifndef ETCD_LOCK_KEY_WATCH_H
 #define ETCD_LOCK_KEY_WATCH_H
 
-#include <stdbool.h>
-
 #include "api_common/feed.h"
 #include "api_common/watches.h"
 #include "base/bytes.h"

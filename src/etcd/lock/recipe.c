@@ -145,8 +145,7 @@ void recipe_relay(struct rpc *r, const char *grpc_path, struct bytes *request, r
     rpc_suspend(r);
 }
 
-void recipe_respond_with_header(struct rpc *r, struct view response)
+void recipe_respond_with_header(struct rpc *r, struct view)
 {
-    (void)response;
     rpc_respond(r, NULL);
 }

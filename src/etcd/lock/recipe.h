@@ -11,8 +11,6 @@
 #ifndef ETCD_LOCK_RECIPE_H
 #define ETCD_LOCK_RECIPE_H
 
-#include <stdbool.h>
-
 #include "auth/users.h"
 #include "base/bytes.h"
 #include "etcd/message/messages.h"

@@ -3,7 +3,6 @@
 #ifndef ETCD_MESSAGE_GRPC_FRAME_H
 #define ETCD_MESSAGE_GRPC_FRAME_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
 #ifndef ETCD_MESSAGE_JSON_NUMBERS_H
 #define ETCD_MESSAGE_JSON_NUMBERS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

@@ -9,8 +9,6 @@
 #ifndef ETCD_MESSAGE_KEY_RANGE_H
 #define ETCD_MESSAGE_KEY_RANGE_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 #include "wire/txn.h"
 

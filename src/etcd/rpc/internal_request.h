@@ -12,7 +12,6 @@
 #ifndef ETCD_RPC_INTERNAL_REQUEST_H
 #define ETCD_RPC_INTERNAL_REQUEST_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/queue.h>
 

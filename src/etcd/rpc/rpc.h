@@ -22,7 +22,6 @@
 #define ETCD_RPC_RPC_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/queue.h>
 
@@ -234,7 +233,7 @@ struct rpc_execution {
     bool writes; /* true if the request is a write, which must not be sent twice */
     /* True once the transport has called rpc_close. The field is aligned to avoid a data race: a
      * compiler may read the flags above with one wide load, which must not include this field. */
-    _Alignas(8) atomic_bool is_closed;
+    alignas(8) atomic_bool is_closed;
 };
 
 /* The requests that have not reached the handler yet, each in a gRPC frame. */

@@ -2,8 +2,6 @@
 #ifndef ETCD_RPC_RPC_ERRORS_H
 #define ETCD_RPC_RPC_ERRORS_H
 
-#include <stdbool.h>
-
 #include "etcd/rpc/rpc.h"
 
 /* Checks r->result, the outcome of the RPC's last read or write. Returns true for SERVICE_OK,

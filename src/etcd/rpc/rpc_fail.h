@@ -2,7 +2,6 @@
 #ifndef ETCD_RPC_RPC_FAIL_H
 #define ETCD_RPC_RPC_FAIL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/bytes.h"

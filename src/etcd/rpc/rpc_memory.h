@@ -8,7 +8,6 @@
 #ifndef ETCD_RPC_RPC_MEMORY_H
 #define ETCD_RPC_RPC_MEMORY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "etcd/rpc/rpc.h"

@@ -3,7 +3,6 @@
 #ifndef ETCD_RPC_RPC_OUTPUT_H
 #define ETCD_RPC_RPC_OUTPUT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

@@ -4,8 +4,6 @@
 #ifndef ETCD_RPC_RPC_PASSWORDS_H
 #define ETCD_RPC_RPC_PASSWORDS_H
 
-#include <stdbool.h>
-
 #include "api_common/request_begin.h"
 #include "base/bytes.h"
 #include "etcd/rpc/rpc.h"

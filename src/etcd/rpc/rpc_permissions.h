@@ -3,8 +3,6 @@
 #ifndef ETCD_RPC_RPC_PERMISSIONS_H
 #define ETCD_RPC_RPC_PERMISSIONS_H
 
-#include <stdbool.h>
-
 #include "auth/users.h"
 #include "base/bytes.h"
 #include "etcd/rpc/rpc.h"

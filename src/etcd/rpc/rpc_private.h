@@ -3,8 +3,6 @@
 #ifndef ETCD_RPC_RPC_PRIVATE_H
 #define ETCD_RPC_RPC_PRIVATE_H
 
-#include <stdbool.h>
-
 #include "base/stopwatch.h"
 #include "etcd/rpc/rpc.h"
 

@@ -4,8 +4,6 @@
 #ifndef ETCD_RPC_RPC_RATE_LIMITS_H
 #define ETCD_RPC_RPC_RATE_LIMITS_H
 
-#include <stdbool.h>
-
 #include "etcd/rpc/rpc.h"
 
 /* Returns whether the rate limits admit the request in r->request_bytes, for a call with a single

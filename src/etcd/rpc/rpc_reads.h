@@ -4,7 +4,6 @@
 #ifndef ETCD_RPC_RPC_READS_H
 #define ETCD_RPC_RPC_READS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/budget.h"

@@ -7,7 +7,6 @@
 #ifndef ETCD_RPC_RPC_WAITS_H
 #define ETCD_RPC_RPC_WAITS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

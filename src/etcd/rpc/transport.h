@@ -6,7 +6,6 @@
 #define ETCD_RPC_TRANSPORT_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/queue.h>

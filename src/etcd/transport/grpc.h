@@ -3,8 +3,6 @@
 #ifndef ETCD_TRANSPORT_GRPC_H
 #define ETCD_TRANSPORT_GRPC_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 #include "front/request.h"
 

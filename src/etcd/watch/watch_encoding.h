@@ -6,7 +6,6 @@
 #ifndef ETCD_WATCH_WATCH_ENCODING_H
 #define ETCD_WATCH_WATCH_ENCODING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

@@ -235,12 +235,11 @@ bool watch_events_send(struct range_watch *w)
 }
 
 /* A time slice has its own limits, so it does not look at the time. */
-void watch_events_serve(struct watch *in_feed, uint64_t until_us)
+void watch_events_serve(struct watch *in_feed, uint64_t)
 {
     struct range_watch *w = in_feed->owner;
     struct rpc *r = w->stream->rpc;
 
-    (void)until_us;
     (void)watch_events_send(w);
     rpc_advance(r);
 }

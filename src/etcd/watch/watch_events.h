@@ -7,7 +7,6 @@
 #ifndef ETCD_WATCH_WATCH_EVENTS_H
 #define ETCD_WATCH_WATCH_EVENTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "api_common/feed.h"

@@ -14,8 +14,6 @@
 #ifndef ETCD_WATCH_WATCH_LARGE_H
 #define ETCD_WATCH_WATCH_LARGE_H
 
-#include <stdbool.h>
-
 #include "etcd/watch/watch_stream.h"
 
 enum large_result {

@@ -8,7 +8,6 @@
 #ifndef ETCD_WATCH_WATCH_STREAM_H
 #define ETCD_WATCH_WATCH_STREAM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/queue.h>
 

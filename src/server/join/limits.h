@@ -20,8 +20,8 @@
  * join. */
 #define JOIN_BACKOFF_STEP_MS 20
 
-_Static_assert(JOIN_BACKOFF_FIRST_MS <= JOIN_BACKOFF_WAITING_MS && JOIN_BACKOFF_WAITING_MS <= JOIN_BACKOFF_MAX_MS,
-               "pauses grow, and are shorter for an operator");
+static_assert(JOIN_BACKOFF_FIRST_MS <= JOIN_BACKOFF_WAITING_MS && JOIN_BACKOFF_WAITING_MS <= JOIN_BACKOFF_MAX_MS,
+              "pauses grow, and are shorter for an operator");
 
 /* ---- querying the identity of servers ---- */
 

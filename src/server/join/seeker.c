@@ -27,9 +27,8 @@ static bool seeks_other_clusters(const struct shared *s)
     return !s->seeds.are_queried || seeds_is_restored_alone(s) || seeds_find_foreign(s) != NULL;
 }
 
-static raft_time seeker_due(const struct shared *s, unsigned which)
+static raft_time seeker_due(const struct shared *s, unsigned)
 {
-    (void)which;
     if (s->seeds.list == NULL || s->lifecycle.phase != PHASE_SERVING || shared_is_ending(s))
         return RAFT_NEVER;
     if (seeks_other_clusters(s))
@@ -87,12 +86,11 @@ static void note_cluster(struct shared *s, struct seeker_job *j)
     j->told = true;
 }
 
-static void seeker_done(struct shared *s, raft_time now, void *job)
+static void seeker_done(struct shared *s, raft_time, void *job)
 {
     struct seeker_job *j = job;
     const struct join_self *f = &j->found;
 
-    (void)now;
     if (!s->seeds.may_be_outdated)
         note_cluster(s, j);
     if (f->cluster != s->self.cluster || f->id == s->self.id || raft_leader(s->raft) != 0)

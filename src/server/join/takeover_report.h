@@ -7,8 +7,6 @@
 #ifndef SERVER_JOIN_TAKEOVER_REPORT_H
 #define SERVER_JOIN_TAKEOVER_REPORT_H
 
-#include <stdbool.h>
-
 #include "base/address.h"
 #include "base/err.h"
 #include "raft/raft.h"

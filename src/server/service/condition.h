@@ -7,8 +7,6 @@
 #ifndef SERVER_SERVICE_CONDITION_H
 #define SERVER_SERVICE_CONDITION_H
 
-#include <stdbool.h>
-
 #include "base/err.h"
 
 /* The end of every message about a peer that runs etcd. */

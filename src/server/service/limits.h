@@ -24,7 +24,7 @@
  * which it waits for its current requests to end, before it accepts the invitation. */
 #define SERVICE_SETTLE_MS 500
 
-_Static_assert(SERVICE_IDENTITY_MS < SERVICE_DEADLINE_MS, "a server that stays silent leaves time to add it");
+static_assert(SERVICE_IDENTITY_MS < SERVICE_DEADLINE_MS, "a server that stays silent leaves time to add it");
 
 /* ---- retry and poll intervals ---- */
 
@@ -58,8 +58,8 @@ _Static_assert(SERVICE_IDENTITY_MS < SERVICE_DEADLINE_MS, "a server that stays s
 /* Maximum pause between the attempts of a large write that waits for space. */
 #define SERVICE_SPACE_PAUSE_MAX_US 500000u
 
-_Static_assert(SERVICE_DEADLINE_MS > SERVICE_SPACE_TRIES * SERVICE_SPACE_PAUSE_US / 1000,
-               "a full member says so before the deadline");
+static_assert(SERVICE_DEADLINE_MS > SERVICE_SPACE_TRIES * SERVICE_SPACE_PAUSE_US / 1000,
+              "a full member says so before the deadline");
 
 /* ---- single keys, transactions and undo ---- */
 
@@ -104,10 +104,10 @@ _Static_assert(SERVICE_DEADLINE_MS > SERVICE_SPACE_TRIES * SERVICE_SPACE_PAUSE_U
 /* Maximum number of backups in progress at a time. Each takes as much disk space as the store. */
 #define SERVICE_BACKUPS_MAX 2u
 
-_Static_assert(BULK_BATCH_BYTES <= COMMAND_PART_MAX && RESTORE_PART_BYTES <= COMMAND_PART_MAX,
-               "a batch or a part fits into an entry");
-_Static_assert(RAFT_WINDOW_BYTES_MAX >= BULK_BATCHES * BULK_BATCH_BYTES,
-               "the batches of a bulk write fit into a peer's window");
+static_assert(BULK_BATCH_BYTES <= COMMAND_PART_MAX && RESTORE_PART_BYTES <= COMMAND_PART_MAX,
+              "a batch or a part fits into an entry");
+static_assert(RAFT_WINDOW_BYTES_MAX >= BULK_BATCHES * BULK_BATCH_BYTES,
+              "the batches of a bulk write fit into a peer's window");
 
 /* ---- long reads, whose transactions prevent the reuse of the store's old pages ---- */
 
@@ -122,8 +122,8 @@ _Static_assert(RAFT_WINDOW_BYTES_MAX >= BULK_BATCHES * BULK_BATCH_BYTES,
  * search stops as soon as it has finished the current revision. */
 #define SERVICE_SEARCH_ROWS 250000u
 
-_Static_assert(SERVICE_DEADLINE_MS < SERVICE_READ_MS, "a read that has waited for a leader has time left");
-_Static_assert(SERVICE_EXCHANGE_MS < SERVICE_READ_MS, "a range exchanges its transaction before it must give it up");
+static_assert(SERVICE_DEADLINE_MS < SERVICE_READ_MS, "a read that has waited for a leader has time left");
+static_assert(SERVICE_EXCHANGE_MS < SERVICE_READ_MS, "a range exchanges its transaction before it must give it up");
 
 /* ---- a member's status reports ---- */
 
@@ -145,6 +145,6 @@ _Static_assert(SERVICE_EXCHANGE_MS < SERVICE_READ_MS, "a range exchanges its tra
 /* A disk with at least this many free bytes is never reported as nearly full. */
 #define DISK_WARNING_BYTES (UINT64_C(1) << 30)
 
-_Static_assert(SERVICE_ACTIVE_ELECTIONS > 2, "a voter without a leader is heard in that time");
+static_assert(SERVICE_ACTIVE_ELECTIONS > 2, "a voter without a leader is heard in that time");
 
 #endif

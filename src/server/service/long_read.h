@@ -8,7 +8,6 @@
 #ifndef SERVER_SERVICE_LONG_READ_H
 #define SERVER_SERVICE_LONG_READ_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/queue.h>
 

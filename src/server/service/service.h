@@ -11,7 +11,6 @@
 #ifndef SERVER_SERVICE_SERVICE_H
 #define SERVER_SERVICE_SERVICE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/address.h"

@@ -4,7 +4,7 @@
 #include "server/service/service_private.h"
 #include "store/kv/auth_mirror.h"
 
-static _Thread_local uint64_t vouched_version = SERVICE_OF_NO_CLIENT;
+static thread_local uint64_t vouched_version = SERVICE_OF_NO_CLIENT;
 
 struct auth_status service_auth_status(struct node *n)
 {

@@ -11,7 +11,6 @@
 #ifndef SERVER_SERVICE_SERVICE_AUTH_H
 #define SERVER_SERVICE_SERVICE_AUTH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

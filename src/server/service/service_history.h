@@ -6,7 +6,6 @@
 #ifndef SERVER_SERVICE_SERVICE_HISTORY_H
 #define SERVER_SERVICE_SERVICE_HISTORY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

@@ -4,7 +4,6 @@
 #ifndef SERVER_SERVICE_SERVICE_LEASES_H
 #define SERVER_SERVICE_SERVICE_LEASES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

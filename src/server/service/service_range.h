@@ -15,7 +15,6 @@
 #ifndef SERVER_SERVICE_SERVICE_RANGE_H
 #define SERVER_SERVICE_SERVICE_RANGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/budget.h"

@@ -10,7 +10,7 @@
 
 #define CHALLENGE_PREFIX "WWW-Authenticate: Raftd "
 
-_Static_assert(sizeof CHALLENGE_PREFIX + 2 * NONCE_SIZE <= SERVICE_CHALLENGE_MAX, "a challenge fits");
+static_assert(sizeof CHALLENGE_PREFIX + 2 * NONCE_SIZE <= SERVICE_CHALLENGE_MAX, "a challenge fits");
 
 /* The new nonce takes the place of the oldest. */
 static void give_nonce(struct node *n, char challenge[SERVICE_CHALLENGE_MAX])

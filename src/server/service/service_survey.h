@@ -4,8 +4,6 @@
 #ifndef SERVER_SERVICE_SERVICE_SURVEY_H
 #define SERVER_SERVICE_SERVICE_SURVEY_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 #include "server/service/service.h"
 #include "wire/survey.h"

@@ -6,7 +6,6 @@
 #ifndef SERVER_SERVICE_SERVICE_TYPES_H
 #define SERVER_SERVICE_SERVICE_TYPES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/address.h"

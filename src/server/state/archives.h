@@ -6,7 +6,6 @@
 #ifndef SERVER_STATE_ARCHIVES_H
 #define SERVER_STATE_ARCHIVES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "raft/raft.h"

@@ -230,7 +230,7 @@ struct reason {
     struct why (*explain)(const struct shared *s);
     enum service_code forbids[SERVICE_USES]; /* the result of each use that it forbids */
 };
-_Static_assert(SERVICE_OK == 0, "a reason permits the uses that it does not list");
+static_assert(SERVICE_OK == 0, "a reason permits the uses that it does not list");
 
 /* The first reason that holds and forbids a use decides its result. */
 /* clang-format off */

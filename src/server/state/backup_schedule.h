@@ -6,7 +6,6 @@
 #ifndef SERVER_STATE_BACKUP_SCHEDULE_H
 #define SERVER_STATE_BACKUP_SCHEDULE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/err.h"

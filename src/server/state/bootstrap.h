@@ -14,8 +14,6 @@
 #ifndef SERVER_STATE_BOOTSTRAP_H
 #define SERVER_STATE_BOOTSTRAP_H
 
-#include <stdbool.h>
-
 #include "base/err.h"
 
 struct member;

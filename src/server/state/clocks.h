@@ -9,7 +9,6 @@
 #ifndef SERVER_STATE_CLOCKS_H
 #define SERVER_STATE_CLOCKS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "raft/raft.h"

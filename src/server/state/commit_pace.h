@@ -8,7 +8,6 @@
 #ifndef SERVER_STATE_COMMIT_PACE_H
 #define SERVER_STATE_COMMIT_PACE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "raft/raft.h"

@@ -10,8 +10,6 @@
 #ifndef SERVER_STATE_CONDITIONS_H
 #define SERVER_STATE_CONDITIONS_H
 
-#include <stdbool.h>
-
 #include "server/service/condition.h"
 
 struct shared;
@@ -19,8 +17,8 @@ struct shared;
 /* Raises a condition, and replaces any earlier message. The message must have the form "CAUSE;
  * REMEDY", call the member "this member", and end without a full stop. Returns whether the
  * condition is new, so that the caller can log it once. */
-bool conditions_raise(struct conditions *all, enum condition c, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]]
+bool conditions_raise(struct conditions *all, enum condition c, const char *format, ...);
 /* Clears a condition, and returns whether it was raised. */
 bool conditions_clear(struct conditions *all, enum condition c);
 

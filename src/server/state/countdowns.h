@@ -46,7 +46,6 @@
 #ifndef SERVER_STATE_COUNTDOWNS_H
 #define SERVER_STATE_COUNTDOWNS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/queue.h>
 

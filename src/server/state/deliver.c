@@ -13,8 +13,8 @@
 #include "server/state/limits.h"
 #include "server/state/space.h"
 
-__attribute__((format(printf, 4, 5))) static int refuse(struct shared *s, enum refusal_reason reason,
-                                                        struct refusal *out, const char *format, ...)
+[[gnu::format(printf, 4, 5)]]
+static int refuse(struct shared *s, enum refusal_reason reason, struct refusal *out, const char *format, ...)
 {
     va_list args;
 

@@ -18,7 +18,6 @@
 #ifndef SERVER_STATE_ELAPSED_H
 #define SERVER_STATE_ELAPSED_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "raft/raft.h"

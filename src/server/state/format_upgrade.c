@@ -10,7 +10,7 @@
 #include "store/kv/kv_store.h"
 #include "wire/frame.h"
 
-_Static_assert(FORMAT_WINDOW_MIN + 1 == KV_STORE_FORMAT, "the upgrade window has two formats");
+static_assert(FORMAT_WINDOW_MIN + 1 == KV_STORE_FORMAT, "the upgrade window has two formats");
 
 /* ---- before the window ---- */
 
@@ -169,10 +169,10 @@ void format_upgrade_record_format(struct shared *s, unsigned format)
 
 /* Each store format has its own version of the protocol, whose number is lower by this much. */
 #define FORMAT_AHEAD_OF_PROTOCOL 1u
-_Static_assert(PROTOCOL_VERSION_MIN + FORMAT_AHEAD_OF_PROTOCOL == FORMAT_WINDOW_MIN,
-               "members connect only to releases within the upgrade window");
-_Static_assert(PROTOCOL_VERSION_MAX + FORMAT_AHEAD_OF_PROTOCOL == KV_STORE_FORMAT,
-               "a peer's protocol version shows whether it supports the newest format");
+static_assert(PROTOCOL_VERSION_MIN + FORMAT_AHEAD_OF_PROTOCOL == FORMAT_WINDOW_MIN,
+              "members connect only to releases within the upgrade window");
+static_assert(PROTOCOL_VERSION_MAX + FORMAT_AHEAD_OF_PROTOCOL == KV_STORE_FORMAT,
+              "a peer's protocol version shows whether it supports the newest format");
 
 uint16_t format_upgrade_min_protocol(unsigned format)
 {

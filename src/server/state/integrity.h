@@ -23,8 +23,6 @@
 #ifndef SERVER_STATE_INTEGRITY_H
 #define SERVER_STATE_INTEGRITY_H
 
-#include <stdbool.h>
-
 #include "server/service/service_types.h"
 #include "server/state/limits.h"
 #include "store/kv/kv_store.h"

@@ -10,7 +10,6 @@
 #ifndef SERVER_STATE_JOIN_POLICY_H
 #define SERVER_STATE_JOIN_POLICY_H
 
-#include <stdbool.h>
 #include <sys/queue.h>
 
 struct service_reconfig;

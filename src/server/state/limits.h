@@ -29,7 +29,7 @@
  * 50% more CPU time. */
 #define BATCH_RENEWAL_US 150u
 
-_Static_assert(BATCH_SPREAD_US < BATCH_WINDOW_MAX_US, "a batch window grows with the expected clients");
+static_assert(BATCH_SPREAD_US < BATCH_WINDOW_MAX_US, "a batch window grows with the expected clients");
 
 /* ---- requests that wait ---- */
 
@@ -65,9 +65,9 @@ _Static_assert(BATCH_SPREAD_US < BATCH_WINDOW_MAX_US, "a batch window grows with
  * 429. */
 #define TAIL_UNFINISHED_BYTES (64u << 20)
 
-_Static_assert((TAIL_ENTRIES_MAX & (TAIL_ENTRIES_MAX - 1)) == 0, "the size of the ring is a power of two");
-_Static_assert(TAIL_WINDOW_BYTES + OPTIONS_VALUE_SIZE_MAX + RECORD_KEY_MAX < TAIL_UNFINISHED_BYTES,
-               "an idle member takes the largest value");
+static_assert((TAIL_ENTRIES_MAX & (TAIL_ENTRIES_MAX - 1)) == 0, "the size of the ring is a power of two");
+static_assert(TAIL_WINDOW_BYTES + OPTIONS_VALUE_SIZE_MAX + RECORD_KEY_MAX < TAIL_UNFINISHED_BYTES,
+              "an idle member takes the largest value");
 
 /* Maximum size, in bytes, of the recent change lists that the member keeps while watches are
  * reading them. The oldest and the newest list are not counted. */
@@ -98,8 +98,8 @@ _Static_assert(TAIL_WINDOW_BYTES + OPTIONS_VALUE_SIZE_MAX + RECORD_KEY_MAX < TAI
  * leader needs that time to continue long TTLs (elapsed.h). */
 #define ELAPSED_PERIOD_MS 30000
 
-_Static_assert(COUNTDOWNS_SLOT_MS < RECORD_TTL_MIN_MS, "the wheel is finer than the shortest TTL");
-_Static_assert(ELAPSED_PERIOD_MS < COUNTDOWNS_SHORT_MS, "the counter is logged within each long TTL");
+static_assert(COUNTDOWNS_SLOT_MS < RECORD_TTL_MIN_MS, "the wheel is finer than the shortest TTL");
+static_assert(ELAPSED_PERIOD_MS < COUNTDOWNS_SHORT_MS, "the counter is logged within each long TTL");
 
 /* ---- space for log and history ---- */
 
@@ -142,7 +142,7 @@ _Static_assert(ELAPSED_PERIOD_MS < COUNTDOWNS_SHORT_MS, "the counter is logged w
  * estimate. */
 #define SPACE_NEGLIGIBLE_PART 32u
 
-_Static_assert(SPACE_SETS_RESERVED >= 2, "the history is gone before a member is full");
+static_assert(SPACE_SETS_RESERVED >= 2, "the history is gone before a member is full");
 
 /* Number of missed free-space reports (retention.h) after which the leader ignores a member's last
  * report. */
@@ -243,8 +243,8 @@ _Static_assert(SPACE_SETS_RESERVED >= 2, "the history is gone before a member is
  * store has shrunk by 1/SNAPSHOT_SHRUNK_PART of its size. */
 #define SNAPSHOT_SHRUNK_PART 32u
 
-_Static_assert(SNAPSHOT_WINDOW_MIN <= SNAPSHOT_WINDOW_FIRST && SNAPSHOT_WINDOW_FIRST <= SNAPSHOT_WINDOW_MAX,
-               "the first window is within its bounds");
+static_assert(SNAPSHOT_WINDOW_MIN <= SNAPSHOT_WINDOW_FIRST && SNAPSHOT_WINDOW_FIRST <= SNAPSHOT_WINDOW_MAX,
+              "the first window is within its bounds");
 
 /* ---- comparing the stores ---- */
 
@@ -286,8 +286,8 @@ _Static_assert(SNAPSHOT_WINDOW_MIN <= SNAPSHOT_WINDOW_FIRST && SNAPSHOT_WINDOW_F
 /* Lag at which other uploads are late. It allows for the upload of a large base backup. */
 #define ARCHIVE_UPLOADS_LATE_MS 900000u
 
-_Static_assert(4 * ARCHIVE_REPORT_MS < ARCHIVE_SILENT_MS, "a few lost reports are no silence");
-_Static_assert(2 * ARCHIVE_MEMBERS_MS + ARCHIVE_REPORT_MS < ARCHIVE_GRACE_MS, "a new member gets a report in time");
+static_assert(4 * ARCHIVE_REPORT_MS < ARCHIVE_SILENT_MS, "a few lost reports are no silence");
+static_assert(2 * ARCHIVE_MEMBERS_MS + ARCHIVE_REPORT_MS < ARCHIVE_GRACE_MS, "a new member gets a report in time");
 
 /* ---- members ---- */
 
@@ -368,6 +368,6 @@ _Static_assert(2 * ARCHIVE_MEMBERS_MS + ARCHIVE_REPORT_MS < ARCHIVE_GRACE_MS, "a
 /* The longest wait. A voter's turns are forgotten when it has been steady for as long. */
 #define PRIORITY_WAIT_MAX_MS 3600000
 
-_Static_assert(STALL_MS % STALL_POLL_MS == 0, "a stall is counted in polls");
+static_assert(STALL_MS % STALL_POLL_MS == 0, "a stall is counted in polls");
 
 #endif

@@ -13,8 +13,6 @@
 #ifndef SERVER_STATE_PEERS_H
 #define SERVER_STATE_PEERS_H
 
-#include <stdbool.h>
-
 #include "base/address.h"
 #include "raft/raft.h"
 #include "server/service/service_types.h"

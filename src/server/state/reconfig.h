@@ -22,8 +22,8 @@ struct reconfig {
 };
 
 /* Formats a rejection message into r->text, and returns `code`. */
-enum service_code reconfig_refuse(struct service_result *r, enum service_code code, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
+[[gnu::format(printf, 3, 4)]]
+enum service_code reconfig_refuse(struct service_result *r, enum service_code code, const char *format, ...);
 /* Plans the reconfiguration in c->request. Sets c->next, which is the current configuration if
  * nothing needs to change. The rest of the result is in c->r: `preview` describes the resulting
  * cluster, `text` describes it as a sentence or gives the reason for a rejection, and `created` is

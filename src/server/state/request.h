@@ -13,7 +13,6 @@
 #define SERVER_STATE_REQUEST_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <sys/queue.h>
 
 #include "raft/raft.h"

@@ -11,7 +11,6 @@
 #ifndef SERVER_STATE_REQUEST_TIMES_H
 #define SERVER_STATE_REQUEST_TIMES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/stopwatch.h"

@@ -29,7 +29,6 @@
 #ifndef SERVER_STATE_RETENTION_H
 #define SERVER_STATE_RETENTION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "raft/raft.h"

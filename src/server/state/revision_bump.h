@@ -9,8 +9,6 @@
 #ifndef SERVER_STATE_REVISION_BUMP_H
 #define SERVER_STATE_REVISION_BUMP_H
 
-#include <stdbool.h>
-
 #include "raft/raft.h"
 #include "wire/entry.h"
 

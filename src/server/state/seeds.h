@@ -13,8 +13,6 @@
 #ifndef SERVER_STATE_SEEDS_H
 #define SERVER_STATE_SEEDS_H
 
-#include <stdbool.h>
-
 #include "base/address.h"
 #include "base/options.h"
 #include "raft/raft.h"

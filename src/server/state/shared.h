@@ -10,7 +10,6 @@
 
 #include "base/address.h"
 #include "base/options.h"
-#include <stdbool.h>
 #include <sys/queue.h>
 
 #include "base/err.h"

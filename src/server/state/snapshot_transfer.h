@@ -17,8 +17,6 @@
 #ifndef SERVER_STATE_SNAPSHOT_TRANSFER_H
 #define SERVER_STATE_SNAPSHOT_TRANSFER_H
 
-#include <stdbool.h>
-
 #include "raft/raft.h"
 #include "wire/frame.h"
 #include "wire/snapshot_transfer.h"

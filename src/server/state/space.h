@@ -81,7 +81,6 @@
 #ifndef SERVER_STATE_SPACE_H
 #define SERVER_STATE_SPACE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "raft/raft.h"

@@ -33,8 +33,6 @@
 #ifndef SERVER_STATE_SPLIT_BRAIN_H
 #define SERVER_STATE_SPLIT_BRAIN_H
 
-#include <stdbool.h>
-
 #include "base/err.h"
 #include "server/service/condition.h"
 #include "server/service/service_types.h"

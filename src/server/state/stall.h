@@ -12,7 +12,6 @@
 #define SERVER_STATE_STALL_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "raft/raft.h"

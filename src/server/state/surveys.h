@@ -11,7 +11,6 @@
 #ifndef SERVER_STATE_SURVEYS_H
 #define SERVER_STATE_SURVEYS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

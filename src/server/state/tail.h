@@ -3,8 +3,6 @@
 #ifndef SERVER_STATE_TAIL_H
 #define SERVER_STATE_TAIL_H
 
-#include <stdbool.h>
-
 #include "raft/raft.h"
 #include "wire/entry.h"
 

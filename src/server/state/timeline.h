@@ -5,7 +5,6 @@
 #ifndef SERVER_STATE_TIMELINE_H
 #define SERVER_STATE_TIMELINE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "raft/raft.h"

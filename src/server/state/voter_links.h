@@ -10,8 +10,6 @@
 #ifndef SERVER_STATE_VOTER_LINKS_H
 #define SERVER_STATE_VOTER_LINKS_H
 
-#include <stdbool.h>
-
 #include "raft/raft.h"
 #include "server/service/condition.h"
 #include "wire/members.h"

@@ -131,9 +131,8 @@ static raft_time trim_due(const struct shared *s)
     return s->store.trim_at;
 }
 
-static raft_time applier_due(const struct shared *s, unsigned which)
+static raft_time applier_due(const struct shared *s, unsigned)
 {
-    (void)which;
     if (s->store.deciding)
         return RAFT_NEVER;
     const raft_time commit = commit_due(s);
@@ -678,9 +677,8 @@ static uint64_t lead_left(const struct shared *s)
 
 /* It goes at most DECIDED_MAX entries beyond the applier, because scans wait for that one. Their
  * values stay in memory, and under a steady load a larger lead would answer no client sooner. */
-static raft_time decider_due(const struct shared *s, unsigned which)
+static raft_time decider_due(const struct shared *s, unsigned)
 {
-    (void)which;
     if (!s->store.may_decide || s->requests.waiting == 0 || apply_due(s) == RAFT_NEVER || snapshot_has_come(s))
         return RAFT_NEVER;
     if (decided_entries(s) >= DECIDED_MAX || s->store.decided_bytes >= DECIDED_BYTES_MAX || lead_left(s) == 0)
@@ -688,12 +686,11 @@ static raft_time decider_due(const struct shared *s, unsigned which)
     return raft_apply_due(s->raft);
 }
 
-static void decider_take(struct shared *s, raft_time now, void *job)
+static void decider_take(struct shared *s, raft_time, void *job)
 {
     struct applier_job *j = job;
     uint64_t bytes = 0;
 
-    (void)now;
     CHECK(s->store.may_decide);
     stall_job_begins(s, STALL_DECIDER);
     s->store.deciding = true;

@@ -153,8 +153,8 @@ static const struct {
     [AUTH_ROLE_REVOKE] = {"rights revoked", "role"},
     [AUTH_SET_RATE_LIMITS] = {"limits set", "name"},
 };
-_Static_assert(sizeof auth_deeds / sizeof *auth_deeds == AUTH_CHANGE_KIND_LAST + 1,
-               "a new kind of change has an event in the server log");
+static_assert(sizeof auth_deeds / sizeof *auth_deeds == AUTH_CHANGE_KIND_LAST + 1,
+              "a new kind of change has an event in the server log");
 
 static void append_permission(struct bytes *details, const struct auth_change *change, const struct auth_permission *p)
 {

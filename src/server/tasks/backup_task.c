@@ -77,9 +77,8 @@ static raft_time writing_due(const struct shared *s)
     return s->store.deferred > s->store.published ? RAFT_NEVER : s->backups.writing.next_at;
 }
 
-static raft_time backup_task_due(const struct shared *s, unsigned which)
+static raft_time backup_task_due(const struct shared *s, unsigned)
 {
-    (void)which;
     if (shared_is_ending(s))
         return RAFT_NEVER;
     return MIN(writing_due(s), MIN(s->backups.sending.next_at, s->backups.review_at));

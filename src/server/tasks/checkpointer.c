@@ -11,18 +11,15 @@ struct checkpointer_job {
     int err;
 };
 
-static raft_time checkpointer_due(const struct shared *s, unsigned which)
+static raft_time checkpointer_due(const struct shared *s, unsigned)
 {
-    (void)which;
     if (!s->log.checkpoint_wanted || shared_is_ending(s))
         return RAFT_NEVER;
     return s->log.retry_checkpoint_at;
 }
 
-static void checkpointer_take(struct shared *s, raft_time now, void *job)
+static void checkpointer_take(struct shared *s, raft_time, void *)
 {
-    (void)now;
-    (void)job;
     s->log.checkpoint_wanted = false;
 }
 

@@ -107,9 +107,8 @@ static raft_time keys_due(const struct shared *s)
     return next_slot_due(c);
 }
 
-static raft_time expirer_due(const struct shared *s, unsigned which)
+static raft_time expirer_due(const struct shared *s, unsigned)
 {
-    (void)which;
     if (shared_is_ending(s))
         return RAFT_NEVER;
     if (s->countdowns.term != countdowns_term(s))

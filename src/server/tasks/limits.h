@@ -85,14 +85,14 @@
 /* A batch that takes this long to apply counts as slow in the metrics. This is etcd's default. */
 #define APPLY_SLOW_MS 100
 
-_Static_assert(COMMIT_IDLE_MS < COMMIT_MS, "an idle applier commits before a busy one");
-_Static_assert(APPLY_FOLLOWER_MS < COMMIT_IDLE_MS, "a follower does not count as idle between two batches");
-_Static_assert(COMMIT_BYTES + COMMIT_HISTORY_BYTES <= ENV_DIRTY_BYTES_MAX,
-               "usual writes are committed before they spill");
-_Static_assert(COMMIT_BYTES + COMMIT_HISTORY_BYTES <= BALLAST_BYTES_MAX,
-               "the ballast holds one transaction with its history");
-_Static_assert(COMMIT_BYTES / COMMIT_VALUE_COPIES + APPLY_BYTES_MAX + DECIDED_BYTES_MAX <= KV_RECENT_BYTES_MAX,
-               "kv_recent holds the open transaction, and all that is decided meanwhile");
+static_assert(COMMIT_IDLE_MS < COMMIT_MS, "an idle applier commits before a busy one");
+static_assert(APPLY_FOLLOWER_MS < COMMIT_IDLE_MS, "a follower does not count as idle between two batches");
+static_assert(COMMIT_BYTES + COMMIT_HISTORY_BYTES <= ENV_DIRTY_BYTES_MAX,
+              "usual writes are committed before they spill");
+static_assert(COMMIT_BYTES + COMMIT_HISTORY_BYTES <= BALLAST_BYTES_MAX,
+              "the ballast holds one transaction with its history");
+static_assert(COMMIT_BYTES / COMMIT_VALUE_COPIES + APPLY_BYTES_MAX + DECIDED_BYTES_MAX <= KV_RECENT_BYTES_MAX,
+              "kv_recent holds the open transaction, and all that is decided meanwhile");
 
 /* ---- senders, each of which sends messages to one peer ---- */
 
@@ -118,14 +118,14 @@ _Static_assert(COMMIT_BYTES / COMMIT_VALUE_COPIES + APPLY_BYTES_MAX + DECIDED_BY
  * call. */
 #define SENDER_ROUND_TRIP_MS 1000
 
-_Static_assert(SEND_HEAD_BYTES_MAX + SEND_BYTES_MAX + ENTRY_PAYLOAD_MAX <= FRAME_PAYLOAD_MAX,
-               "a frame holds the largest append");
-_Static_assert(SEND_HEAD_BYTES_MAX + SNAPSHOT_CHUNK_BYTES_MAX <= FRAME_PAYLOAD_MAX, "a frame holds the largest chunk");
-_Static_assert(SEND_HEAD_BYTES_MAX + SURVEY_RESPONSE_MAX_BYTES <= FRAME_PAYLOAD_MAX,
-               "a frame holds the largest response to an activity survey");
-_Static_assert(SEND_BYTES_MAX < SEND_WHOLE_ENTRY_MAX, "an entry that goes in pieces is alone in its append");
-_Static_assert(SEND_BYTES_MAX < RAFT_WINDOW_BYTES_MAX, "several appends can be in flight to a peer");
-_Static_assert(SENDER_POLL_MS <= RAFT_COMMIT_DELAY_MS, "no commit has to wake the sender to shorten its sleep");
+static_assert(SEND_HEAD_BYTES_MAX + SEND_BYTES_MAX + ENTRY_PAYLOAD_MAX <= FRAME_PAYLOAD_MAX,
+              "a frame holds the largest append");
+static_assert(SEND_HEAD_BYTES_MAX + SNAPSHOT_CHUNK_BYTES_MAX <= FRAME_PAYLOAD_MAX, "a frame holds the largest chunk");
+static_assert(SEND_HEAD_BYTES_MAX + SURVEY_RESPONSE_MAX_BYTES <= FRAME_PAYLOAD_MAX,
+              "a frame holds the largest response to an activity survey");
+static_assert(SEND_BYTES_MAX < SEND_WHOLE_ENTRY_MAX, "an entry that goes in pieces is alone in its append");
+static_assert(SEND_BYTES_MAX < RAFT_WINDOW_BYTES_MAX, "several appends can be in flight to a peer");
+static_assert(SENDER_POLL_MS <= RAFT_COMMIT_DELAY_MS, "no commit has to wake the sender to shorten its sleep");
 
 /* ---- the snapshotter, which compacts the log, writes snapshots and checks the free space ---- */
 
@@ -145,8 +145,8 @@ _Static_assert(SENDER_POLL_MS <= RAFT_COMMIT_DELAY_MS, "no commit has to wake th
  * begin. */
 #define COMPACT_PIN_MS 1000u
 
-_Static_assert(COMPACT_SHORT_MS <= COMPACT_MS, "want of space does not slow compaction down");
-_Static_assert(COMPACT_MS < COMPACT_SPACE_MS, "sets wait through the pause between two compactions");
+static_assert(COMPACT_SHORT_MS <= COMPACT_MS, "want of space does not slow compaction down");
+static_assert(COMPACT_MS < COMPACT_SPACE_MS, "sets wait through the pause between two compactions");
 
 /* Interval at which the snapshotter checks whether any peer still needs the snapshot file. */
 #define SNAPSHOTTER_FILE_POLL_MS 1000u
@@ -179,8 +179,8 @@ _Static_assert(COMPACT_MS < COMPACT_SPACE_MS, "sets wait through the pause betwe
 /* Delay before the expirer retries a failed scan for keys with a TTL, or a failed proposal. */
 #define EXPIRER_RETRY_MS 100
 
-_Static_assert(EXPIRER_KEYS_MAX <= TXN_STEPS_MAX, "a transaction has a step for each key that expires");
-_Static_assert(RECORD_KEY_MAX < COMMAND_PART_MAX / EXPIRER_KEYS_MAX, "an entry holds the keys that expire together");
+static_assert(EXPIRER_KEYS_MAX <= TXN_STEPS_MAX, "a transaction has a step for each key that expires");
+static_assert(RECORD_KEY_MAX < COMMAND_PART_MAX / EXPIRER_KEYS_MAX, "an entry holds the keys that expire together");
 
 /* ---- retainer, which compacts the history ---- */
 

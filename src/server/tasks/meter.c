@@ -19,9 +19,8 @@ struct meter_job {
     struct quota_round round;
 };
 
-static raft_time meter_due(const struct shared *s, unsigned which)
+static raft_time meter_due(const struct shared *s, unsigned)
 {
-    (void)which;
     return shared_is_ending(s) ? RAFT_NEVER : quotas_due(s);
 }
 

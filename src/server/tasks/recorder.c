@@ -199,11 +199,10 @@ struct recorder_job {
     int err;
 };
 
-static raft_time recorder_due(const struct shared *s, unsigned which)
+static raft_time recorder_due(const struct shared *s, unsigned)
 {
     const struct recorder *c = s->recorder;
 
-    (void)which;
     if (c == NULL)
         return RAFT_NEVER;
     return c->finished > 0 ? 0 : c->poll_at;

@@ -69,12 +69,11 @@ static bool may_find_more(const struct shared *s)
     return retention_capacity(s).bytes < r->checked_capacity || retention_size(s).bytes < r->checked_size;
 }
 
-static raft_time retainer_due(const struct shared *s, unsigned which)
+static raft_time retainer_due(const struct shared *s, unsigned)
 {
     const struct retention *r = &s->retention;
     const struct metadata *m = &s->store.metadata;
 
-    (void)which;
     if (!may_propose(s))
         return RAFT_NEVER;
     if (lacks_last_revision(m) || retention_is_displaced(s))

@@ -47,22 +47,20 @@ static void scrubber_clear(void *job)
     bytes_clear(&j->after);
 }
 
-static raft_time scrubber_due(const struct shared *s, unsigned which)
+static raft_time scrubber_due(const struct shared *s, unsigned)
 {
     const struct integrity *g = &s->integrity;
 
-    (void)which;
     if (g->quarantined) /* also during a shutdown, so that the quarantine outlasts it */
         return g->is_recorded ? RAFT_NEVER : 0;
     return shared_is_ending(s) ? RAFT_NEVER : g->scrub_at;
 }
 
-static void scrubber_take(struct shared *s, raft_time now, void *job)
+static void scrubber_take(struct shared *s, raft_time, void *job)
 {
     struct integrity *g = &s->integrity;
     struct scrubber_job *j = job;
 
-    (void)now;
     memcpy(j->reason, g->reason, sizeof j->reason);
     j->step = g->quarantined ? SCRUBBER_MARK : SCRUBBER_SCRUB;
 }

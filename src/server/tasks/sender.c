@@ -133,7 +133,8 @@ static bool is_removed_candidate(const struct shared *s)
 }
 
 /* Not inline: every unlock asks all slots, and the empty ones would pay for this stack frame. */
-__attribute__((noinline)) static raft_time peer_due(const struct shared *s, unsigned which)
+[[gnu::noinline]]
+static raft_time peer_due(const struct shared *s, unsigned which)
 {
     const struct peer *p = &s->peers[which];
     raft_time due = RAFT_NEVER;

@@ -192,11 +192,10 @@ static void find_steps(const struct shared *s, raft_time due[SNAPSHOTTER_NOTHING
         due[SNAPSHOTTER_COMPACT] = compaction_due(s);
 }
 
-static raft_time snapshotter_due(const struct shared *s, unsigned which)
+static raft_time snapshotter_due(const struct shared *s, unsigned)
 {
     raft_time due[SNAPSHOTTER_NOTHING], first = s->space.check_at;
 
-    (void)which;
     if (shared_is_ending(s))
         return RAFT_NEVER;
     find_steps(s, due);

@@ -41,11 +41,10 @@ static void review_peers(struct shared *s, raft_time now)
     priority_review(s, now);
 }
 
-static raft_time timer_due(const struct shared *s, unsigned which)
+static raft_time timer_due(const struct shared *s, unsigned)
 {
     const raft_time poll_due = MIN(stall_poll_due(s), peer_review_due(s));
 
-    (void)which;
     if (s->lifecycle.failure != 0 || deliver_is_removed(s))
         return RAFT_NEVER;
     return housekeeping_due(s, MIN(raft_tick_due(s->raft), poll_due));

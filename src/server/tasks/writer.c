@@ -43,12 +43,11 @@ static bool paces_deletions(const struct shared *s)
     return !space_budget(s).log_deletes_at_once;
 }
 
-static raft_time writer_due(const struct shared *s, unsigned which)
+static raft_time writer_due(const struct shared *s, unsigned)
 {
     raft_time due = raft_write_due(s->raft);
     raft_time retry_at = raft_saves_alone(s->raft) ? s->space.retry_save_at : s->space.retry_write_at;
 
-    (void)which;
     if (s->lifecycle.failure != 0)
         return RAFT_NEVER;
     if (due == 0 && raft_is_saved(s->raft) && paces_deletions(s))

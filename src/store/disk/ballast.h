@@ -16,7 +16,6 @@
 #ifndef STORE_DISK_BALLAST_H
 #define STORE_DISK_BALLAST_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct ballast;

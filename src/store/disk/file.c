@@ -18,7 +18,7 @@
 #include "store/disk/limits.h"
 #include "store/limits.h"
 
-_Thread_local struct file_flush file_flush;
+thread_local struct file_flush file_flush;
 
 struct path path_add(const char *path, const char *suffix)
 {
@@ -202,11 +202,8 @@ int file_create_nameless(const char *prefix, int *fd)
     return err;
 }
 
-static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *position)
+static int remove_entry(const char *path, const struct stat *, int, struct FTW *)
 {
-    (void)status;
-    (void)type;
-    (void)position;
     return remove(path);
 }
 

@@ -88,7 +88,7 @@ int file_write_behind(int fd);
  * file_flush before an LMDB commit, and clears it afterwards. In between, fdatasync first calls
  * file_write_out for the first `size` bytes of the file, `piece` bytes at a time. If the changed
  * pages are scattered, choose `piece` so that it contains about FILE_FLUSH_BYTES of them. */
-extern _Thread_local struct file_flush {
+extern thread_local struct file_flush {
     uint64_t size; /* if 0, fdatasync only calls libc's fdatasync */
     uint64_t piece;
     atomic_ullong *steps; /* is incremented for each piece; may be NULL */

@@ -18,8 +18,8 @@
 /* Minimum number of bytes by which one system call extends the ballast. */
 #define BALLAST_STEP_MIN (4u << 10)
 
-_Static_assert(BALLAST_BYTES_MIN < BALLAST_BYTES_MAX, "a whole ballast is not spent");
-_Static_assert(BALLAST_STEP_MIN <= BALLAST_STEP_MAX, "the ballast can grow");
+static_assert(BALLAST_BYTES_MIN < BALLAST_BYTES_MAX, "a whole ballast is not spent");
+static_assert(BALLAST_STEP_MIN <= BALLAST_STEP_MAX, "the ballast can grow");
 
 /* ---- yielding to log writes ---- */
 

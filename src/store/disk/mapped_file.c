@@ -3,7 +3,6 @@
 #include <setjmp.h>
 #include <signal.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/param.h>
@@ -14,8 +13,8 @@
 #include "store/disk/file.h"
 #include "store/disk/limits.h"
 
-static _Thread_local volatile sig_atomic_t is_copying;
-static _Thread_local sigjmp_buf copy_failed;
+static thread_local volatile sig_atomic_t is_copying;
+static thread_local sigjmp_buf copy_failed;
 
 static bool address_space_is_limited(void)
 {

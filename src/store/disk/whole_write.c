@@ -14,7 +14,7 @@
 
 #include "base/check.h"
 
-_Thread_local struct ballast *whole_write_ballast;
+thread_local struct ballast *whole_write_ballast;
 struct whole_write_calls whole_write_calls;
 
 /* ISO C has no conversion for the pointer. */
@@ -26,7 +26,8 @@ static void find_next(const char *name, void *function)
     memcpy(function, &found, sizeof found);
 }
 
-__attribute__((constructor)) static void find_calls(void)
+[[gnu::constructor]]
+static void find_calls(void)
 {
     find_next("pwrite", (void *)&whole_write_calls.pwrite);
     find_next("writev", (void *)&whole_write_calls.writev);
@@ -60,7 +61,8 @@ static bool write_all(int fd, const uint8_t *data, size_t size, off_t offset)
     return true;
 }
 
-__attribute__((weak)) ssize_t pwrite(int fd, const void *buf, size_t n, off_t offset)
+[[gnu::weak]]
+ssize_t pwrite(int fd, const void *buf, size_t n, off_t offset)
 {
     return write_all(fd, buf, n, offset) ? (ssize_t)n : -1;
 }
@@ -79,7 +81,8 @@ static bool write_rest(int fd, const struct iovec *parts, int count, size_t done
     return lseek(fd, offset, SEEK_SET) >= 0;
 }
 
-__attribute__((weak)) ssize_t writev(int fd, const struct iovec *iovec, int count)
+[[gnu::weak]]
+ssize_t writev(int fd, const struct iovec *iovec, int count)
 {
     const ssize_t done = whole_write_calls.writev(fd, iovec, count);
     const int cause = errno;

@@ -12,7 +12,7 @@
 
 /* The file of reserved space (ballast.h) that this thread's writes use when the disk is full. If
  * the pointer is NULL, such writes fail. */
-extern _Thread_local struct ballast *whole_write_ballast;
+extern thread_local struct ballast *whole_write_ballast;
 
 /* The underlying functions: libc's, or those of a preloaded library. A test may replace them. */
 extern struct whole_write_calls {

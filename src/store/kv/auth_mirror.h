@@ -9,8 +9,6 @@
 #ifndef STORE_KV_AUTH_MIRROR_H
 #define STORE_KV_AUTH_MIRROR_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 #include "wire/auth/auth_update.h"
 #include "wire/changes.h"

@@ -3,8 +3,6 @@
 #ifndef STORE_KV_KV_APPLYING_H
 #define STORE_KV_KV_APPLYING_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 #include "raft/raft.h"
 #include "store/kv/kv_tables.h"

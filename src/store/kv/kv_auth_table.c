@@ -171,9 +171,8 @@ int kv_store_read_auth(struct kv_store *s, struct bytes *records)
     return err;
 }
 
-static int count_record(void *count, const struct record *r)
+static int count_record(void *count, const struct record *)
 {
-    (void)r;
     (*(unsigned *)count)++;
     return 0;
 }

@@ -13,8 +13,6 @@
 #ifndef STORE_KV_KV_BOOKMARKS_H
 #define STORE_KV_KV_BOOKMARKS_H
 
-#include <stdbool.h>
-
 #include "store/kv/history/kv_history.h"
 #include "store/kv/history/kv_past.h"
 #include "store/kv/kv_count.h"

@@ -426,15 +426,13 @@ static void count_records(struct kv_copies *c, struct view records)
 }
 
 /* The removal of a role rewrites all its users. */
-static void count_users(struct kv_copies *c, struct view change)
+static void count_users(struct kv_copies *c, struct view)
 {
-    (void)change;
     c->rewritten = env_table_used(c->txn->store->env, c->txn->reader->txn, AUTH_RECORDS);
 }
 
-static void count_replaced_store(struct kv_copies *c, struct view nothing)
+static void count_replaced_store(struct kv_copies *c, struct view)
 {
-    (void)nothing;
     c->freed = kv_store_used(c->txn->store);
 }
 

@@ -13,7 +13,6 @@
 #ifndef STORE_KV_KV_RANGE_H
 #define STORE_KV_KV_RANGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/budget.h"

@@ -16,7 +16,6 @@
 #ifndef STORE_KV_KV_RECENT_H
 #define STORE_KV_KV_RECENT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/bytes.h"

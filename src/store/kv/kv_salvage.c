@@ -328,11 +328,11 @@ static struct view assemble(const struct pass *p, const struct key_row *last, ui
     return view_of(buffer + at, COMMAND_KEY_MAX - at);
 }
 
-static void note_tail_gap(void *pass, struct view from, struct view end)
+/* The gap's bounds are not keys of clients. */
+static void note_tail_gap(void *pass, struct view, struct view)
 {
     struct pass *p = pass;
 
-    (void)from, (void)end; /* they are not keys of clients */
     if (p->is_complete)
         return;
     p->has_gap = true;

@@ -47,7 +47,7 @@
  * read). */
 #define KV_REASON_MAX 200
 
-_Static_assert(KV_RESERVE_MIN < KV_SIZE_MIN, "the smallest store has space beside its reserve");
+static_assert(KV_RESERVE_MIN < KV_SIZE_MIN, "the smallest store has space beside its reserve");
 
 /* ---- disk space ---- */
 
@@ -66,7 +66,7 @@ _Static_assert(KV_RESERVE_MIN < KV_SIZE_MIN, "the smallest store has space besid
  * takes more than (remaining space / KV_EARLY_PART). */
 #define KV_EARLY_PART 16u
 
-_Static_assert(KV_DISK_RESERVE < KV_DISK_NEAR_BYTES, "every set checks the disk before the reserve is reached");
+static_assert(KV_DISK_RESERVE < KV_DISK_NEAR_BYTES, "every set checks the disk before the reserve is reached");
 
 /* Divisor that limits the free pages in the file. If they exceed (pages in use / KV_FREE_PART),
  * they are released to the file system even if the disk has space. Otherwise overwrites with values
@@ -94,7 +94,7 @@ _Static_assert(KV_DISK_RESERVE < KV_DISK_NEAR_BYTES, "every set checks the disk 
 /* Pieces of a snapshot that are loaded between two syncs. One sync after 7 GB took 2 s. */
 #define KV_LOAD_SYNC_PIECES 256u
 
-_Static_assert(KV_DUMP_PAUSE_MS < 1000, "it is given as tv_nsec");
+static_assert(KV_DUMP_PAUSE_MS < 1000, "it is given as tv_nsec");
 
 /* ---- the update queue, and its merge into the table of keys (queue/queue.h) ---- */
 
@@ -137,8 +137,8 @@ _Static_assert(KV_DUMP_PAUSE_MS < 1000, "it is given as tv_nsec");
 /* Size of old versions of the index above which the queue pauses, until long reads have ended. */
 #define KV_QUEUE_VERSIONS_MAX (2 * (uint64_t)KV_QUEUE_INDEX_MAX)
 
-_Static_assert(KV_QUEUE_VALUE_MAX + 2 * RECORD_KEY_MAX < (KV_PIECE_PAGES_MAX - 1) * KV_PIECE_PAGE,
-               "a piece of the queue holds the largest record");
+static_assert(KV_QUEUE_VALUE_MAX + 2 * RECORD_KEY_MAX < (KV_PIECE_PAGES_MAX - 1) * KV_PIECE_PAGE,
+              "a piece of the queue holds the largest record");
 
 /* The weight that is merged for each write if the queue is full, in percent of the write's weight.
  * The share is proportional to the queue's length. */
@@ -254,7 +254,7 @@ _Static_assert(KV_QUEUE_VALUE_MAX + 2 * RECORD_KEY_MAX < (KV_PIECE_PAGES_MAX - 1
 /* Maximum total size of the keys in one batch of history rows, in bytes. */
 #define KV_REPLAY_KEY_BYTES (2u << 20)
 
-_Static_assert(KV_REPLAY_FIRST_ROWS <= KV_REPLAY_ROWS_MAX, "the windows of a replay grow");
+static_assert(KV_REPLAY_FIRST_ROWS <= KV_REPLAY_ROWS_MAX, "the windows of a replay grow");
 
 /* ---- the cost of each operation, for limiting the work of a read (base/budget.h). One unit of
  * work is the time that it takes to verify one byte ---- */

@@ -25,7 +25,7 @@
 /* ---- errors ---- */
 
 /* The last error of this thread. */
-static _Thread_local struct {
+static thread_local struct {
     int rc, err;
 } last;
 
@@ -82,9 +82,8 @@ const char *env_error_text(int err)
     return mdb_strerror(last.rc);
 }
 
-int env_error(struct env *e, int rc)
+int env_error(struct env *, int rc)
 {
-    (void)e;
     return env_error_of(rc);
 }
 
@@ -117,9 +116,8 @@ void env_work_begin(struct env *e)
     guard_at_work = &e->options.guard;
 }
 
-void env_work_end(struct env *e)
+void env_work_end(struct env *)
 {
-    (void)e;
     guard_at_work = NULL;
 }
 

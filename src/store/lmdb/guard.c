@@ -14,7 +14,7 @@
 #include "store/lmdb/limits.h"
 
 static _Atomic(struct guarded_file *) watched[GUARDS_MAX];
-_Thread_local struct guarded_file *guard_at_work;
+thread_local struct guarded_file *guard_at_work;
 
 /* Everything below may run in a signal handler, so it makes only system calls. */
 
@@ -66,11 +66,10 @@ static const struct guarded_file *guard_of(const void *address)
     return NULL;
 }
 
-static void on_fault(int number, siginfo_t *info, void *context)
+static void on_fault(int number, siginfo_t *info, void *)
 {
     const struct guarded_file *g = guard_at_work != NULL ? guard_at_work : guard_of(info->si_addr);
 
-    (void)context;
     if (number != SIGBUS) {
         if (guard_at_work != NULL)
             guard_end(guard_at_work, "it has an invalid page");

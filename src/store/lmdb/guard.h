@@ -26,8 +26,9 @@ void guard_install(void);
  * At most GUARDS_MAX files are guarded at a time, and further files are ignored. */
 void guard_replace(struct guarded_file *old, struct guarded_file *fresh);
 /* The guarded file whose pages this thread is reading, or NULL. */
-extern _Thread_local struct guarded_file *guard_at_work;
+extern thread_local struct guarded_file *guard_at_work;
 /* Writes the marker file and the line on stderr, and exits with status 1. */
-_Noreturn void guard_end(const struct guarded_file *g, const char *what);
+[[noreturn]]
+void guard_end(const struct guarded_file *g, const char *what);
 
 #endif

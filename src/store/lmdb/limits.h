@@ -31,7 +31,7 @@
  * ENV_AHEAD_MIN and at most ENV_AHEAD_MAX. */
 #define ENV_AHEAD_PART 8
 
-_Static_assert(ENV_AHEAD_MAX >= ENV_AHEAD_MIN && ENV_AHEAD_MAX % ENV_AHEAD_MIN == 0, "the file grows in whole steps");
+static_assert(ENV_AHEAD_MAX >= ENV_AHEAD_MIN && ENV_AHEAD_MAX % ENV_AHEAD_MIN == 0, "the file grows in whole steps");
 
 /* Minimum amount of disk space that is worth releasing, in bytes. */
 #define ENV_TRIM_MIN_BYTES (1u << 20)

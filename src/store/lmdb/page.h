@@ -4,7 +4,6 @@
 #define STORE_LMDB_PAGE_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
@@ -52,8 +51,8 @@ struct meta {
     uint64_t last_page, txn_id;
 };
 
-_Static_assert(sizeof(struct page) == LMDB_0_9_PAGE_HEADER, "the page header matches LMDB's");
-_Static_assert(offsetof(struct meta, txn_id) == LMDB_META_TXN_ID, "the meta page matches LMDB's");
+static_assert(sizeof(struct page) == LMDB_0_9_PAGE_HEADER, "the page header matches LMDB's");
+static_assert(offsetof(struct meta, txn_id) == LMDB_META_TXN_ID, "the meta page matches LMDB's");
 
 /* ---- bitmaps ---- */
 

@@ -22,7 +22,7 @@
  * directly to LMDB, because writing its data twice would cost more than LMDB's extra flush. */
 #define JOURNAL_WRITE_MAX (JOURNAL_HALF_SIZE / 2)
 
-_Static_assert(JOURNAL_RECORD_MAX <= JOURNAL_WRITE_MAX, "the largest record can go to the journal");
+static_assert(JOURNAL_RECORD_MAX <= JOURNAL_WRITE_MAX, "the largest record can go to the journal");
 
 /* ---- deleting compacted entries ---- */
 
@@ -42,8 +42,8 @@ _Static_assert(JOURNAL_RECORD_MAX <= JOURNAL_WRITE_MAX, "the largest record can 
 /* Maximum total size, in bytes, of the entries that count towards LOG_DEFERRED_MAX. */
 #define LOG_DEFERRED_BYTES_MAX (8u << 20)
 
-_Static_assert(LOG_DELETED_MIN <= LOG_DELETED_MAX, "a write may delete as many entries as are worth it");
-_Static_assert(LOG_DELETED_MAX <= LOG_DEFERRED_MAX, "the deletions of a small write force no checkpoint");
+static_assert(LOG_DELETED_MIN <= LOG_DELETED_MAX, "a write may delete as many entries as are worth it");
+static_assert(LOG_DELETED_MAX <= LOG_DEFERRED_MAX, "the deletions of a small write force no checkpoint");
 
 /* ---- the table ---- */
 
@@ -60,7 +60,7 @@ _Static_assert(LOG_DELETED_MAX <= LOG_DEFERRED_MAX, "the deletions of a small wr
  * because a run of adjacent free pages is released as a whole. */
 #define LOG_IDLE_KEPT_BYTES (3u << 20)
 
-_Static_assert(RAFT_MEMBERS_MAX + 2 <= LOG_READERS, "the senders, the applier and a snapshot transfer can all read");
+static_assert(RAFT_MEMBERS_MAX + 2 <= LOG_READERS, "the senders, the applier and a snapshot transfer can all read");
 
 /* Maximum size of the log's LMDB file, in bytes. This only reserves address space; the disk is the
  * real limit. */

@@ -7,7 +7,6 @@
 #ifndef WIRE_AUTH_AUTH_H
 #define WIRE_AUTH_AUTH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

@@ -55,9 +55,9 @@ const char *auth_outcome_text(enum auth_outcome outcome)
     return "success";
 }
 
-_Static_assert(AUTH_NAME_MAX == 200, "a text above names it");
-_Static_assert(AUTH_LIST_MAX_BYTES >> 10 == 256, "a text above names it");
-_Static_assert(AUTH_STATE_MAX_BYTES >> 20 == 64, "a text above names it");
+static_assert(AUTH_NAME_MAX == 200, "a text above names it");
+static_assert(AUTH_LIST_MAX_BYTES >> 10 == 256, "a text above names it");
+static_assert(AUTH_STATE_MAX_BYTES >> 20 == 64, "a text above names it");
 
 /* ---- what the store need not be asked for ---- */
 

@@ -3,8 +3,6 @@
 #ifndef WIRE_AUTH_AUTH_LISTS_H
 #define WIRE_AUTH_AUTH_LISTS_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 
 enum auth_list_kind { AUTH_LIST_OF_NAMES, AUTH_LIST_OF_PERMISSIONS };

@@ -3,7 +3,6 @@
 #ifndef WIRE_AUTH_AUTH_UPDATE_H
 #define WIRE_AUTH_AUTH_UPDATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

@@ -4,8 +4,6 @@
 #ifndef WIRE_AUTH_FILE_USERS_H
 #define WIRE_AUTH_FILE_USERS_H
 
-#include <stdbool.h>
-
 #include "base/bytes.h"
 
 struct file_user {

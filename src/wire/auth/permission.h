@@ -4,7 +4,6 @@
 #ifndef WIRE_AUTH_PERMISSION_H
 #define WIRE_AUTH_PERMISSION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

@@ -197,7 +197,7 @@ static void take_line(struct reader *r, size_t max, struct line *l)
     l->raw = reader_take(r, l->has_newline ? size + 1 : size);
 }
 
-_Static_assert(JSON_EMPTY_LINES_MAX_BYTES == 1048576, "the error of read_line names the limit");
+static_assert(JSON_EMPTY_LINES_MAX_BYTES == 1048576, "the error of read_line names the limit");
 
 /* Parses the next line that is not empty. It may have `max` bytes before its newline. */
 static bool read_line(struct reader *r, size_t max, struct line *l)
@@ -292,7 +292,7 @@ static bool take_lease_ttl(const struct line *l, struct record *out)
     return take_seconds(l, LEASE_TTL, &out->ttl_ms);
 }
 
-_Static_assert(COMMAND_KEY_MAX == 4096, "the error of take_head names the limit");
+static_assert(COMMAND_KEY_MAX == 4096, "the error of take_head names the limit");
 
 /* Makes *out a record with only the key and the time to live. */
 static bool take_head(const struct line *l, struct record *out)

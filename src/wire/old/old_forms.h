@@ -4,8 +4,6 @@
 #ifndef WIRE_OLD_OLD_FORMS_H
 #define WIRE_OLD_OLD_FORMS_H
 
-#include <stdbool.h>
-
 #include "wire/record.h"
 #include "wire/txn.h"
 

@@ -8,7 +8,6 @@
 #ifndef WIRE_OLD_OLD_LEASE_H
 #define WIRE_OLD_OLD_LEASE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"

@@ -7,8 +7,6 @@
 #ifndef WIRE_OLD_OLD_RULES_H
 #define WIRE_OLD_OLD_RULES_H
 
-#include <stdbool.h>
-
 #include "raft/raft.h"
 #include "wire/metadata.h"
 #include "wire/record.h"

@@ -26,7 +26,6 @@
 #include <signal.h>
 #include <stdarg.h>
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -76,7 +75,8 @@ static uint64_t count_call(void)
 }
 
 /* Runs before main, so there is only one thread. */
-__attribute__((constructor)) static void open_count(void)
+[[gnu::constructor]]
+static void open_count(void)
 {
     static atomic_ullong without_file;
     const char *path = getenv("IOF_COUNT");
@@ -304,9 +304,8 @@ char *realpath(const char *name, char *resolved)
 
 /* A build with _FORTIFY_SOURCE calls this variant. */
 char *checked_realpath(const char *name, char *resolved, size_t size) __asm__("__realpath_chk");
-char *checked_realpath(const char *name, char *resolved, size_t size)
+char *checked_realpath(const char *name, char *resolved, size_t)
 {
-    (void)size;
     return resolve(name, resolved);
 }
 

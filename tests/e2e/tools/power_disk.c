@@ -30,7 +30,6 @@
 #include <fcntl.h>
 #include <fuse3/fuse.h>
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -746,12 +745,11 @@ static int op_fallocate(const char *path, int mode, off_t offset, off_t size, st
     return 0;
 }
 
-static int op_fsync(const char *path, int datasync, struct fuse_file_info *fi)
+static int op_fsync(const char *path, int, struct fuse_file_info *fi)
 {
     struct file *f = NULL;
     int err = 0;
 
-    (void)datasync;
     pthread_mutex_lock(&lock);
     f = file_at(path, fi);
     if (f != NULL)
@@ -771,12 +769,11 @@ static int op_opendir(const char *path, struct fuse_file_info *fi)
     return f != NULL ? 0 : -ENOENT;
 }
 
-static int op_fsyncdir(const char *path, int datasync, struct fuse_file_info *fi)
+static int op_fsyncdir(const char *path, int, struct fuse_file_info *fi)
 {
     struct file *f = NULL;
     int err = 0;
 
-    (void)datasync;
     pthread_mutex_lock(&lock);
     f = file_at(path, fi);
     err = file_flush(f);
@@ -787,14 +784,12 @@ static int op_fsyncdir(const char *path, int datasync, struct fuse_file_info *fi
     return err;
 }
 
-static int op_readdir(const char *path, void *buf, fuse_fill_dir_t fill, off_t offset, struct fuse_file_info *fi,
-                      enum fuse_readdir_flags flags)
+static int op_readdir(const char *path, void *buf, fuse_fill_dir_t fill, off_t, struct fuse_file_info *fi,
+                      enum fuse_readdir_flags)
 {
     struct file *f = NULL;
     const char *directory = NULL;
 
-    (void)offset;
-    (void)flags;
     fill(buf, ".", NULL, 0, 0);
     fill(buf, "..", NULL, 0, 0);
     pthread_mutex_lock(&lock);
@@ -873,17 +868,13 @@ static int op_chmod(const char *path, mode_t mode, struct fuse_file_info *fi)
     return f != NULL ? 0 : -ENOENT;
 }
 
-static int op_utimens(const char *path, const struct timespec times[2], struct fuse_file_info *fi)
+static int op_utimens(const char *, const struct timespec[2], struct fuse_file_info *)
 {
-    (void)path;
-    (void)times;
-    (void)fi;
     return 0;
 }
 
-static int op_statfs(const char *path, struct statvfs *st)
+static int op_statfs(const char *, struct statvfs *st)
 {
-    (void)path;
     st->f_bsize = st->f_frsize = BLOCK;
     st->f_blocks = st->f_bfree = st->f_bavail = DISK_BLOCKS;
     st->f_namemax = PATH_SIZE / 2;

@@ -10,7 +10,6 @@
 #ifndef STORE_KV_HISTORY_KV_HISTORY_H
 #define STORE_KV_HISTORY_KV_HISTORY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/budget.h"

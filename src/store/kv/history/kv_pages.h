@@ -7,7 +7,6 @@
 #ifndef STORE_KV_HISTORY_KV_PAGES_H
 #define STORE_KV_HISTORY_KV_PAGES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "store/kv/history/kv_history.h"

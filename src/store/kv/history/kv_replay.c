@@ -448,8 +448,8 @@ void kv_replay_close(struct kv_replay *r)
 
 #define ITEM_BYTES (sizeof(struct item) + (1 + SLOTS_AN_ITEM) * sizeof(struct item *))
 
-_Static_assert(KV_REPLAY_KEY_BYTES + RECORD_KEY_MAX + KV_REPLAY_ROWS_MAX * ITEM_BYTES < (size_t)KV_BOOKMARKS_BYTES_MAX,
-               "the largest window fits into a bookmark");
+static_assert(KV_REPLAY_KEY_BYTES + RECORD_KEY_MAX + KV_REPLAY_ROWS_MAX * ITEM_BYTES < (size_t)KV_BOOKMARKS_BYTES_MAX,
+              "the largest window fits into a bookmark");
 
 void kv_replay_suspend(struct kv_replay *r)
 {

@@ -90,40 +90,35 @@ static bool is_of_another_user(const struct kv_walk *w, const struct history_row
     return !w->is_of_user && row->kind != KEY_EXPIRED;
 }
 
-static void note_deletion(const void *u, const struct kv_walk *w, const struct history_row *row, struct key_note *note)
+static void note_deletion(const void *, const struct kv_walk *, const struct history_row *row, struct key_note *note)
 {
-    (void)u, (void)w;
     if (row->kind != KEY_SET)
         note->is_marked = true;
 }
 
-static void note_existence(const void *u, const struct kv_walk *w, const struct history_row *row, struct key_note *note)
+static void note_existence(const void *u, const struct kv_walk *, const struct history_row *row, struct key_note *note)
 {
-    (void)w;
     if (has_record_of_then(u, row))
         note->is_marked = true;
 }
 
-static void note_any(const void *u, const struct kv_walk *w, const struct history_row *row, struct key_note *note)
+static void note_any(const void *, const struct kv_walk *, const struct history_row *, struct key_note *note)
 {
-    (void)u, (void)w, (void)row;
     note->is_marked = true;
 }
 
-static void note_other(const void *u, const struct kv_walk *w, const struct history_row *row, struct key_note *note)
+static void note_other(const void *, const struct kv_walk *w, const struct history_row *row, struct key_note *note)
 {
-    (void)u;
     if (is_of_another_user(w, row))
         note->is_marked = true;
 }
 
 /* A turn is a series of the user's changes of a key, with none of others between them. The note
  * gets the revision with which the last turn began, and a mark if another user came after it. */
-static void note_turn(const void *u, const struct kv_walk *w, const struct history_row *row, struct key_note *note)
+static void note_turn(const void *, const struct kv_walk *w, const struct history_row *row, struct key_note *note)
 {
     const bool is_in_turn = note->revision != 0 && !note->is_marked;
 
-    (void)u;
     if (is_in_turn && is_of_another_user(w, row)) {
         note->is_marked = true;
     } else if (!is_in_turn && w->is_of_user) {

@@ -4,7 +4,6 @@
 #ifndef STORE_KV_HISTORY_KV_WALK_H
 #define STORE_KV_HISTORY_KV_WALK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "store/kv/history/key_notes.h"

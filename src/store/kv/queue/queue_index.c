@@ -15,7 +15,7 @@
 
 #define CACHE_LINE 64u
 
-struct __attribute__((packed)) packed_item {
+struct [[gnu::packed]] packed_item {
     union queue_base base;
     uint32_t position;
     uint16_t shared, suffix_size;

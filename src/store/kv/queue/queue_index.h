@@ -5,7 +5,6 @@
 #ifndef STORE_KV_QUEUE_QUEUE_INDEX_H
 #define STORE_KV_QUEUE_QUEUE_INDEX_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/bytes.h"
