@@ -1,6 +1,6 @@
 # Needs Debian's autoconf, automake and pkg-config, nothing else (src/README, DEPENDENCIES).
 AC_PREREQ([2.69])
-AC_INIT([raftd], [0.9.0])
+AC_INIT([raftd], [0.10.0])
 AC_CONFIG_SRCDIR([src/raft/raft.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AM_INIT_AUTOMAKE([1.15 foreign subdir-objects -Wall])

@@ -3,7 +3,7 @@
 name: raftd
 
 x-confined: &confined
-  image: raftd:0.9.0
+  image: raftd:0.10.0
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]

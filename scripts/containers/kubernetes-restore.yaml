@@ -40,7 +40,7 @@ spec:
       type: RuntimeDefault
   containers:
     - name: raftd
-      image: raftd:0.9.0
+      image: raftd:0.10.0
       # The image has no sleep command. An empty server on loopback keeps the pod running.
       env:
         - {name: RAFTD_DATADIR, value: /idle}

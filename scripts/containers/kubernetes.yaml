@@ -75,7 +75,7 @@ spec:
                   matchLabels: {app.kubernetes.io/name: raftd}
       containers:
         - name: raftd
-          image: raftd:0.9.0
+          image: raftd:0.10.0
           env:
             - name: RAFTD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}

@@ -66,7 +66,7 @@ accept_listed_failures() {
     while read -r kind test text; do
         case $kind:$text in
         omitted:) ;;
-        message:?* | corrected:?* | internal:?*) accept_failure "$test" "$text" ;;
+        message:?* | corrected:?* | undocumented:?* | upgrade:?* | internal:?*) accept_failure "$test" "$text" ;;
         *) fail "tests/RELEASED has an invalid line: $kind $test $text" ;;
         esac
     done < <(grep -vE '^(#|$)' "$top/tests/RELEASED")

@@ -4,8 +4,8 @@
 # shellcheck disable=SC2034,SC2154 # variables for the tests, and of common.sh
 
 declare -A release_commits=([0.1.0]=7c6802a [0.2.0]=8ce99a3 [0.3.0]=7cc763d [0.4.0]=65c583c [0.5.0]=2d2934f
-    [0.6.0]=a455b68 [0.7.0]=99f68e5 [0.8.0]=8398df5)
-last_release=0.8.0
+    [0.6.0]=a455b68 [0.7.0]=99f68e5 [0.8.0]=8398df5 [0.9.0]=cbcc4bb)
+last_release=0.9.0
 
 # has_release VERSION: fails in a shallow clone or an unpacked archive.
 has_release() {
