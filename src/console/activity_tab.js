@@ -23,7 +23,7 @@ import {age, duration, number, size} from './words.js';
  *   clients: (Load & {client: string})[], users: (Load & {user: string})[], prefixes: (Load & {prefix: string})[],
  *   watch_count: number, watches: Watch[], leases_known: boolean, lease_count: number, leases: Lease[],
  *   lock_count: number, locks: Lock[], slow: Slow[]}} Activity
- * @typedef {keyof ORDERS} Order
+ * @typedef {keyof typeof ORDERS} Order
  */
 
 const POLL_MS = 2000, FEW_ROWS = 10;

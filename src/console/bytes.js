@@ -23,7 +23,7 @@ export function fromArray(array) {
   return bytes;
 }
 
-/** @type {(bytes: Bytes) => Uint8Array} */
+/** @type {(bytes: Bytes) => Uint8Array<ArrayBuffer>} */
 export const toArray = bytes => new Uint8Array(bytes.length).map((_, i) => bytes.charCodeAt(i));
 
 /** @type {(text: string) => Bytes} */

@@ -37,7 +37,7 @@ export function confirmFolderDeletion(folder) {
   const dialog = openDialog(`Delete all keys in ${shown(folder)}?`, {label: 'Count again', kind: 'danger', run});
   let counted = {total: 0, seen: 0};
 
-  /** @param {Awaited<ReturnType<countFolder>>} found */
+  /** @param {Awaited<ReturnType<typeof countFolder>>} found */
   function show(found) {
     counted = found;
     fill(dialog.body, keyList(found.first, found.total), el('p', 'soft', WAY_BACK));

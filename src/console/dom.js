@@ -80,7 +80,7 @@ const ICONS = {
   plain: 'M5.8 5.8a2.2 2.2 0 1 1 3.3 1.9C8.4 8.1 8 8.5 8 9.5M8 12.2v.3',
 };
 
-/** @param {keyof ICONS} name */
+/** @param {keyof typeof ICONS} name */
 export const icon = name =>
   svg('svg', {class: `icon icon-${name}`, viewBox: '0 0 16 16', 'aria-hidden': 'true'}, svg('path', {d: ICONS[name]}));
 

@@ -69,7 +69,7 @@ const rejecting = new Set();
 const events = new EventTarget();
 
 export const members = () => [...byId.values()].sort((a, b) => a.name.localeCompare(b.name, 'en', {numeric: true}));
-/** @type {(m: Member) => m is Reached} */
+/** @param {Member} m @returns {m is Reached} */
 export const isReached = m => m.reachedAt !== undefined;
 export const voters = () => members().filter(m => m.listed.voter);
 export const majority = () => Math.floor(voters().length / 2) + 1;

@@ -66,7 +66,7 @@ export const timeline = {
 
 // ---- questions ----
 
-/** @type {(step: Step) => step is Input} */
+/** @param {Step} step @returns {step is Input} */
 export const isInput = step => step.input !== undefined;
 
 export const lastStep = () => timeline.steps[timeline.steps.length - 1];
