@@ -4,16 +4,17 @@
 //     job_queue.mjs work COMMAND...     runs COMMAND... TEXT for each job, until none is left
 //     job_queue.mjs failed              lists the jobs that have used up their attempts
 
-// @ts-ignore: tsc may lack the type declarations of Node.js
 import {spawn} from 'node:child_process';
-// @ts-ignore
+import {once} from 'node:events';
 import {argv, env} from 'node:process';
+import {setTimeout as sleep} from 'node:timers/promises';
 import {Client, Conflict, LockTimeout, Unavailable, withLock} from './raftd_client.mjs';
 
 const CLAIM_SECONDS = Number(env.CLAIM_SECONDS ?? 30); // how long a dead worker delays its job
 const RESULT_SECONDS = 86400;
 const MAX_ATTEMPTS = 3;
-const client = new Client(env.MEMBERS.trim().split(/\s+/), env.API_TOKEN, {ca: env.CA, cert: env.CERT});
+const MEMBERS = env.MEMBERS?.trim().split(/\s+/) ?? [];
+const client = new Client(MEMBERS, env.API_TOKEN, {ca: env.CA, cert: env.CERT});
 
 /**
  * The conditions make it safe to repeat this after an error. A failed job is queued again.
@@ -32,9 +33,9 @@ async function add(name, text) {
 }
 
 /** @param {string[]} command @returns {Promise<boolean>} */
-function succeeds([program, ...args]) {
-  const child = spawn(program, args, {stdio: 'inherit'});
-  return new Promise((resolve, reject) => child.on('close', () => resolve(child.exitCode === 0)).on('error', reject));
+async function succeeds([program, ...args]) {
+  const [status] = await once(spawn(program, args, {stdio: 'inherit'}), 'close');
+  return status === 0;
 }
 
 /** @param {import('./raftd_client.mjs').Entry} job @param {string[]} command */
@@ -67,7 +68,7 @@ async function work(command) {
         if (![LockTimeout, Conflict, Unavailable].some(kind => error instanceof kind)) throw error;
       });
     }
-    await new Promise(resolve => setTimeout(resolve, 500));
+    await sleep(500);
   }
 }
 

@@ -1,29 +1,22 @@
-// A client for raftd, for Node.js 18 or later. See raftd-recipes(7).
+// A client for raftd, for Node.js 26 or later. See raftd-recipes(7).
 // It does not use fetch, which cannot tell whether a failed request was sent.
-// @ts-ignore: tsc may lack the type declarations of Node.js
 import {Buffer} from 'node:buffer';
-// @ts-ignore
 import {randomBytes, randomUUID} from 'node:crypto';
-// @ts-ignore
 import dns from 'node:dns';
-// @ts-ignore
-import {setMaxListeners} from 'node:events';
-// @ts-ignore
+import {addAbortListener} from 'node:events';
 import {readFileSync} from 'node:fs';
-// @ts-ignore
 import * as http from 'node:http';
-// @ts-ignore
 import * as https from 'node:https';
-// @ts-ignore
 import {isIP} from 'node:net';
-// @ts-ignore
-import {setImmediate as nextIteration} from 'node:timers/promises';
-// @ts-ignore
+import {buffer as readAll} from 'node:stream/consumers';
+import {setImmediate as nextIteration, setTimeout as delay} from 'node:timers/promises';
 import {createSecureContext} from 'node:tls';
-// @ts-ignore
 import {urlToHttpOptions} from 'node:url';
-// @ts-ignore
 import {inspect, promisify, types} from 'node:util';
+
+/** @import {LookupAddress} from 'node:dns' */
+/** @import {LookupFunction, Socket} from 'node:net' */
+/** @import {SecureContext} from 'node:tls' */
 
 const CONNECT_MS = 3000;
 const REQUEST_MS = 9000; // a member responds within 5 seconds, or 7 if it forwards the request
@@ -62,9 +55,8 @@ export class Cancelled extends Error {}
 class AbortError extends Cancelled {
   /** @param {unknown} cause */
   constructor(cause) {
-    super('The operation was aborted');
+    super('The operation was aborted', {cause});
     this.code = 'ABORT_ERR';
-    this.cause = cause;
   }
 }
 /** No connection could be made. */
@@ -78,6 +70,7 @@ export class Entry {
   /** @param {string} key @param {Uint8Array} value @param {number} etag the revision of the last change */
   constructor(key, value, etag) {
     this.key = key;
+    /** @type {Uint8Array} */
     this.value = value;
     this.etag = etag;
   }
@@ -92,6 +85,7 @@ export class Entry {
 export class Holder {
   /** @param {Uint8Array} value the option `value` of its withLock @param {number} fence */
   constructor(value, fence) {
+    /** @type {Uint8Array} */
     this.value = value;
     this.fence = fence;
   }
@@ -106,10 +100,10 @@ export class Holder {
  * One key in a transaction. With neither `value` nor `delete`, it is only a condition.
  * @typedef {object} Step
  * @property {string} key
- * @property {string | Uint8Array} [value]
- * @property {number} [etag] the key must have this ETag; 0: it must not exist
- * @property {number} [ttl] in seconds
- * @property {boolean} [delete]
+ * @property {string | Uint8Array | undefined} [value]
+ * @property {number | undefined} [etag] the key must have this ETag; 0: it must not exist
+ * @property {number | undefined} [ttl] in seconds
+ * @property {boolean | undefined} [delete]
  */
 
 /**
@@ -124,15 +118,14 @@ export class Holder {
 
 // ---- waiting and cancellation ----
 
+/** @param {AbortSignal | undefined} signal @param {() => void} action */
+const onAbort = (signal, action) => signal && addAbortListener(signal, action);
+
 /**
- * Returns a function that removes the action.
- * @param {AbortSignal | undefined} signal @param {() => void} action
+ * A listener on the result must be removed, or it lasts as long as any of the signals.
+ * @param {(AbortSignal | undefined)[]} signals
  */
-function onAbort(signal, action) {
-  if (signal?.aborted) action();
-  else signal?.addEventListener('abort', action, {once: true});
-  return () => signal?.removeEventListener('abort', action);
-}
+const anyOf = (...signals) => AbortSignal.any(signals.filter(signal => signal !== undefined));
 
 /** @param {AbortSignal | undefined} signal */
 const cancellationOf = signal => signal?.reason instanceof Cancelled ? signal.reason : new AbortError(signal?.reason);
@@ -146,35 +139,10 @@ function throwIfCancelled(signal) {
 const closings = new WeakMap();
 
 /** @param {Client} client */
-function closingOf(client) {
-  const closing = closings.get(client) ?? new AbortController();
-  setMaxListeners(0, closing.signal);
-  closings.set(client, closing);
-  return closing;
-}
+const closingOf = client => closings.getOrInsertComputed(client, () => new AbortController());
 
-/** Combines the three ways to end a waiting call in one signal. */
-class Wait {
-  /** @param {Client} client */
-  constructor(client) {
-    this.closing = closingOf(client).signal;
-    this.controller = new AbortController();
-    this.signal = this.controller.signal;
-  }
-
-  cancel() {
-    this.controller.abort(new Cancelled('the call was cancelled'));
-  }
-
-  /**
-   * Follows a cancelling close() and the caller's signal until the returned function is called.
-   * @param {AbortSignal | undefined} signal
-   */
-  listen(signal) {
-    const removers = [signal, this.closing].map(source => onAbort(source, () => this.controller.abort(source?.reason)));
-    return () => removers.forEach(remove => remove());
-  }
-}
+/** @param {AbortController} handle of a waiting call */
+const cancelCall = handle => handle.abort(new Cancelled('the call was cancelled'));
 
 /**
  * Returns a generator whose return() and throw() do not queue behind a pending next().
@@ -182,39 +150,31 @@ class Wait {
  * @param {(signal: AbortSignal) => AsyncGenerator<T>} generate @returns {AsyncGenerator<T>}
  */
 function cancellable(client, options, generate) {
-  const wait = new Wait(client);
+  const handle = new AbortController(), closing = closingOf(client).signal;
   async function* run() {
-    const stopListening = wait.listen(toSignal(toObject(options).signal));
+    const signal = anyOf(handle.signal, toSignal(toObject(options).signal), closing);
     try {
-      yield* generate(wait.signal);
+      yield* generate(signal);
     } catch (error) {
       if (!(error instanceof Cancelled) || error instanceof AbortError) throw error;
-    } finally {
-      stopListening();
     }
   }
   const generator = run();
   for (const name of /** @type {const} */ (['return', 'throw'])) {
     const finish = generator[name].bind(generator);
     generator[name] = (/** @type {any} */ value) => {
-      wait.cancel();
+      cancelCall(handle);
       return finish(value);
     };
   }
   return generator;
 }
 
-/** @param {number} ms @param {AbortSignal} [signal] */
-async function sleep(ms, signal) {
-  let timer, stopListening = () => {};
-  await new Promise(resolve => {
-    timer = setTimeout(resolve, ms);
-    stopListening = onAbort(signal, () => resolve(null));
-  });
-  clearTimeout(timer);
-  stopListening();
-  throwIfCancelled(signal);
-}
+/**
+ * The signal ends it early, without an error.
+ * @param {number} ms @param {AbortSignal} [signal]
+ */
+const sleep = (ms, signal) => delay(ms, undefined, {signal}).catch(() => {});
 
 /** @param {unknown} error @param {AbortSignal} [signal] */
 async function backOff(error, signal) {
@@ -222,6 +182,7 @@ async function backOff(error, signal) {
   if (!(error instanceof Unavailable)) throw error;
   console.warn(`raftd: ${error.message}; retrying`);
   await sleep(100 + 400 * Math.random(), signal);
+  throwIfCancelled(signal);
 }
 
 // ---- arguments ----
@@ -336,7 +297,7 @@ function readPem(source, name) {
   if (!source) return undefined;
   const text = types.isUint8Array(source) ? Buffer.from(source).toString() : toText(source, name);
   if (text.includes('-----BEGIN ')) return text;
-  const contents = readFileSync(source, 'utf8');
+  const contents = readFileSync(/** @type {string} */ (source), 'utf8');
   if (!contents.includes('-----BEGIN ')) throw new TypeError(`${name}: ${text} is not a PEM file`);
   return contents;
 }
@@ -345,15 +306,15 @@ function readPem(source, name) {
 function secureContextOf({ca, cert, key}) {
   if (key && !cert) throw new TypeError('the option key needs the option cert');
   const pem = {ca: readPem(ca, 'ca'), cert: readPem(cert, 'cert'), key: readPem(key || cert, 'key')};
-  if (cert && !pem.key.includes('PRIVATE KEY')) throw new TypeError('pass the private key of cert as the option key');
+  if (cert && !pem.key?.includes('PRIVATE KEY')) throw new TypeError('pass the private key of cert as the option key');
   return ca || cert ? createSecureContext(pem) : undefined;
 }
 
 // ---- connections ----
 
-/** @type {Map<string, Promise<{address: string, family: number}[]>>} */
+/** @type {Map<string, Promise<LookupAddress[]>>} */
 const runningLookups = new Map();
-/** @type {Map<string, {address: string, family: number}[]>} */
+/** @type {Map<string, LookupAddress[]>} */
 const knownAddresses = new Map();
 
 /**
@@ -362,33 +323,26 @@ const knownAddresses = new Map();
  */
 async function addressesOf(host) {
   async function lookUp() {
-    /** @type {{address: string, family: number}[]} */
     const addresses = await promisify(dns.lookup)(host, {all: true});
     knownAddresses.set(host, addresses);
     return addresses;
   }
-  const running = runningLookups.get(host) ?? lookUp().finally(() => runningLookups.delete(host));
-  runningLookups.set(host, running);
+  const running = runningLookups.getOrInsertComputed(host, () => lookUp().finally(() => runningLookups.delete(host)));
   const known = knownAddresses.get(host);
   return known ? Promise.race([running, sleep(SLOW_LOOKUP_MS).then(() => known)]) : running;
 }
 
 /**
- * Replaces dns.lookup for a socket.
- * @param {string} host @param {{all?: boolean}} options @param {Function} done
+ * Replaces dns.lookup for a socket with autoSelectFamily, which always asks for all addresses.
+ * @type {LookupFunction}
  */
-function lookup(host, {all}, done) {
-  addressesOf(host).then(addresses => {
-    if (all) return done(null, addresses);
-    // Before 18.13, Node.js tries only one address, and raftd listens on IPv4 by default.
-    const {address, family} = addresses.find(({family}) => family === 4) ?? addresses[0];
-    done(null, address, family);
-  }, error => done(error));
-}
+const lookup = (host, options, done) => {
+  addressesOf(host).then(addresses => done(null, addresses), error => done(error, []));
+};
 
 /**
  * Resolves when a new socket has connected. The look-up of a name has its own time limit.
- * @param {any} socket @param {number} timeoutMs @param {boolean} needsLookup
+ * @param {Socket} socket @param {number} timeoutMs @param {boolean} needsLookup
  */
 function connected(socket, timeoutMs, needsLookup) {
   const failAfter = (/** @type {number} */ ms, /** @type {string} */ what) =>
@@ -401,7 +355,7 @@ function connected(socket, timeoutMs, needsLookup) {
   });
   socket.once('close', () => clearTimeout(timer));
   return new Promise(resolve => {
-    socket.once(socket.encrypted ? 'secureConnect' : 'connect', () => resolve(clearTimeout(timer)));
+    socket.once('encrypted' in socket ? 'secureConnect' : 'connect', () => resolve(clearTimeout(timer)));
   });
 }
 
@@ -423,7 +377,7 @@ class Slots {
   /** @param {number} count */
   constructor(count) {
     this.free = count;
-    /** @type {Set<{resolve: Function, reject: Function}>} */
+    /** @type {Set<PromiseWithResolvers<void>>} */
     this.waiting = new Set();
   }
 
@@ -433,21 +387,19 @@ class Slots {
       this.free--;
       return;
     }
-    let stopListening = () => {};
-    const isAcquired = await new Promise((resolve, reject) => {
-      const waiter = {resolve, reject};
-      this.waiting.add(waiter);
-      stopListening = onAbort(signal, () => {
-        this.waiting.delete(waiter);
-        resolve(false);
-      });
-    }).finally(() => stopListening());
-    if (!isAcquired) throwIfCancelled(signal);
+    /** @type {PromiseWithResolvers<void>} */
+    const waiter = Promise.withResolvers();
+    this.waiting.add(waiter);
+    using listener = onAbort(signal, () => {
+      this.waiting.delete(waiter);
+      waiter.reject(cancellationOf(signal));
+    });
+    await waiter.promise;
   }
 
   release() {
     const [next] = this.waiting;
-    if (this.waiting.delete(next)) next.resolve(true);
+    if (this.waiting.delete(next)) next.resolve();
     else this.free++;
   }
 
@@ -461,7 +413,7 @@ class Slots {
 /**
  * Returns a function that stops the timer. Node.js reports only one timeout to each request, and
  * the agent's IDLE_MS may have used it up while connecting, so this listens to the socket.
- * @param {any} socket @param {number} ms @param {() => void} action
+ * @param {Socket} socket @param {number} ms @param {() => void} action
  */
 function onSilence(socket, ms, action) {
   socket.setTimeout(ms).on('timeout', action);
@@ -470,7 +422,7 @@ function onSilence(socket, ms, action) {
 
 /** The connections to one address. Idle ones do not keep the program alive. */
 class Pool {
-  /** @param {string} origin @param {object | undefined} secureContext */
+  /** @param {string} origin @param {SecureContext | undefined} secureContext */
   constructor(origin, secureContext) {
     const {protocol, hostname, port} = urlToHttpOptions(new URL(origin));
     this.transport = protocol === 'https:' ? https : http;
@@ -479,23 +431,23 @@ class Pool {
       keepAlive: true, timeout: IDLE_MS, maxFreeSockets: MAX_CALLS, scheduling: 'lifo',
       lookup, autoSelectFamily: true, secureContext, maxCachedSessions: 0,
     });
-    /** @type {WeakMap<object, number>} */
+    /** @type {WeakMap<Socket, number>} */
     this.idleSince = new WeakMap();
-    this.agent.on('free', (/** @type {object} */ socket) => this.idleSince.set(socket, performance.now()));
+    this.agent.on('free', socket => this.idleSince.set(socket, performance.now()));
     this.handshakes = new Slots(MAX_HANDSHAKES);
     this.renewalHandshakes = new Slots(MAX_HANDSHAKES); // a lock must not expire behind a burst
   }
 
-  /** @returns {any[]} the agent uses the last one next */
+  /** The agent uses the last one next. */
   idleSockets() {
-    return Object.values(this.agent.freeSockets).flat().filter(socket => !socket.destroyed);
+    return Object.values(this.agent.freeSockets).flatMap(sockets => sockets ?? []).filter(socket => !socket.destroyed);
   }
 
   closeIdle() {
     for (const socket of this.idleSockets()) socket.destroy();
   }
 
-  /** @param {object} socket */
+  /** @param {Socket} socket */
   idleMs(socket) {
     return performance.now() - (this.idleSince.get(socket) ?? 0);
   }
@@ -521,8 +473,8 @@ class Pool {
   }
 
   /**
-   * Resolves to an http.IncomingMessage. NotApplied means that the request was not sent.
-   * @param {string} method @param {string} path @param {Options} options @returns {Promise<any>}
+   * NotApplied means that the request was not sent.
+   * @param {string} method @param {string} path @param {Options} options @returns {Promise<http.IncomingMessage>}
    */
   async send(method, path, options) {
     if (method !== 'GET' && this.needsCheck()) {
@@ -560,7 +512,7 @@ class Pool {
 
   /**
    * Sends a request on the next idle connection, or on a new one if there is none.
-   * @param {string} method @param {string} path @param {Options} options @returns {Promise<any>}
+   * @param {string} method @param {string} path @param {Options} options @returns {Promise<http.IncomingMessage>}
    */
   exchange(method, path, options, onConnected = () => {}) {
     const {headers, body, timeoutMs = REQUEST_MS, signal} = options;
@@ -574,10 +526,11 @@ class Pool {
         state = 'cancelled';
         request.destroy(new Cancelled());
       }
-      request.on('socket', async (/** @type {any} */ socket) => {
+      request.on('socket', async socket => {
         // Cancelled earlier, the request would leave a connecting socket among the idle ones.
-        request.once('close', onAbort(signal, cancel));
-        if (!request.reusedSocket) await connected(socket, timeoutMs, !isIP(this.address.hostname));
+        const listener = onAbort(signal, cancel);
+        request.once('close', () => listener?.[Symbol.dispose]());
+        if (!request.reusedSocket) await connected(socket, timeoutMs, !isIP(request.host));
         else if (method !== 'GET') await this.closeIfStale(socket);
         onConnected();
         if (socket.destroyed) return;
@@ -587,11 +540,11 @@ class Pool {
           request.destroy(new Error('timed out'));
         }));
       });
-      request.on('response', (/** @type {any} */ response) => {
+      request.on('response', response => {
         state = 'answered';
         resolve(response);
       });
-      request.on('error', (/** @type {any} */ error) => {
+      request.on('error', (/** @type {NodeJS.ErrnoException} */ error) => {
         if (state === 'answered') return; // the reader of the response gets the error
         if (state === 'cancelled') return reject(cancellationOf(signal));
         this.closeIdle(); // the other connections have probably failed, too
@@ -605,7 +558,7 @@ class Pool {
 
   /**
    * While a program blocks its event loop, the agent notices neither a timeout nor a close.
-   * @param {any} socket
+   * @param {Socket} socket
    */
   async closeIfStale(socket) {
     await nextIteration();
@@ -616,19 +569,12 @@ class Pool {
 
 // ---- responses ----
 
-/** @param {any} response @returns {Promise<any>} a Buffer */
-function readAll(response) {
-  return new Promise((resolve, reject) => {
-    /** @type {Uint8Array[]} */
-    const pieces = [];
-    response.on('data', (/** @type {Uint8Array} */ piece) => pieces.push(piece));
-    response.on('end', () => resolve(Buffer.concat(pieces))).on('error', reject);
-  });
-}
+/** @param {http.IncomingMessage} response only a request that a server receives has no status */
+const statusOf = response => /** @type {number} */ (response.statusCode);
 
-/** @param {any} response */
+/** @param {http.IncomingMessage} response */
 async function checkStatus(response) {
-  const status = response.statusCode;
+  const status = statusOf(response);
   if (status < 300 || [304, 404, 410, 412].includes(status)) return response;
   const message = `${status} ${await readAll(response)}`.trim();
   // A proxy can send any of these statuses after it has passed the request on.
@@ -723,12 +669,14 @@ class Increment {
     this.by = by;
     this.ttl = ttl;
     this.deadline = deadline;
-    /** @type {(result: number | Error) => void} */
-    this.settle = () => {};
-    /** @type {Promise<number>} */
-    this.result = new Promise((resolve, reject) => {
-      this.settle = result => typeof result === 'number' ? resolve(result) : reject(result);
-    });
+    /** @type {PromiseWithResolvers<number>} */
+    this.result = Promise.withResolvers();
+  }
+
+  /** @param {number | Error} result */
+  settle(result) {
+    if (typeof result === 'number') this.result.resolve(result);
+    else this.result.reject(result);
   }
 
   /**
@@ -753,15 +701,28 @@ const conflictPauseMs = (conflicts, attemptMs) => Math.random() * Math.min(1000,
 /**
  * Each of `ca`, `cert` and `key` is the name or the contents of a PEM file.
  * @typedef {object} ClientOptions
- * @property {number} [timeout] a call retries for this many seconds, but only if that is safe
- * @property {boolean} [retryProxyErrors] false: do not repeat a write after a proxy's own 408, 429 or 503
- * @property {string | Uint8Array} [ca] replaces the CAs that Node.js trusts
- * @property {string | Uint8Array} [cert] the client certificate
- * @property {string | Uint8Array} [key] its private key, unless `cert` contains it
+ * @property {number | undefined} [timeout] a call retries for this many seconds, but only if that is safe
+ * @property {boolean | undefined} [retryProxyErrors] false: do not repeat a write after a proxy's own 408, 429 or 503
+ * @property {string | Uint8Array | undefined} [ca] replaces the CAs that Node.js trusts
+ * @property {string | Uint8Array | undefined} [cert] the client certificate
+ * @property {string | Uint8Array | undefined} [key] its private key, unless `cert` contains it
  */
 
 /** Any number of concurrent tasks can share a client. */
 export class Client {
+  /** Where the last redirect has led. */
+  #leader = '';
+  /** A leader for which the followers must forward. */
+  #unreachable = '';
+  #secureContext;
+  /** @type {Map<string, Pool>} by origin */
+  #pools = new Map();
+  #slots = new Slots(MAX_CALLS);
+  /** @type {Map<string, {error: unknown, time: number}>} the last one of each member */
+  #failures = new Map();
+  /** @type {Map<string, Increment[]>} by key: the calls for the next swap */
+  #increments = new Map();
+
   /** @param {string[]} members @param {string} [token] @param {ClientOptions} options */
   constructor(members, token, options = {}) {
     const {timeout = 30, retryProxyErrors = true, ...certificates} = toObject(options);
@@ -774,52 +735,39 @@ export class Client {
     this.headers = token ? {Authorization: `Bearer ${token.trim()}`} : {};
     this.timeout = toTimeout(timeout);
     this.retryProxyErrors = Boolean(retryProxyErrors);
-    /** @private where the last redirect has led */
-    this.leader = '';
-    /** @private a leader for which the followers must forward */
-    this.unreachable = '';
-    /** @private */
-    this.secureContext = secureContextOf(certificates);
-    /** @private @type {Map<string, Pool>} by origin */
-    this.pools = new Map();
-    /** @private */
-    this.slots = new Slots(MAX_CALLS);
-    /** @private @type {Map<string, {error: unknown, time: number}>} the last one of each member */
-    this.failures = new Map();
-    /** @private @type {Map<string, Increment[]>} by key: the calls for the next swap */
-    this.increments = new Map();
+    this.#secureContext = secureContextOf(certificates);
   }
 
   /**
    * Closes the idle connections. With `cancel`, it also ends the watches, long polls and lock
    * waiters. Other calls continue, held locks stay held, and later calls connect again.
-   * @param {{cancel?: boolean}} [options]
+   * @param {{cancel?: boolean | undefined}} [options]
    */
   close(options) {
     if (options?.cancel) {
       closingOf(this).abort(new Cancelled('the client was closed'));
       closings.delete(this);
     }
-    for (const pool of this.pools.values()) pool.closeIdle();
+    for (const pool of this.#pools.values()) pool.closeIdle();
   }
 
   // ---- keys ----
 
   /** @param {string} key */
   async get(key) {
-    const got = await this.retry('GET', `/db/${encodeKey(key)}`, {});
+    const got = await this.#retry('GET', `/db/${encodeKey(key)}`, {});
     return got.status === 404 ? null : new Entry(key, got.bytes, revisionOf(got));
   }
 
   /**
    * Returns a consistent snapshot, sorted by key.
-   * @param {string} prefix @param {{after?: string, limit?: number}} options
+   * @param {string} prefix @param {{after?: string | undefined, limit?: number | undefined}} options
    */
   async list(prefix = '', options = {}) {
     const {after, limit} = toObject(options);
     const query = new URLSearchParams({prefix: toText(prefix, 'the prefix'), after: toText(after ?? '', 'after')});
     if (limit !== undefined) query.set('limit', String(toInteger(limit, 'limit')));
-    return parseListing(await this.retry('GET', `/db/?${query}`, LISTING)).map(entryOf);
+    return parseListing(await this.#retry('GET', `/db/?${query}`, LISTING)).map(entryOf);
   }
 
   /**
@@ -832,12 +780,12 @@ export class Client {
 
   /**
    * Returns whether the key existed.
-   * @param {string} key @param {{etag?: number}} options
+   * @param {string} key @param {{etag?: number | undefined}} options
    */
   async delete(key, options = {}) {
     const {etag} = toObject(options);
     const headers = etag === undefined ? undefined : {'If-Match': `"${toInteger(etag, 'etag')}"`};
-    return (await this.retry('DELETE', `/db/${encodeKey(key)}`, {headers})).status === 204;
+    return (await this.#retry('DELETE', `/db/${encodeKey(key)}`, {headers})).status === 204;
   }
 
   /**
@@ -845,7 +793,7 @@ export class Client {
    * @param {Step[]} steps @returns {Promise<number>}
    */
   async transaction(steps) {
-    return JSON.parse(bodyOf(await this.retry('POST', '/txn', {body: linesOf(steps)}))).revision;
+    return JSON.parse(bodyOf(await this.#retry('POST', '/txn', {body: linesOf(steps)}))).revision;
   }
 
   // ---- counters ----
@@ -858,19 +806,19 @@ export class Client {
   async increment(key, by = 1, options = {}) {
     encodeKey(key);
     const amount = toInteger(typeof by === 'boolean' ? Number(by) : by, 'the increment', Number.MIN_SAFE_INTEGER);
-    const call = new Increment(amount, toTtl(toObject(options).ttl), this.newDeadline());
-    const queue = this.increments.get(key);
+    const call = new Increment(amount, toTtl(toObject(options).ttl), this.#newDeadline());
+    const queue = this.#increments.get(key);
     if (queue) queue.push(call);
-    else this.serveIncrements(key, [call]);
-    return call.result;
+    else this.#serveIncrements(key, [call]);
+    return call.result.promise;
   }
 
   /**
    * Combines the waiting calls in one swap at a time, so that they do not conflict with each other.
-   * @private @param {string} key @param {Increment[]} queue
+   * @param {string} key @param {Increment[]} queue
    */
-  async serveIncrements(key, queue) {
-    this.increments.set(key, queue);
+  async #serveIncrements(key, queue) {
+    this.#increments.set(key, queue);
     /** @type {Increment[]} */
     let batch = [];
     let conflicts = 0;
@@ -879,7 +827,7 @@ export class Client {
       batch = batch.concat(queue.splice(0));
       const start = performance.now();
       try {
-        const results = await this.addAll(key, batch);
+        const results = await this.#addAll(key, batch);
         batch.splice(0).forEach((call, i) => call.settle(results[i]));
         conflicts = 0;
       } catch (error) {
@@ -887,16 +835,16 @@ export class Client {
         if (batch.length > 0) await sleep(conflictPauseMs(conflicts++, performance.now() - start));
       }
     }
-    this.increments.delete(key);
+    this.#increments.delete(key);
   }
 
   /**
    * Makes one compare-and-swap, and returns the result of each call.
-   * @private @param {string} key @param {Increment[]} calls
+   * @param {string} key @param {Increment[]} calls
    */
-  async addAll(key, calls) {
+  async #addAll(key, calls) {
     const [{deadline}] = calls, marker = `${key}.pending-${randomUUID()}`;
-    const counter = await this.readCounter(key, deadline);
+    const counter = await this.#readCounter(key, deadline);
     if (!/^\s*[-+]?\d+\s*$/.test(counter.text)) throw new RangeError(`${key} is not an integer`);
     let sum = BigInt(counter.text), {ttl} = counter;
     const results = calls.map(call => {
@@ -907,62 +855,62 @@ export class Client {
       return Number(next);
     });
     if (results.every(result => result instanceof RangeError)) return results;
-    if (!await this.swap({key, value: String(sum), etag: counter.etag, ttl}, marker))
+    if (!await this.#swap({key, value: String(sum), etag: counter.etag, ttl}, marker))
       throw new NotApplied(`other clients keep changing ${key}`);
     // If this fails, the marker expires.
-    await this.repeatTransaction([{key: marker, delete: true}]).catch(() => {});
+    await this.#repeatTransaction([{key: marker, delete: true}]).catch(() => {});
     return results;
   }
 
   /**
    * Returns whose get and transaction a counter uses. A subclass may rename keys in those. But its
    * get alone may be a cache or a parser, and its increment would already have renamed the key.
-   * @private @returns {Client}
+   * @returns {Client}
    */
-  counterMethods() {
+  #counterMethods() {
     const own = Client.prototype;
     return this.transaction !== own.transaction && this.increment === own.increment ? this : own;
   }
 
   /**
    * An overriding transaction may edit the steps that it is given.
-   * @private @param {Step[]} steps
+   * @param {Step[]} steps
    */
-  counterTransaction(steps) {
-    return this.counterMethods().transaction.call(this, steps.map(step => ({...step})));
+  #counterTransaction(steps) {
+    return this.#counterMethods().transaction.call(this, steps.map(step => ({...step})));
   }
 
-  /** @private @param {string} key @param {number} deadline @returns {Promise<Counter>} */
-  async readCounter(key, deadline) {
-    const missing = {text: '0', etag: 0}, {get} = this.counterMethods();
+  /** @param {string} key @param {number} deadline @returns {Promise<Counter>} */
+  async #readCounter(key, deadline) {
+    const missing = {text: '0', etag: 0}, {get} = this.#counterMethods();
     try {
-      if (get === Client.prototype.get) return await this.listCounter(key, deadline) ?? missing;
+      if (get === Client.prototype.get) return await this.#listCounter(key, deadline) ?? missing;
     } catch (error) {
       if (!isForbidden(error)) throw error; // the user's permission may be for this key only
     }
     const entry = await get.call(this, key);
-    return entry ? this.addTtl(entry, deadline) : missing;
+    return entry ? this.#addTtl(entry, deadline) : missing;
   }
 
   /**
    * Unlike a plain read, a listing shows whether the key expires, which usually saves a request.
-   * @private @param {string} key @param {number} deadline @returns {Promise<Counter | null>}
+   * @param {string} key @param {number} deadline @returns {Promise<Counter | null>}
    */
-  async listCounter(key, deadline) {
-    const [line] = parseListing(await this.retry('GET', `/db/?prefix=${encodeKey(key)}&limit=1`, LISTING, {deadline}));
+  async #listCounter(key, deadline) {
+    const [line] = parseListing(await this.#retry('GET', `/db/?prefix=${encodeKey(key)}&limit=1`, LISTING, {deadline}));
     if (!line || keyOf(line) !== key) return null;
-    return line.ttl || line.lease_ttl ? this.addTtl(entryOf(line), deadline) : entryOf(line);
+    return line.ttl || line.lease_ttl ? this.#addTtl(entryOf(line), deadline) : entryOf(line);
   }
 
   /**
    * With another ETag, the TTL is that of a later value, and the swap will fail, or a subclass has
    * renamed the entry.
-   * @private @param {Entry} entry @param {number} deadline @returns {Promise<Counter>}
+   * @param {Entry} entry @param {number} deadline @returns {Promise<Counter>}
    */
-  async addTtl(entry, deadline) {
+  async #addTtl(entry, deadline) {
     let got;
     try {
-      if (entry.key) got = await this.retry('GET', `/ttl/${encodeKey(entry.key)}`, {}, {deadline});
+      if (entry.key) got = await this.#retry('GET', `/ttl/${encodeKey(entry.key)}`, {}, {deadline});
     } catch (error) {
       if (!isForbidden(error)) throw error;
     }
@@ -974,13 +922,13 @@ export class Client {
 
   /**
    * Returns whether the conditional step was applied. The marker tells if a response is lost.
-   * @private @param {Step} step @param {string} marker
+   * @param {Step} step @param {string} marker
    */
-  async swap(step, marker) {
+  async #swap(step, marker) {
     const steps = [step, {key: marker, value: '', etag: 0, ttl: MARKER_SECONDS}];
     const expiry = performance.now() + 1000 * MARKER_SECONDS;
     try {
-      await this.counterTransaction(steps);
+      await this.#counterTransaction(steps);
       return true;
     } catch (error) {
       if (error instanceof Conflict) return false;
@@ -989,10 +937,10 @@ export class Client {
     }
     try {
       // Once a repetition has a response, the first attempt can no longer be applied.
-      await this.repeatTransaction(steps).catch(error => {
+      await this.#repeatTransaction(steps).catch(error => {
         if (!(error instanceof Conflict)) throw error;
       });
-      const isApplied = Boolean(await this.counterMethods().get.call(this, marker));
+      const isApplied = Boolean(await this.#counterMethods().get.call(this, marker));
       if (performance.now() < expiry) return isApplied;
     } catch (error) {
       throw new UnknownOutcome(String(error));
@@ -1002,13 +950,13 @@ export class Client {
 
   /**
    * Retries after an unknown outcome, too.
-   * @private @param {Step[]} steps
+   * @param {Step[]} steps
    */
-  async repeatTransaction(steps) {
-    const deadline = this.newDeadline();
+  async #repeatTransaction(steps) {
+    const deadline = this.#newDeadline();
     for (;;) {
       try {
-        return await this.counterTransaction(steps);
+        return await this.#counterTransaction(steps);
       } catch (error) {
         if (!(error instanceof UnknownOutcome) || performance.now() >= deadline) throw error;
         await backOff(error);
@@ -1018,17 +966,16 @@ export class Client {
 
   // ---- requests ----
 
-  /** @private */
-  newDeadline() {
+  #newDeadline() {
     return performance.now() + 1000 * this.timeout;
   }
 
-  /** @private @param {string} method @param {string} path @param {Options} options */
-  async retry(method, path, options, {deadline = this.newDeadline()} = {}) {
+  /** @param {string} method @param {string} path @param {Options} options */
+  async #retry(method, path, options, {deadline = this.#newDeadline()} = {}) {
     /** @type {Error[]} repeated attempts that may have been applied */
     const doubts = [];
     try {
-      return await this.attemptUntilAnswered(() => this.request(method, path, options), {deadline, doubts});
+      return await this.#attemptUntilAnswered(() => this.request(method, path, options), {deadline, doubts});
     } catch (error) {
       // A conflict, too, may be due to such an attempt.
       throw error instanceof UnknownOutcome ? error : doubts[0] ?? error;
@@ -1036,15 +983,15 @@ export class Client {
   }
 
   /**
-   * @private @param {() => ReturnType<Client['request']>} attempt
+   * @param {() => ReturnType<Client['request']>} attempt
    * @param {{deadline: number, doubts: Error[]}} rules
    */
-  async attemptUntilAnswered(attempt, {deadline, doubts}) {
+  async #attemptUntilAnswered(attempt, {deadline, doubts}) {
     const start = performance.now();
     for (;;) {
-      await this.awaitTurn(deadline);
+      await this.#awaitTurn(deadline);
       try {
-        const got = await attempt().finally(() => this.slots.release());
+        const got = await attempt().finally(() => this.#slots.release());
         if (got.status === 412) throw new Conflict('a key does not have the expected ETag');
         return got;
       } catch (error) {
@@ -1053,30 +1000,30 @@ export class Client {
           doubts.push(error);
         }
         if (performance.now() >= deadline) throw error;
-        this.checkTrust(start);
+        this.#checkTrust(start);
         await backOff(error);
       }
     }
   }
 
-  /** @private @param {number} deadline */
-  async awaitTurn(deadline) {
+  /** @param {number} deadline */
+  async #awaitTurn(deadline) {
     const limit = Math.max(deadline, performance.now() + REQUEST_MS); // the timeout may be 0
-    const isBehind = this.slots.free === 0;
-    await this.slots.acquire();
+    const isBehind = this.#slots.free === 0;
+    await this.#slots.acquire();
     if (!isBehind || performance.now() < limit) return;
-    this.slots.release();
+    this.#slots.release();
     throw new NotApplied('timed out behind the earlier calls of this client');
   }
 
   /**
    * Reports a wrong certificate once no member is left to try, because waiting will not help.
-   * @private @param {number} since earlier failures do not count
+   * @param {number} since earlier failures do not count
    */
-  checkTrust(since) {
+  #checkTrust(since) {
     let untrusted;
     for (const member of this.members) {
-      const failure = this.failures.get(member);
+      const failure = this.#failures.get(member);
       if (!failure || failure.time < since) return;
       if (failure.error instanceof Untrusted) untrusted = new Untrusted(`${member}: ${failure.error.message}`);
       else if (!(failure.error instanceof Unreachable)) return;
@@ -1086,39 +1033,37 @@ export class Client {
 
   /**
    * A write that is forwarded to a dead leader would have an unknown outcome.
-   * @private @param {Options} options @returns {Promise<boolean>}
+   * @param {Options} options @returns {Promise<boolean>}
    */
-  async hasLeader({timeoutMs, signal}) {
+  async #hasLeader({timeoutMs, signal}) {
     return (await this.request('GET', '/readyz/linearizable_read', {timeoutMs, signal})).status === 200;
   }
 
-  /** @private @param {string} origin */
-  poolOf(origin) {
-    const pool = this.pools.get(origin) ?? new Pool(origin, this.secureContext);
-    this.pools.set(origin, pool);
-    return pool;
+  /** @param {string} origin */
+  #poolOf(origin) {
+    return this.#pools.getOrInsertComputed(origin, () => new Pool(origin, this.#secureContext));
   }
 
-  /** @private @param {string} member @param {string} method @param {string} path @param {Options} options */
-  async open(member, method, path, options) {
+  /** @param {string} member @param {string} method @param {string} path @param {Options} options */
+  async #open(member, method, path, options) {
     const headers = {...this.headers, ...options.headers};
-    let origin = method === 'GET' ? member : this.leader || member;
+    let origin = method === 'GET' ? member : this.#leader || member;
     for (let i = 0; i < 5; i++) {
       let got;
       try {
-        got = await this.poolOf(origin).send(method, path, {...options, headers});
+        got = await this.#poolOf(origin).send(method, path, {...options, headers});
       } catch (error) {
-        if (!(error instanceof NotApplied) || origin === member || !await this.hasLeader(options)) throw error;
-        this.leader = '';
-        this.unreachable = origin;
+        if (!(error instanceof NotApplied) || origin === member || !await this.#hasLeader(options)) throw error;
+        this.#leader = '';
+        this.#unreachable = origin;
         origin = member;
         continue;
       }
       if (got.statusCode !== 307 && got.headers['raftd-cause'] !== 'loopback_leader') return checkStatus(got);
       await readAll(got).catch(() => {}); // this frees the connection
       const leader = new URL(got.headers.location ?? origin).origin;
-      if (leader === origin || leader === this.unreachable) headers['Raftd-Forward'] = '1';
-      else if (origin.startsWith('http:') || leader.startsWith('https:')) this.leader = origin = leader;
+      if (leader === origin || leader === this.#unreachable) headers['Raftd-Forward'] = '1';
+      else if (origin.startsWith('http:') || leader.startsWith('https:')) this.#leader = origin = leader;
       else throw new NotApplied('the leader does not use TLS');
     }
     throw new NotApplied('too many redirects');
@@ -1126,13 +1071,13 @@ export class Client {
 
   /**
    * Returns the error to report.
-   * @private @param {string} member @param {string} method @param {any} error
+   * @param {string} member @param {string} method @param {any} error
    */
-  failOver(member, method, error) {
+  #failOver(member, method, error) {
     if (error instanceof Rejected || error instanceof Cancelled) return error;
     this.members = [...this.members.filter(other => other !== member), member];
-    this.leader = '';
-    this.failures.set(member, {error, time: performance.now()});
+    this.#leader = '';
+    this.#failures.set(member, {error, time: performance.now()});
     const OfWrite = error instanceof ProxyRefusal ? ProxyRefusal : UnknownOutcome;
     const Otherwise = method === 'GET' ? NotApplied : OfWrite;
     const Kind = [Untrusted, Unreachable, NotApplied].find(kind => error instanceof kind) ?? Otherwise;
@@ -1149,19 +1094,17 @@ export class Client {
     if (typeof method !== 'string' || !/^[a-z]+$/i.test(method)) throw wrongType('the method', 'a word', method);
     if (typeof path !== 'string') throw wrongType('the path', 'a string', path);
     const [member] = this.members, verb = method.toUpperCase();
-    const wait = verb === 'GET' && /[?&](wait|watch)\b/.test(path) ? new Wait(this) : null;
+    const closing = verb === 'GET' && /[?&](wait|watch)\b/.test(path) ? closingOf(this).signal : null;
     const target = path.replace(/[^!-~]+/g, encodeURIComponent), prepared = await prepare(toObject(options));
-    const stopListening = wait?.listen(prepared.signal), signal = wait?.signal ?? prepared.signal;
+    const signal = closing ? anyOf(prepared.signal, closing) : prepared.signal;
     try {
-      const got = await this.open(member, verb, target, {...prepared, signal});
+      const got = await this.#open(member, verb, target, {...prepared, signal});
       const bytes = await readAll(got);
       if (verb === 'GET') throwIfCancelled(signal); // the body may be incomplete
-      return {status: got.statusCode, etag: got.headers.etag ?? '"0"', body: bytes.toString(), bytes};
+      return {status: statusOf(got), etag: got.headers.etag ?? '"0"', body: bytes.toString(), bytes};
     } catch (error) {
       if (verb === 'GET') throwIfCancelled(signal);
-      throw this.failOver(member, verb, error);
-    } finally {
-      stopListening?.();
+      throw this.#failOver(member, verb, error);
     }
   }
 
@@ -1174,14 +1117,14 @@ export class Client {
    * @returns {AsyncGenerator<Update>}
    */
   watch(prefix, since = null, options = {}) {
-    return cancellable(this, options, signal => this.streamUpdates(prefix, since, signal));
+    return cancellable(this, options, signal => this.#streamUpdates(prefix, since, signal));
   }
 
   /**
-   * @private @param {string} prefix @param {number | null} since @param {AbortSignal} signal
+   * @param {string} prefix @param {number | null} since @param {AbortSignal} signal
    * @returns {AsyncGenerator<Update>}
    */
-  async* streamUpdates(prefix, since, signal) {
+  async* #streamUpdates(prefix, since, signal) {
     prefix = toText(prefix, 'the prefix');
     if (since !== null) since = toInteger(since, 'since');
     for (;;) {
@@ -1190,7 +1133,7 @@ export class Client {
       let changes = new Map(); // an incomplete revision is sent again
       let got;
       try {
-        got = await this.open(member, 'GET', path, {timeoutMs: SILENCE_MS, signal});
+        got = await this.#open(member, 'GET', path, {timeoutMs: SILENCE_MS, signal});
         if (got.statusCode === 410) since = null;
         for await (const line of jsonLines(got.statusCode === 200 ? got.setEncoding('utf8') : [])) {
           throwIfCancelled(signal);
@@ -1207,7 +1150,7 @@ export class Client {
         throw new Error(`the watch ended (status ${got.statusCode})`);
       } catch (error) {
         throwIfCancelled(signal);
-        await backOff(this.failOver(member, 'GET', error), signal);
+        await backOff(this.#failOver(member, 'GET', error), signal);
       } finally {
         got?.destroy();
       }
@@ -1221,7 +1164,7 @@ export class Client {
    * @param {string} key
    */
   async holder(key) {
-    return holderOf(await this.retry('GET', `/db/${encodeKey(key)}`, {}));
+    return holderOf(await this.#retry('GET', `/db/${encodeKey(key)}`, {}));
   }
 
   /**
@@ -1346,16 +1289,13 @@ class Claim {
 
   /** Renews the key in the background, and returns a function that releases it. */
   keepAlive() {
-    let done = false, wake = () => {};
+    const releasing = new AbortController();
     const run = async () => {
       while (this.held()) {
         try {
-          if (done) return await this.ifMine('DELETE');
+          if (releasing.signal.aborted) return await this.ifMine('DELETE');
           await this.renew();
-          await new Promise(resolve => {
-            const timer = setTimeout(resolve, done ? 0 : this.intervalMs);
-            wake = () => resolve(clearTimeout(timer));
-          });
+          await sleep(this.intervalMs, releasing.signal);
         } catch (error) {
           await backOff(error);
         }
@@ -1365,8 +1305,7 @@ class Claim {
       this.heldUntil = 0;
     });
     return () => {
-      done = true;
-      wake();
+      releasing.abort();
       return running;
     };
   }
@@ -1530,10 +1469,10 @@ class Waiter {
 
 /**
  * @typedef {object} LockOptions
- * @property {number} [timeout] the seconds after which withLock throws LockTimeout
- * @property {boolean} [fair] wait in the order of arrival
- * @property {string | Uint8Array} [value] what Client.holder returns, such as the holder's address
- * @property {AbortSignal} [signal] ends the wait with an AbortError
+ * @property {number | undefined} [timeout] the seconds after which withLock throws LockTimeout
+ * @property {boolean | undefined} [fair] wait in the order of arrival
+ * @property {string | Uint8Array | undefined} [value] what Client.holder returns, such as the holder's address
+ * @property {AbortSignal | undefined} [signal] ends the wait with an AbortError
  */
 
 /**
@@ -1545,23 +1484,15 @@ class Waiter {
  * @param {LockOptions} options @returns {Promise<T> & {cancel: () => void}}
  */
 export function withLock(client, key, ttl, work, options = {}) {
-  /** @type {Wait | undefined} */
-  let wait;
+  const handle = new AbortController();
   async function run() {
     const {timeout = Infinity, fair = false, value, signal} = toObject(options);
     if (typeof work !== 'function') throw wrongType('the work', 'a function', work);
     if (typeof (fair || false) !== 'boolean') throw wrongType('fair', 'true or false', fair);
     const bytes = value ? toBytes(value) : undefined;
     const lock = new Claim(client, key, toNumber(ttl, 'ttl', 1, MAX_TTL_SECONDS), randomUUID(), bytes);
-    wait = new Wait(client);
-    const waiter = new Waiter(lock, {timeout: toTimeout(timeout), fair, signal: wait.signal});
-    const stopListening = wait.listen(toSignal(signal));
-    let release;
-    try {
-      release = await waiter.hold();
-    } finally {
-      stopListening();
-    }
+    const cancellation = anyOf(handle.signal, toSignal(signal), closingOf(client).signal);
+    const release = await new Waiter(lock, {timeout: toTimeout(timeout), fair, signal: cancellation}).hold();
     heldHere.add(lock);
     try {
       return await work({key, fence: lock.etag, held: () => lock.held()});
@@ -1570,5 +1501,5 @@ export function withLock(client, key, ttl, work, options = {}) {
       await release();
     }
   }
-  return Object.assign(run(), {cancel: () => wait?.cancel()});
+  return Object.assign(run(), {cancel: () => cancelCall(handle)});
 }

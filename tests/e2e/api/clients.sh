@@ -12,8 +12,8 @@ cd "$dir" || exit 1
 
 declare -A interpreters=([py]=/usr/bin/python3 [aio]=/usr/bin/python3 [mjs]=node)
 languages=(py mjs)
-if ! node -e 'process.exit(parseInt(process.versions.node) >= 18 ? 0 : 1)' 2>/dev/null; then
-    skip_part "the JavaScript client needs Node.js 18"
+if ! node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' 2>/dev/null; then
+    skip_part "the JavaScript client needs Node.js 26"
     languages=(py)
 fi
 interfaces=("${languages[@]}" aio)

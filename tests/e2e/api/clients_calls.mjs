@@ -12,6 +12,8 @@ import * as https from 'node:https';
 import * as net from 'node:net';
 import process, {argv, env, execPath} from 'node:process';
 import {setTimeout as sleep} from 'node:timers/promises';
+import {setFlagsFromString} from 'node:v8';
+import {runInNewContext} from 'node:vm';
 import * as raftd from './raftd_client.mjs';
 
 const MEMBERS = env.MEMBERS.split(' ');
@@ -446,13 +448,37 @@ async function closes() {
   await waitUntil(() => sent.every(({socket}) => socket?.destroyed ?? true));
 }
 
+/** Runs in its own process. A signal that outlives its calls must not retain anything of them. */
+async function forgetsWaits() {
+  setFlagsFromString('--expose-gc');
+  const collectGarbage = runInNewContext('gc'), {signal} = new AbortController(), {any} = AbortSignal, combined = [];
+  AbortSignal.any = signals => {
+    combined.push(new WeakRef(any(signals)));
+    return combined.at(-1).deref();
+  };
+  async function wait(key) {
+    await fenceOf(key, {fair: true, signal});
+    await client.request('GET', `/db/${key}?wait=1ms`, {headers: {'If-None-Match': '"0"'}, signal});
+    for await (const update of client.watch(key, null, {signal})) if (update.reset) break;
+  }
+  await Promise.all(times(40, i => wait(`js/forgets/${i}/key`))); // more than can connect at once
+  assert.equal(combined.length, 3 * 40);
+  client.close();
+  sent.length = 0;
+  await waitUntil(() => {
+    collectGarbage();
+    return combined.every(reference => reference.deref() === undefined);
+  });
+  assert(!signal.aborted);
+}
+
 async function runsAlone(scenario) {
   const [status] = await once(spawn(execPath, [argv[1], scenario], {stdio: 'inherit'}), 'exit');
   assert.equal(status, 0);
 }
 
 async function cancel() {
-  await Promise.all([runsAlone('closes'), cancelsWatches().then(cancelsWaiters),
+  await Promise.all([runsAlone('closes'), runsAlone('forgets_waits'), cancelsWatches().then(cancelsWaiters),
     cancelsAnywhere('js/cancel/plain', false), cancelsAnywhere('js/cancel/fair', true)]);
 }
 
@@ -581,7 +607,7 @@ async function own() {
 const scenarios = {
   keys, lost, count, shared, fair, connections, burst, types, tls, idle, cancel, election, own, exits, closes,
   proxy_503: proxy503, try_lock: tryLock, counter_ttl: counterTtl, arguments: oldArguments,
-  begins_with_lock: beginsWithLock,
+  begins_with_lock: beginsWithLock, forgets_waits: forgetsWaits,
 };
 process.exitCode = 1; // Node.js also exits if a promise can never settle
 scenarios[argv[2]]().then(() => { process.exitCode = 0; });

@@ -10,8 +10,8 @@ umask 077
 
 declare -A interpreters=([py]=$python [mjs]=node) watchers=() holders=() waiters=() fences=()
 languages=(py mjs)
-if ! node -e 'process.exit(parseInt(process.versions.node) >= 18 ? 0 : 1)' 2>/dev/null; then
-    skip_part "the JavaScript recipes need Node.js 18"
+if ! node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' 2>/dev/null; then
+    skip_part "the JavaScript recipes need Node.js 26"
     languages=(py)
 fi
 cp "$top"/scripts/examples/raftd_client.* "$top/tests/e2e/api/examples_proxy.py" .

@@ -93,7 +93,7 @@ ctl del v/13
 hides restore -prefix v/ dump
 gives 0 $'v/15\n +-\\{"host": "db", "password": "\\*{8}"\\}\n +\\+\\{"host"' restore -prefix v/ dump -dry-run
 
-if command -v node >/dev/null; then
+if node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' 2>/dev/null; then
     cp "$top"/src/console/secrets.js .
     echo '{"type": "module"}' >package.json
     equals "the console masks these keys" "$expected" "$(node -e 'import("./secrets.js").then(({isSensitive}) =>
@@ -101,7 +101,7 @@ if command -v node >/dev/null; then
     equals "and these values" "$secrets" "$(node -e 'import("./secrets.js").then(({containsSecret}) => console.log(
         fs.readdirSync("values").filter(name => containsSecret(fs.readFileSync("values/" + name, "latin1"))).join(" ")))')"
 else
-    skip_part "the console's rules need Node.js"
+    skip_part "the console's rules need Node.js 26"
 fi
 
 # ---- terminal escapes in what other users have written ----

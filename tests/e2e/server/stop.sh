@@ -71,7 +71,11 @@ run_go() { exec ./stop_client "$(endpoints https://)"; }
 clients=()
 if [ "$server" = raftd ]; then
     clients+=(raftctl python forwarding)
-    if command -v node >/dev/null; then clients+=(node); else skip_part "node is missing"; fi
+    if node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)' 2>/dev/null; then
+        clients+=(node)
+    else
+        skip_part "the JavaScript client needs Node.js 26"
+    fi
 fi
 if [ -z "$short" ] && use_go_client; then
     go build -o stop_client "$here/stop_client.go" || abort "the Go program compiles"
