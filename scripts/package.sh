@@ -6,14 +6,14 @@
 # The binary tarball contains libraries under the LGPL, so publish it only together with their
 # source. -sources downloads that, and packs it as a further file.
 #
-# The same commit and the same versions of the build dependencies give the same bytes, regardless of
-# the directory, user, umask, locale and time.
+# The same commit, compiler and versions of the build dependencies give the same bytes, regardless
+# of the directory, user, umask, locale and time.
 set -eu
 . "$(dirname "$0")/lib/common.sh"
 
 usage="usage: package.sh             build the source and binary tarballs, the Debian, pip and npm packages, and their checksums
        package.sh -sources    also download and pack the source of the binary tarball's libraries
-environment: RAFTD_BUILD (build), RAFTD_NO_INSTALL=1, DEB_BUILD_OPTIONS"
+environment: CC, RAFTD_BUILD (build), RAFTD_NO_INSTALL=1, DEB_BUILD_OPTIONS"
 
 # from_commit FORMAT: prints that of the last commit, as git log does; fails outside a checkout.
 from_commit() {
@@ -67,16 +67,17 @@ build_npm_archive() {
     archive package "raftd-client-$module_version.tgz"
 }
 
-# The compiler flags are Debian's.
+# The compiler flags are Debian's. The compiler need not be a package, so neither Build-Depends nor
+# the implicit build-essential may demand one.
 build_debian_packages() (
     cd "$work/$name"
     cp -R scripts/debian debian
     cp LICENSE debian/copyright
     changelog >debian/changelog
-    unset CC CFLAGS CPPFLAGS LDFLAGS MAKEFLAGS
+    unset CFLAGS CPPFLAGS LDFLAGS MAKEFLAGS
     quietly "dpkg-buildpackage" \
-        env DEB_BUILD_OPTIONS="nocheck noautodbgsym parallel=$(nproc) ${DEB_BUILD_OPTIONS:-}" \
-        dpkg-buildpackage -b -us -uc
+        env CC="$(find_compiler)" DEB_BUILD_OPTIONS="nocheck noautodbgsym parallel=$(nproc) ${DEB_BUILD_OPTIONS:-}" \
+        dpkg-buildpackage -b -us -uc --ignore-builtin-builddeps
 )
 
 # It has the programs of the Debian packages.
@@ -110,7 +111,7 @@ esac
 
 command -v dpkg-query >/dev/null || die "this machine has no dpkg: use make install instead"
 # shellcheck disable=SC2086 # a list of words
-install_packages $packages_to_build $packages_to_package
+install_to_build $packages_to_package
 umask 022
 SOURCE_DATE_EPOCH=$(from_commit %ct) || SOURCE_DATE_EPOCH=$(stat -c %Y "$top/configure.ac")
 export SOURCE_DATE_EPOCH LC_ALL=C.UTF-8

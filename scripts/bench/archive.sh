@@ -29,8 +29,8 @@ kill_member() {
 }
 trap 'stop_observer; each_member kill_member; rm -rf "$all"' EXIT
 
-# shellcheck disable=SC2086 # lists of words
-install_packages $packages_to_build $packages_to_run
+# shellcheck disable=SC2086 # a list of words
+install_to_build $packages_to_run
 build_tree "$build"
 quietly "make in tests/bench" make -C "$build" tests/bench/make_dump tests/bench/load
 

@@ -242,8 +242,8 @@ is_selected() {
 }
 
 if [ -z "${programs[raftd]:-}" ]; then
-    # shellcheck disable=SC2086 # lists of words
-    install_packages $packages_to_build $packages_to_run openssl libfuse3-dev
+    # shellcheck disable=SC2086 # a list of words
+    install_to_build $packages_to_run openssl libfuse3-dev
     build_tree "$build"
     quietly "make bench-tools" make -C "$build" bench-tools
     programs[raftd]=$build/raftd

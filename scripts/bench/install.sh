@@ -29,8 +29,8 @@ clean_up() {
 }
 trap clean_up EXIT
 
-# shellcheck disable=SC2086 # lists of words
-install_packages $packages_to_build $packages_to_run
+# shellcheck disable=SC2086 # a list of words
+install_to_build $packages_to_run
 build_tree "$build"
 quietly "make load" make -C "$build" tests/bench/load
 

@@ -113,8 +113,8 @@ median_of() { # WHAT SYSTEM
         awk '{ printf "%.1f", $1 }'
 }
 
-# shellcheck disable=SC2086 # lists of words
-install_packages $packages_to_build $packages_to_run
+# shellcheck disable=SC2086 # a list of words
+install_to_build $packages_to_run
 build_tree "$build"
 quietly "make in tests/bench" make -C "$build" tests/bench/etcd_load
 [ -x "$tools/etcdctl" ] || unpack_newest_etcd "$build/newest-etcd"

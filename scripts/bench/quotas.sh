@@ -36,8 +36,8 @@ remove_cluster() {
 trap 'remove_cluster without; remove_cluster with; rm -rf "$all"' EXIT
 
 if [ -z "${RAFTD_BENCH_BUILD:-}" ]; then
-    # shellcheck disable=SC2086 # lists of words
-    install_packages $packages_to_build $packages_to_run
+    # shellcheck disable=SC2086 # a list of words
+    install_to_build $packages_to_run
     build_tree "$build"
     quietly "make in tests/bench" make -C "$build" tests/bench/load
 fi

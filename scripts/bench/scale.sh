@@ -56,8 +56,8 @@ clean_up() {
 }
 trap clean_up EXIT
 
-# shellcheck disable=SC2086 # lists of words
-install_packages $packages_to_build $packages_to_run
+# shellcheck disable=SC2086 # a list of words
+install_to_build $packages_to_run
 build_tree "$build"
 quietly "make slow_link and load" make -C "$build" tests/e2e/tools/slow_link tests/bench/load tests/bench/etcd_load
 

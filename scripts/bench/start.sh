@@ -22,8 +22,8 @@ end() {
 }
 trap 'end KILL; rm -rf "$home"' EXIT
 
-# shellcheck disable=SC2086 # lists of words
-install_packages $packages_to_build $packages_to_run
+# shellcheck disable=SC2086 # a list of words
+install_to_build $packages_to_run
 build_tree "$build"
 quietly "make in tests/bench" make -C "$build" tests/bench/make_dump tests/bench/load
 

@@ -33,8 +33,8 @@ raftctl() {
 }
 
 prepare_build() {
-    # shellcheck disable=SC2086 # lists of words
-    install_packages $packages_to_build $packages_to_run
+    # shellcheck disable=SC2086 # a list of words
+    install_to_build $packages_to_run
     build_tree "$build"
     export LC_ALL=C
 }

@@ -9,14 +9,18 @@ build=${RAFTD_BUILD:-$top/build}
 [[ $OSTYPE == linux-gnu* ]] || . "$top/scripts/lib/platform.sh"
 
 # DEPENDENCIES in src/README and tests/README explains the purpose of these Debian packages.
-packages_to_build="gcc libc6-dev make autoconf automake pkg-config libcivetweb-dev liblmdb-dev libxxhash-dev libssl-dev libjansson-dev libcurl4-openssl-dev libnghttp2-dev libcrypt-dev libyaml-dev check"
+# The compiler and Node.js come from PATH, because Debian's default versions are too old.
+packages_to_build="binutils libc6-dev make autoconf automake pkg-config libcivetweb-dev liblmdb-dev libxxhash-dev libssl-dev libjansson-dev libcurl4-openssl-dev libnghttp2-dev libcrypt-dev libyaml-dev check"
 packages_to_run="curl"
 packages_to_test="mandoc openssl ca-certificates python3 python3-jsonschema openapi-specification libfuse3-dev zsh git"
-packages_to_package="build-essential debhelper flit patchelf"
+packages_to_package="debhelper dpkg-dev flit patchelf"
 packages_to_test_package="$packages_to_package lintian"
-packages_to_test_all="chromium-driver haproxy iproute2 nftables nodejs patchelf systemd tzdata"
-packages_to_emulate="qemu-system-x86 qemu-utils mmdebstrap e2fsprogs iproute2 openssh-client systemd tzdata"
-packages_to_lint="clang libclang-rt-dev clang-format clang-tidy cppcheck shellcheck mandoc flake8 mypy eslint node-typescript"
+packages_to_test_all="chromium-driver haproxy iproute2 nftables patchelf systemd tzdata"
+# The last release's package.sh demands build-essential.
+packages_to_emulate="build-essential qemu-system-x86 qemu-utils mmdebstrap e2fsprogs iproute2 openssh-client systemd tzdata"
+packages_to_fuzz="clang-22 libclang-rt-22-dev"
+packages_to_cross_build="clang-22 lld-22"
+packages_to_lint="clang-22 clang-format-22 clang-tidy-22 shellcheck mandoc"
 
 say() {
     printf '%s\n' "$*"
@@ -76,6 +80,20 @@ apt_install() {
     as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends "$@"
 }
 
+# find_compiler: prints CC, or a suitable compiler on PATH. Otherwise it says what is needed, and
+# fails.
+find_compiler() {
+    "$top/scripts/build/find-compiler.sh"
+}
+
+# install_to_build [NAME...]: the build dependencies and these packages. Without a suitable
+# compiler, it ends the script before anything is installed.
+install_to_build() {
+    find_compiler >/dev/null || exit 1
+    # shellcheck disable=SC2086 # a list of words
+    install_packages $packages_to_build "$@"
+}
+
 # quietly WHAT COMMAND...: runs it and shows what it printed only if it failed.
 quietly() {
     local what=$1 log status=0
@@ -97,7 +115,29 @@ lacks_fuse() {
     grep -q '^FUSE_LIBS = *$' "$1/Makefile" && pkg-config --exists 'fuse3 >= 3.10'
 }
 
-# configure_tree DIRECTORY [CONFIGURE-OPTION...]: a tree that exists keeps its options.
+# has_wanted_compiler DIRECTORY: whether that tree's compiler is suitable, and is CC if that is set.
+# configure may have appended an option to it.
+has_wanted_compiler() {
+    local configured
+    configured=$(sed -n 's/^CC = //p' "$1/Makefile")
+    [[ "$configured " == "${CC:-$configured} "* ]] || return 1
+    CC=$configured find_compiler >/dev/null 2>&1
+}
+
+# change_compiler DIRECTORY [CONFIGURE-OPTION...]: adds these to the tree's options, and deletes
+# what the previous compiler has built.
+change_compiler() (
+    local compiler options
+    compiler=$(find_compiler) || exit 1
+    say "$1 was configured with another compiler; rebuilding it with $compiler"
+    cd "$1" || exit 1
+    eval "options=($(./config.status --config))"
+    quietly "configure" "$top/configure" -q "${options[@]}" "${@:2}" CC="$compiler"
+    quietly "make clean" make clean
+)
+
+# configure_tree DIRECTORY [CONFIGURE-OPTION...]: a tree that exists keeps its options. To choose
+# the compiler, set CC in the environment.
 configure_tree() {
     local dir=$1
     shift
@@ -107,6 +147,8 @@ configure_tree() {
     if [ ! -e "$dir/Makefile" ]; then
         mkdir -p "$dir"
         (cd "$dir" && quietly "configure" "$top/configure" -q "$@") || exit 1
+    elif ! has_wanted_compiler "$dir"; then
+        change_compiler "$dir" "$@" || exit 1
     elif lacks_fuse "$dir"; then
         (cd "$dir" && quietly "configure" ./config.status --recheck && quietly "configure" ./config.status) || exit 1
     fi

@@ -30,8 +30,7 @@ fi
 
 mapfile -t to_install < <("$top/scripts/lib/packages-of.sh" install "$test")
 mapfile -t to_unpack < <("$top/scripts/lib/packages-of.sh" unpack "$test")
-# shellcheck disable=SC2086 # a list of words
-install_packages $packages_to_build "${to_install[@]}"
+install_to_build "${to_install[@]}"
 export TEST_PROGRAMS=${TEST_PROGRAMS:-$build/programs}
 [ ${#to_unpack[@]} -eq 0 ] || "$top/tests/unpack.sh" "$TEST_PROGRAMS" "${to_unpack[@]}"
 build_tree "$build" --enable-werror

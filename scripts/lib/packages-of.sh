@@ -13,14 +13,13 @@ table='
 install  ^tests/e2e/machine/                     '$packages_to_emulate'
 install  ^tests/(e2e|nemesis)/                   curl openssl python3
 install  ^tests/e2e/console/                     chromium-driver
-install  \<node.-e                               nodejs
-install  ^tests/e2e/server/stop[.]sh             nodejs
 install  ^tests/e2e/api/openapi                  python3-jsonschema openapi-specification
 install  ^tests/e2e/cmd/(package|release)        lintian
 install  build_packages|^tests/e2e/cmd/release   '$packages_to_package' git
 install  command.-v.patchelf                     patchelf
 install  ^tests/e2e/store/(power-cut|cloud-disk) libfuse3-dev
 install  ^tests/nemesis/|command.-v.nft          iproute2 nftables
+install  ^tests/sim/compilers                    clang-22
 install  \<mandoc\>                              mandoc
 install  command.-v.zsh                          zsh
 install  has_release|build_release|_short[.]sh   git

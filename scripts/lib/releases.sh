@@ -25,7 +25,7 @@ build_release() (
     [ ! -e "$program" ] || exit 0
     unpack_release "$1" source && mkdir source/build && cd source/build || exit
     quietly "autoreconf of $1" autoreconf -i ..
-    quietly "configure of $1" ../configure -q --disable-dependency-tracking CFLAGS=-O0
+    quietly "configure of $1" ../configure -q --disable-dependency-tracking CC="$(find_compiler)" CFLAGS=-O0
     MAKEFLAGS='' quietly "make of $1" make -j"$(nproc)" "$program"
     cd ../.. && mv "source/build/$program" . && rm -rf source
 )

@@ -9,7 +9,7 @@
 #
 # The inputs that a run finds stay in BUILD-fuzz/grown, and the next run continues from them, with
 # another seed each time. So a search is not a part of scripts/test, which runs "corpus".
-# FUZZ_JOBS is the number of targets that run at once (2).
+# FUZZ_JOBS is the number of targets that run at once (2), and FUZZ_CC the compiler (clang-22).
 set -eu
 . "$(dirname "$0")/../lib/common.sh"
 
@@ -22,8 +22,9 @@ export ASAN_OPTIONS=detect_leaks=1 UBSAN_OPTIONS=print_stacktrace=1
 mapfile -t all < <(cd "$top/tests/fuzz" && printf '%s\n' fuzz_*.c | sed 's/^fuzz_//; s/\.c$//')
 
 build_fuzzers() {
-    command -v clang >/dev/null || die "fuzzing needs clang: apt-get install clang"
-    configure_tree "$tree" CC="${FUZZ_CC:-clang}" --enable-fuzzers --enable-invariants --enable-werror
+    local compiler=${FUZZ_CC:-clang-22}
+    command -v "$compiler" >/dev/null || die "fuzzing needs $compiler: apt-get install $packages_to_fuzz"
+    CC=$compiler configure_tree "$tree" --enable-fuzzers --enable-invariants --enable-werror
     quietly "make in $tree" make -C "$tree" -j"$(nproc)" "${@/#/tests/fuzz/fuzz_}"
 }
 

@@ -28,7 +28,10 @@ traces tests/sim/raftsim >"$work/here"
 compared=0 differ=0
 for with in "gcc -O0" "clang-22 -O1"; do
     read -ra compiler <<<"$with"
-    command -v "${compiler[0]}" >/dev/null || continue
+    if ! CC=${compiler[0]} "$top_srcdir/scripts/build/find-compiler.sh" >/dev/null 2>&1; then
+        echo "SKIPPED in part: no comparison with ${compiler[0]}, which is missing or too old"
+        continue
+    fi
     (cd "$top_srcdir" && "${compiler[@]}" -w -std=gnu23 -D_GNU_SOURCE "-DPACKAGE_VERSION=\"$version\"" -Isrc \
         "${limits[@]}" "${sources[@]}" -lxxhash -lcrypto -lyaml -pthread -o "$work/sim")
     traces "$work/sim" >"$work/there"
@@ -41,4 +44,5 @@ for with in "gcc -O0" "clang-22 -O1"; do
         differ=1
     fi
 done
-[ $compared -gt 0 ] && [ $differ -eq 0 ]
+[ $compared -gt 0 ] || exit 77
+[ $differ -eq 0 ]
