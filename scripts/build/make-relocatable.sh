@@ -21,6 +21,8 @@ cp -R "$prefix/share/man" share
 mv root/usr/share/doc/raftd/copyright LICENSE
 mv root/usr/share/common-licenses licences
 
+multiarch=$(basename "$(find root -name libc.so.6 -printf %h)") # such as x86_64-linux-gnu
+
 # glibc must match the system's dynamic linker and name service modules, so it is left out.
 glibc_files=$(dpkg-query --listfiles "libc6:$(dpkg --print-architecture)" | sed 's|.*/||')
 while IFS= read -r library; do
@@ -42,7 +44,7 @@ patchelf --set-rpath '$ORIGIN/../lib' bin/raftctl
 # Debian 12's libcrypt alone needs a later glibc than RHEL 9 and Ubuntu 22.04 have. Nearly every
 # system has that library, so raftd prefers the system's copy.
 mv lib/libcrypt.so.* lib/fallback
-patchelf --set-rpath '$ORIGIN/../lib:/lib64:/lib/'"$(gcc -print-multiarch)"':$ORIGIN/../lib/fallback' bin/raftd
+patchelf --set-rpath '$ORIGIN/../lib:/lib64:/lib/'"$multiarch"':$ORIGIN/../lib/fallback' bin/raftd
 
 # glibc_for FILE...: prints the oldest version of glibc that can load them.
 glibc_for() {
