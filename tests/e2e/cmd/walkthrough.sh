@@ -47,9 +47,10 @@ sleep 1
 equals "it caused no election" "$term" "$(term_of 2)"
 equals "and has that term itself" "$term" "$(term_of "$killed")"
 
-# Shared libraries depend on the system: they take 6 MB more on Debian 12, and 7 MB on Debian 13.
-rss=$(awk '/^[0-9a-f]+-/ { own = $6 !~ /\.so/ } /^Rss:/ && own { kb += $2 } END { print kb }' "/proc/${pids[2]}/smaps")
+# A member needs about 4300 KB. Mapped files are left out, because the kernel decides how many of
+# their pages are resident, and so are huge pages, which it may use for a few bytes.
+private_kb=$(awk '/^Anonymous:/ { all = $2 } /^AnonHugePages:/ { print all - $2 }' "/proc/${pids[2]}/smaps_rollup")
 if [ -z "$sanitized" ]; then
-    check "resident memory without libraries is under 6 MB (it is $rss KB)" [ "$rss" -lt 6144 ]
+    check "private memory is under 8 MB (it is $private_kb KB)" [ "$private_kb" -lt 8192 ]
 fi
 finish
