@@ -19,7 +19,7 @@ add_tool() { # TOOL
     dpkg-deb --extract "$package"_*.deb "$package"
     if [ ! -x "$package/usr/bin/$1" ]; then
         fail 1 "$1 is not in $package $(dpkg-deb --field "$package"_*.deb Version), the version for this base image." \
-            "Build with --build-arg BASE=debian:13-slim, or remove $1 from ETCD_TOOLS."
+            "Remove $1 from ETCD_TOOLS."
     fi
     install "$package/usr/bin/$1" "$root/usr/local/bin"
 

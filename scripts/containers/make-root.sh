@@ -22,7 +22,11 @@ umask 022
 mkdir -p "$root"/{usr/bin,var/lib/dpkg/status.d}
 install "$@" "$root/usr/bin"
 install -D -m 644 "$(dirname "$0")/../../LICENSE" "$root/usr/share/doc/raftd/copyright"
-mapfile -t libraries < <(ldd "$@" | grep -oP '/\S+(?= \(0x)' | sort -u)
+
+# Debian's libraries must come first. The image gcc:16 prefers its own libgcc_s and libstdc++ in
+# /usr/local, which dpkg does not know, and where the programs would not find them.
+search_path=$(ldd "$BASH" | grep -oP '/\S+(?=/libc\.so)')${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}
+mapfile -t libraries < <(LD_LIBRARY_PATH=$search_path ldd "$@" | grep -oP '/\S+(?= \(0x)' | sort -u)
 cp --dereference --parents "${libraries[@]}" "$root"
 
 # packages_of FILE...: dpkg knows some libraries below /lib and others below /usr/lib, so it is

@@ -35,11 +35,11 @@ equals "and adds no program" etcd "$(programs_of default)"
 rejected "an unknown tool" etcdctl,etcdutl "contains 'etcdctl,etcdutl'; it accepts etcdctl and etcdutl"
 rejected "a missing package" etcdctl 'Unable to locate package etcd-client'
 
-# ---- Debian 12 ----
+# ---- a base without etcdutl ----
 
 publish_package etcd-client 3.4.23 etcdctl
 publish_package etcd-server 3.4.23
-rejected "a release without etcdutl" 'etcdctl etcdutl' 'etcdutl is not in etcd-server 3.4.23.*BASE=debian:13-slim'
+rejected "a release without etcdutl" 'etcdctl etcdutl' 'etcdutl is not in etcd-server 3.4.23.*Remove etcdutl'
 check "etcdctl alone can be added" build one etcdctl
 equals "and is the only new program" "etcd etcdctl" "$(programs_of one)"
 

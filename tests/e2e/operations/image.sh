@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # The Containerfile, built by buildah as raftd-containers(7) builds it with docker. No registry is
-# asked: the base is a Debian 12 that debootstrap makes from this machine's archive, or the root in
-# RAFTD_TEST_BASE. It takes some minutes.
+# asked, so the image gcc:16 is replaced by the root in RAFTD_TEST_BASE, or by a Debian 13 that
+# debootstrap makes from this machine's archive. That has no GCC 16, and gets clang 22 instead.
+# It takes some minutes.
 . "$(dirname "$0")/../lib.sh"
 . "$(dirname "$0")/lib.sh"
 need_programs buildah debootstrap
@@ -30,8 +31,12 @@ base_root=${RAFTD_TEST_BASE:-$dir/base}
 if [ ! -e "$base_root" ]; then
     # shellcheck disable=SC2016 # a field of apt
     archive=$(apt-get indextargets --format '$(REPO_URI)' 'Origin: Debian' 'Label: Debian' | head -n 1)
-    debootstrap --variant=minbase bookworm "$base_root" "$archive" >"$dir/node.base.log" 2>&1 ||
+    debootstrap --variant=minbase --include=clang-22 trixie "$base_root" "$archive" >"$dir/node.base.log" 2>&1 ||
         skip "debootstrap fails: $(tail -n 1 "$dir/node.base.log")"
+    # Like gcc:16, the base prefers a library that belongs to no package.
+    install -D -t "$base_root/usr/local/lib64" "$base_root"/usr/lib/*/libz.so.1
+    echo /usr/local/lib64 >"$base_root/etc/ld.so.conf.d/000-local-lib.conf"
+    ldconfig -r "$base_root"
 fi
 buildah from --name base scratch && buildah add --quiet base "$base_root" / &&
     buildah commit --quiet --rm base "$(sed -n 's/^ARG BASE=//p' "$top/scripts/containers/Containerfile")"
@@ -45,6 +50,7 @@ buildah from --pull-never --name member "$image"
 root=$(buildah mount member)
 check "the image has less than 40 MB: $(du -sm "$root" | cut -f 1)" [ "$(du -sm "$root" | cut -f 1)" -lt 40 ]
 equals "and two programs" "raftctl raftd" "$(cd "$root/usr/bin" && echo *)"
+check "its libraries are Debian's" [ ! -e "$root/usr/local/lib64" ]
 equals "its data directory belongs to its user" "$(setting '{{.Docker.Config.User}}')" \
     "$(stat -c %u:%g "$root/var/lib/raftd")"
 cp -a "$root/var/lib/raftd" data
