@@ -1,24 +1,29 @@
 #!/usr/bin/env bash
-# Checks style and common errors with tools: make lint. Installs nothing; skips missing tools, and
-# names them at the end.
+# Checks style and common errors with tools: make lint. It fetches the pinned versions of cppcheck,
+# eslint, mypy, ruff and tsc into the build directory (tests/unpack.sh), and installs nothing else.
+# It skips missing tools, and names them at the end.
 #
-#   scripts/lint.sh [PART...]     format flake8 mypy eslint tsc tidy cppcheck analyzer shell man
+#   scripts/lint.sh [PART...]     format ruff mypy eslint tsc tidy cppcheck analyzer shell man
 #                                 comments wording advice paths (all)
 #   scripts/lint.sh fast          all but paths, which takes minutes
 #   scripts/lint.sh changed [COMMIT]
 #                                 the same for the files that differ from COMMIT, and the subjects
-#                                 of the commits after it; by default the branch's upstream
+#                                 of the commits after it; by default the branch's upstream, or
+#                                 else the last release
 #   scripts/lint.sh recent        "fast" for the files of the last 150 commits, if they have changed
 #                                 since the last release; for CI, whose clone equals its upstream
+#   scripts/lint.sh declarations  writes the type declarations of the Node.js module
 set -eu
 . "$(dirname "$0")/lib/common.sh"
 . "$top/scripts/lib/releases.sh"
+programs=$(realpath -m "${TEST_PROGRAMS:-$build/programs}")
 cd "$top"
 
 directories=(src tests scripts man .ci)
 base= # the commit to compare with; without one, all files are checked
 if [ "${1:-}" = changed ]; then
-    base=$(git merge-base HEAD "${2:-@{upstream\}}") || die "name the commit to compare with: $0 changed COMMIT"
+    default=$(git rev-parse --verify --quiet '@{upstream}' 2>/dev/null) || default=${release_commits[$last_release]}
+    base=$(git merge-base HEAD "${2:-$default}") || die "name the commit to compare with: $0 changed COMMIT"
 elif [ "${1:-}" = recent ] && has_release "$last_release"; then
     base=${release_commits[$last_release]}
     ! git merge-base --is-ancestor "$base" HEAD~150 || base=HEAD~150
@@ -51,7 +56,7 @@ mapfile -t shells < <(having '^#!.*(bash|/bin/sh)|^# shellcheck shell=' | grep -
 # Python is known by its name, or in a script without a suffix by its #! line.
 mapfile -t pythons < <(named '\.py$' && having '^#!.*python' | grep -vE '\.[^/]*$')
 
-bad=0 absent=
+bad=0 absent='' left_out=()
 # in_parallel COUNT COMMAND [ARGUMENT...]: runs it on all processors, with COUNT lines from stdin at
 # a time.
 in_parallel() {
@@ -60,8 +65,30 @@ in_parallel() {
     sed '/^$/d' | xargs -r -d '\n' -n "$count" -P "$(nproc)" "$@"
 }
 
-# has TOOL: whether it is installed; records it if not.
+# Only links to the pinned tools are on PATH, because conda's directories also have a python3.
+declare -A pinned=([cppcheck]=conda/cppcheck/bin [mypy]=conda/mypy/bin [ruff]=conda/ruff/bin
+    [eslint]=npm/eslint/node_modules/.bin [tsc]=npm/tsc/node_modules/.bin)
+PATH=$programs/linters:$PATH
+
+# has_pinned TOOL: fetches it if necessary; records it if that is not possible.
+has_pinned() {
+    local said
+    said=$(tests/unpack.sh "$programs" "$1") || die "tests/unpack.sh has failed for $1"
+    if [[ $said == 'LEFT OUT: '* ]]; then
+        left_out+=("${said#LEFT OUT: } (tests/unpack.sh $programs $1)")
+        return 1
+    fi
+    [ -x "$programs/${pinned[$1]}/$1" ] || die "$1 is incomplete: remove $programs"
+    mkdir -p "$programs/linters"
+    ln -sf "../${pinned[$1]}/$1" "$programs/linters/$1" || die "cannot write to $programs"
+}
+
+# has TOOL: whether it is available; records it if not. No other version replaces a pinned one.
 has() {
+    if [ -n "${pinned[$1]:-}" ]; then
+        has_pinned "$1"
+        return
+    fi
     command -v "$1" >/dev/null && return 0
     absent="$absent${absent:+ }$1"
     return 1
@@ -74,59 +101,68 @@ lint_shell() {
     printf '%s\n' "${shells[@]}" | in_parallel 4 shellcheck
 }
 
-# debian_tool TOOL [ARGUMENT...]: runs Debian's build of it, even if pyenv or nvm have put another
-# python3, node or TOOL first in PATH. A node that is not Debian's needs NODE_PATH for its modules.
-debian_tool() {
-    PATH=/usr/bin:$PATH NODE_PATH=/usr/share/nodejs:/usr/lib/nodejs "$@"
-}
-
-lint_flake8() {
-    has flake8 || return 0
+lint_ruff() {
+    has ruff || return 0
     [ ${#pythons[@]} -gt 0 ] || return 0
-    debian_tool flake8 --config scripts/check/flake8.cfg "${pythons[@]}"
+    ruff check --quiet --no-cache --config scripts/check/ruff.toml "${pythons[@]}"
 }
 
 # Tests have no type annotations.
 lint_mypy() {
     has mypy || return 0
     [ -n "$(named '^scripts/(check|clients)/.*\.py$')" ] || return 0
-    debian_tool mypy --strict --no-error-summary --cache-dir=/dev/null scripts/check scripts/clients/python
+    mypy --strict --python-version 3.10 --no-error-summary --cache-dir=/dev/null scripts/check scripts/clients/python
 }
 
-# on_javascript TOOL [ARGUMENT...]: runs it with the names of all JavaScript files, which import
-# each other, if any of them is to be checked.
-on_javascript() {
-    local modules
-    [ -n "$(named '\.m?js$')" ] || return 0
-    mapfile -t modules < <(find "${directories[@]}" -type f \( -name '*.js' -o -name '*.mjs' \) | sort)
-    debian_tool "$@" "${modules[@]}"
-}
+# The JavaScript files import each other, so all are checked if any is to be. Those in src run in a
+# browser, and the others in Node.js.
+mapfile -t for_browser < <(find src -type f -name '*.js' | sort)
+mapfile -t for_node < <(find "${directories[@]}" -type f \( -name '*.js' -o -name '*.mjs' \) ! -path 'src/*.js' | sort)
 
-# The default format of reports needs packages that eslint only recommends.
 lint_eslint() {
     has eslint || return 0
-    on_javascript eslint --no-eslintrc --config "$top/scripts/check/eslint.json" \
-        --report-unused-disable-directives --format unix
+    [ -n "$(named '\.m?js$')" ] || return 0
+    NODE_PATH=$programs/npm/eslint/node_modules \
+        eslint --config scripts/check/eslint.config.mjs --max-warnings 0 "${for_browser[@]}" "${for_node[@]}"
 }
 
 # The types are in JSDoc comments.
-lint_tsc() {
-    has tsc || return 0
-    on_javascript tsc --allowJs --checkJs --noEmit --strict --target es2021 --lib es2021,dom,dom.iterable --skipLibCheck &&
-        has_current_declarations
+tsc_flags=(--allowJs --checkJs --strict --skipLibCheck)
+tsc_for_node() {
+    tsc "${tsc_flags[@]}" --target esnext --lib esnext --module nodenext \
+        --typeRoots "$programs/npm/tsc/node_modules/@types" --types node "$@"
 }
 
-# Only the words are compared, because the layout depends on the version of tsc.
+lint_tsc() {
+    local status=0
+    has tsc || return 0
+    [ -n "$(named '\.m?js$|\.mts$')" ] || return 0
+    tsc "${tsc_flags[@]}" --noEmit --target es2021 --lib es2021,dom,dom.iterable "${for_browser[@]}" || status=1
+    tsc_for_node --noEmit "${for_node[@]}" || status=1
+    has_current_declarations || status=1
+    return "$status"
+}
+
+# write_declarations DIRECTORY
+write_declarations() {
+    tsc_for_node --declaration --emitDeclarationOnly --removeComments --outDir "$1" scripts/clients/node/raftd_client.mjs
+}
+
 has_current_declarations() {
-    local node=scripts/clients/node out status=0
-    [ -n "$(named "^$node/")" ] || return 0
-    words() { grep -oE '\w+' "$1/raftd_client.d.mts" | sort -u; }
+    local out status=0
     out=$(mktemp -d)
-    debian_tool tsc --allowJs --declaration --emitDeclarationOnly --removeComments --strict --target es2021 \
-        --outDir "$out" "$node/raftd_client.mjs"
-    diff <(words "$node/types") <(words "$out") || { say "run \"npm run types\" in $node" && status=1; }
+    write_declarations "$out" || status=1
+    if ! diff -r scripts/clients/node/types "$out"; then
+        say "run \"scripts/lint.sh declarations\""
+        status=1
+    fi
     rm -r "$out"
     return "$status"
+}
+
+lint_declarations() {
+    has tsc || return 1
+    write_declarations scripts/clients/node/types
 }
 
 lint_man() {
@@ -138,7 +174,7 @@ lint_man() {
 lint_advice() {
     has python3 || return 0
     [ -n "$(named '^src/.*\.[ch]$')" ] || return 0
-    debian_tool python3 scripts/check/advice.py
+    python3 scripts/check/advice.py
 }
 
 lint_wording() {
@@ -168,7 +204,7 @@ lint_subjects() {
     return "$status"
 }
 
-fast=(wording comments advice man eslint flake8 mypy tsc format cppcheck tidy analyzer shell) # the cheapest first
+fast=(wording comments advice man eslint ruff mypy tsc format cppcheck tidy analyzer shell) # the cheapest first
 case ${1:-} in
 '') set -- "${fast[@]}" paths ;;
 fast | recent) set -- "${fast[@]}" ;;
@@ -179,5 +215,6 @@ for part; do
     "lint_$part" || bad=1
 done
 [ -z "$absent" ] || say "SKIPPED in part: not installed: $absent (apt-get install $packages_to_lint)"
+[ ${#left_out[@]} -eq 0 ] || printf 'SKIPPED in part: %s\n' "${left_out[@]}"
 [ $bad -ne 0 ] || say "lint: no complaint"
 exit $bad
