@@ -6,7 +6,7 @@
 
 static inline int view_get(struct kv_read_txn *v, struct view key, struct view *value, raft_index *index)
 {
-    struct record r = {.revision = 0};
+    struct record r = {};
     int err = kv_read_txn_get(v, key, &r);
 
     *value = r.value;
@@ -16,7 +16,7 @@ static inline int view_get(struct kv_read_txn *v, struct view key, struct view *
 
 static inline int read_txn_next(struct kv_read_txn *v, struct view *key, struct view *value, raft_index *index)
 {
-    struct record r = {.revision = 0};
+    struct record r = {};
     int err = kv_read_txn_next(v, &r);
 
     *key = r.key;
@@ -28,8 +28,8 @@ static inline int read_txn_next(struct kv_read_txn *v, struct view *key, struct 
 static inline int store_get(struct kv_store *s, struct view key, struct bytes *value, raft_index *index,
                             raft_index *applied)
 {
-    struct record r = {.revision = 0};
-    struct kv_as_of as_of = {0};
+    struct record r = {};
+    struct kv_as_of as_of = {};
     int err = kv_store_get(s, key, value, &r, &as_of);
 
     *applied = as_of.applied;
@@ -44,7 +44,7 @@ static inline void part_append(struct bytes *out, struct view key, struct view v
 
 static inline int part_take(struct view *rest, struct view *key, struct view *value)
 {
-    struct record r = {.revision = 0};
+    struct record r = {};
     int err = command_part_take(rest, &r);
 
     *key = r.key;

@@ -99,7 +99,7 @@ static void refuse_rebound(struct http_request *r)
 static bool has_allowed_host(const struct http_request *r)
 {
     const char *header = http_request_header(r, HEADER_HOST);
-    struct address given = {.port = 0};
+    struct address given = {};
 
     if (r->allowed_hosts == NULL)
         return true;

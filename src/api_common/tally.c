@@ -10,7 +10,7 @@ void load_slices_advance(struct load_slices *s)
     memmove(&s->past[1], &s->past[0], (TALLY_SLICES - 1) * sizeof s->past[0]);
     s->past[0] = s->current;
     s->past_count = MIN(s->past_count + 1, TALLY_SLICES);
-    s->current = (struct load){.requests = 0};
+    s->current = (struct load){};
 }
 
 static uint64_t share_of(uint64_t count, double share)

@@ -297,7 +297,7 @@ void accounts_clear(struct accounts *all)
 {
     tdestroy(all->by_token, leave_to_account);
     tdestroy(all->by_name, free_account);
-    *all = (struct accounts){.by_name = NULL};
+    *all = (struct accounts){};
 }
 
 /* ---- permissions ---- */

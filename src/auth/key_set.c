@@ -71,7 +71,7 @@ void key_set_init(struct key_set *set, struct view permissions, enum permission_
     const size_t count = count_permissions(permissions, permission);
     struct auth_permission p;
 
-    *set = (struct key_set){.count = 0};
+    *set = (struct key_set){};
     if (count == 0)
         return;
     set->extents = xcalloc(count, sizeof *set->extents);
@@ -83,7 +83,7 @@ void key_set_init(struct key_set *set, struct view permissions, enum permission_
 void key_set_clear(struct key_set *set)
 {
     free(set->extents);
-    *set = (struct key_set){.count = 0};
+    *set = (struct key_set){};
 }
 
 /* The number of extents that begin at `from` or earlier. */

@@ -18,7 +18,7 @@
 
 #define FIRST_KEY view_of("", 1) /* no key is empty */
 
-static_assert(sizeof(struct user_password){0}.login_token == ACCOUNT_LOGIN_TOKEN_SIZE, "a login's token has room");
+static_assert(sizeof(struct user_password){}.login_token == ACCOUNT_LOGIN_TOKEN_SIZE, "a login's token has room");
 
 struct users {
     pthread_mutex_t lock;
@@ -110,7 +110,7 @@ static void warn_of_shadowed(struct users *users)
 int users_load(struct users *users, const char *path, uint8_t hash[USERS_HASH_SIZE], struct why *why)
 {
     struct bytes meaning = {.limit = BYTES_NO_LIMIT};
-    struct accounts fresh = {.by_name = NULL};
+    struct accounts fresh = {};
     struct permissions read;
     int err = users_file_read(path, users->takes_certificates ? TOKENS_OPTIONAL : TOKENS_NEEDED, &read, why);
 
@@ -145,7 +145,7 @@ struct why users_file_warning(struct users *users)
 void users_follow_store(void *context, const struct auth_update *update)
 {
     struct users *users = context;
-    struct accounts fresh = {.by_name = NULL};
+    struct accounts fresh = {};
 
     if (!update->status.is_known)
         return;
@@ -266,7 +266,7 @@ static void append_shown_name(struct bytes *list, struct view name)
 static struct why describe_lockout(struct users *users)
 {
     struct bytes array = {.limit = BYTES_NO_LIMIT}, names = {.limit = BYTES_NO_LIMIT};
-    struct why message = {""};
+    struct why message = {};
     size_t count = 0;
 
     accounts_list(&users->of_store, &array);
@@ -294,7 +294,7 @@ struct why users_lockout(struct users *users)
     struct why copy;
 
     if (!users->has_file) /* authentication is disabled, or the store has activated all users */
-        return (struct why){""};
+        return (struct why){};
     pthread_mutex_lock(&users->lock);
     if (!users->is_lockout_current)
         users->lockout = describe_lockout(users);
@@ -615,12 +615,12 @@ static struct rate_limits rate_limits_of(struct users *users, struct view name)
 {
     const struct account *a = accounts_find(&users->of_store, AUTH_RATE_LIMITS, name);
 
-    return a != NULL ? a->record.limits : (struct rate_limits){.requests = 0};
+    return a != NULL ? a->record.limits : (struct rate_limits){};
 }
 
 struct rate_limits users_rate_limits(struct users *users, const struct user *u)
 {
-    struct rate_limits limits = {.requests = 0};
+    struct rate_limits limits = {};
 
     if (!users->has_rate_limits)
         return limits;

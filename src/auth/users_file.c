@@ -192,8 +192,8 @@ static int add_common_name(const struct words *w, struct user *user, struct byte
 
 static int parse_words(char *line, enum tokens tokens, struct bytes *all, struct why *why)
 {
-    struct words w = {.rest = NULL};
-    struct user user = {0};
+    struct words w = {};
+    struct user user = {};
     int err = 0;
 
     w.name = strtok_r(line, BLANKS, &w.rest);
@@ -243,7 +243,7 @@ static int parse_lines(FILE *file, const char *path, enum tokens tokens, struct 
 
     for (unsigned number = 1; err == 0; number++) {
         const ssize_t size = getline(&line, &capacity, file);
-        struct why fault = {""};
+        struct why fault = {};
 
         if (size <= 0)
             break;
@@ -312,7 +312,7 @@ void users_file_clear(struct permissions *p)
         free(p->items[i].prefix);
     free(p->items);
     free(p->by_name);
-    *p = (struct permissions){.count = 0};
+    *p = (struct permissions){};
 }
 
 /* Release 0.2.0 fills each name and each prefix up with zeros, the latter to its longest key. */
@@ -336,7 +336,7 @@ void users_file_encode(const struct permissions *p, struct bytes *out)
 int users_file_read(const char *path, enum tokens tokens, struct permissions *out, struct why *why)
 {
     struct bytes all = {.limit = USERS_PERMISSIONS_MAX * sizeof(struct permission)};
-    struct permissions read = {.count = 0};
+    struct permissions read = {};
     FILE *file = NULL;
     int err = 0;
 

@@ -60,7 +60,7 @@ static int parse_port(struct view text, uint64_t *out)
 int address_parse_input(const char *text, uint16_t otherwise, struct address *out)
 {
     static const char scheme[] = "http://";
-    struct address found = {.tls = false};
+    struct address found = {};
     const char *colon;
     size_t length, port_length = 0;
     uint64_t number = otherwise;

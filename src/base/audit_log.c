@@ -63,7 +63,7 @@ static void mark_gap(void)
         bytes_printf(&audit.queue, ",\"first_revision\":%" PRIu64 ",\"last_revision\":%" PRIu64, gap->first_revision,
                      gap->last_revision);
     bytes_append_text(&audit.queue, "}\n");
-    audit.gap = (struct gap){.lines = 0};
+    audit.gap = (struct gap){};
 }
 
 /* ---- the thread ---- */

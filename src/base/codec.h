@@ -216,7 +216,7 @@ static inline int codec_finish_to(const struct codec *c, void *out, const void *
     int name##_decode(struct view in, struct name *out)                                                                \
     {                                                                                                                  \
         struct codec c = codec_decoder(in);                                                                            \
-        struct name decoded = {0};                                                                                     \
+        struct name decoded = {};                                                                                      \
         (walk)(&c, &decoded);                                                                                          \
         return codec_finish_to(&c, out, &decoded, sizeof decoded);                                                     \
     }

@@ -9,30 +9,30 @@ static const struct {
     const char *text;
     int errnos[7]; /* that mean this error, then 0 */
 } errors[] = {
-    [0] = {"input/output error", {0}}, /* ERR_IO, the first one */
+    [0] = {"input/output error", {}}, /* ERR_IO, the first one */
     [ERR_NO_SPACE - ERR_IO] = {"no space left", {ENOSPC, EDQUOT, EFBIG}},
-    [ERR_CORRUPT - ERR_IO] = {"stored data is corrupt", {0}},
-    [ERR_MALFORMED - ERR_IO] = {"malformed data", {0}},
+    [ERR_CORRUPT - ERR_IO] = {"stored data is corrupt", {}},
+    [ERR_MALFORMED - ERR_IO] = {"malformed data", {}},
     [ERR_TOO_LONG - ERR_IO] = {"too long", {ENAMETOOLONG}},
     [ERR_NOT_FOUND - ERR_IO] = {"not found", {ENOENT}},
     [ERR_EXISTS - ERR_IO] = {"already exists", {EEXIST}},
     [ERR_LOCKED - ERR_IO] = {"locked by another process", {EBUSY}},
     [ERR_PERMISSION - ERR_IO] = {"permission denied", {EACCES, EPERM, EROFS}},
-    [ERR_FORMAT - ERR_IO] = {"unknown format", {0}},
+    [ERR_FORMAT - ERR_IO] = {"unknown format", {}},
     [ERR_TIMEOUT - ERR_IO] = {"timed out", {ETIMEDOUT}},
     [ERR_CLOSED - ERR_IO] = {"connection closed", {ECONNRESET, ECONNABORTED, ENOTCONN, ESHUTDOWN, EPIPE}},
-    [ERR_IN_TRANSIT - ERR_IO] = {"connection fault: data was altered in transit", {0}},
+    [ERR_IN_TRANSIT - ERR_IO] = {"connection fault: data was altered in transit", {}},
     [ERR_UNREACHABLE - ERR_IO] = {"unreachable",
                                   {ECONNREFUSED, EHOSTUNREACH, EHOSTDOWN, ENETUNREACH, ENETDOWN, EADDRNOTAVAIL}},
-    [ERR_RESOLVE - ERR_IO] = {"host name not found, or DNS is slow", {0}},
+    [ERR_RESOLVE - ERR_IO] = {"host name not found, or DNS is slow", {}},
     [ERR_IN_USE - ERR_IO] = {"address in use", {EADDRINUSE}},
     /* EAGAIN has another meaning for locks and sockets; their callers check errno. */
     [ERR_NO_RESOURCES - ERR_IO] = {"out of system resources", {EAGAIN, EMFILE, ENFILE, ENOMEM, ENOBUFS}},
-    [ERR_REFUSED - ERR_IO] = {"refused", {0}},
-    [ERR_STOPPED - ERR_IO] = {"stopping", {0}},
-    [ERR_AGAIN - ERR_IO] = {"retry required", {0}},
-    [ERR_INTERNAL - ERR_IO] = {"internal error", {0}},
-    [ERR_INVALID - ERR_IO] = {"invalid argument", {0}},
+    [ERR_REFUSED - ERR_IO] = {"refused", {}},
+    [ERR_STOPPED - ERR_IO] = {"stopping", {}},
+    [ERR_AGAIN - ERR_IO] = {"retry required", {}},
+    [ERR_INTERNAL - ERR_IO] = {"internal error", {}},
+    [ERR_INVALID - ERR_IO] = {"invalid argument", {}},
 };
 
 const char *err_text(int err)

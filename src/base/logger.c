@@ -113,7 +113,7 @@ static void report_dropped(void)
 /* Must not hold the lock. */
 static void write_out(struct view lines, const _Atomic uint64_t *give_up_at)
 {
-    struct why why = {""};
+    struct why why = {};
 
     (void)logger_outputs_write(lines, give_up_at, &why);
     pthread_mutex_lock(&logger.lock);

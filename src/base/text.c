@@ -124,7 +124,7 @@ int text_size(const char *text, uint64_t max, uint64_t *out)
                                         {1ULL << 20, {"M", "Mi", "MB", "MiB"}},
                                         {1ULL << 30, {"G", "Gi", "GB", "GiB"}},
                                         {1ULL << 40, {"T", "Ti", "TB", "TiB"}},
-                                        {0}};
+                                        {}};
     const char *number = text + strspn(text, SPACES);
     const char *rest = number + strspn(number, DIGITS);
     const struct unit *unit = NULL;
@@ -171,7 +171,7 @@ static int parse_time(const char *text, uint64_t bare_factor, uint64_t max, uint
                                         {60000, {"m", "min", "mins", "minute", "minutes"}},
                                         {1000, {"s", "sec", "secs", "second", "seconds"}},
                                         {1, {"ms", "msec", "millisecond", "milliseconds"}},
-                                        {0}};
+                                        {}};
     const struct unit *allowed = units; /* those after the last one that was used */
     uint64_t sum = 0;
 

@@ -17,7 +17,7 @@ struct timestamp timestamp_of(uint64_t wall_ms)
     const uint64_t ms = MIN(wall_ms, LAST_MS);
     const time_t seconds = (time_t)(ms / 1000);
     struct timestamp out = {""};
-    struct tm parts = {0};
+    struct tm parts = {};
     size_t size = 0;
 
     CHECK(gmtime_r(&seconds, &parts) != NULL);
@@ -133,7 +133,7 @@ static bool to_seconds(const struct fields *f, int64_t *out)
 int timestamp_parse(struct view text, uint64_t *wall_ms, struct why *why)
 {
     struct view rest = text_trim(text, " ");
-    struct fields f = {0};
+    struct fields f = {};
     int64_t seconds = 0;
 
     if (!take_date(&rest, &f))

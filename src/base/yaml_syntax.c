@@ -112,7 +112,7 @@ static bool walk_events(struct walk *w, yaml_parser_t *parser, struct view text,
 
 bool yaml_syntax_find_fault(struct view text, struct yaml_fault *out)
 {
-    struct walk w = {.depth = 0};
+    struct walk w = {};
     yaml_parser_t parser;
 
     if (text.size == 0 || count_occurrences(text, "%TAG") > YAML_CHECK_DIRECTIVES_MAX)

@@ -11,7 +11,7 @@ static uint64_t add_to_stamp(uint64_t stamp, const char *path)
     struct stat st;
 
     if (stat(path, &st) != 0)
-        st = (struct stat){0};
+        st = (struct stat){};
     const uint64_t facts[] = {st.st_dev, st.st_ino, (uint64_t)st.st_size, (uint64_t)st.st_ctim.tv_sec,
                               (uint64_t)st.st_ctim.tv_nsec};
     return checksum(facts, sizeof facts, stamp);

@@ -115,7 +115,7 @@ static int run(struct options *o, struct as_etcd *etcd)
 {
     static struct start_survey own;
     struct start_survey *survey = etcd != NULL ? &etcd->survey : &own;
-    struct why why = {""};
+    struct why why = {};
     int err = 0;
 
     if (start_check_outside_datadir(o, etcd != NULL ? etcd->etcd_dir : o->datadir, &why) != 0)
@@ -151,7 +151,7 @@ static int run(struct options *o, struct as_etcd *etcd)
 static int run_as_etcd(char *const *words, struct options *o)
 {
     struct as_etcd *etcd = as_etcd_new();
-    struct why why = {""};
+    struct why why = {};
     int status = EXIT_SUCCESS;
 
     if (as_etcd_parse(etcd, words, o, &why) != 0)
@@ -169,7 +169,7 @@ static int run_as_etcd(char *const *words, struct options *o)
 int main(int argc, char **argv)
 {
     struct options options;
-    struct why why = {""};
+    struct why why = {};
 
     occupy_standard_descriptors();
     /* A write beyond the limit then returns an error, which the stores treat as a full disk. */

@@ -141,7 +141,7 @@ static int begin_action(struct run *r, enum start_action *action, struct why *wh
 static void report_takeover(struct run *r)
 {
     struct takeover_vote vote;
-    struct why why = {""};
+    struct why why = {};
 
     if (r->options->etcd_dir == NULL)
         return;
@@ -329,7 +329,7 @@ static void close_member(struct run *r, uint64_t until)
 
 static int join_cluster(struct run *r, struct why *why)
 {
-    struct identity joined = {.cluster = 0};
+    struct identity joined = {};
     int err = join_run(&r->join, &joined, why);
 
     if (err == 0 && !r->options->ignore_backup_auth)
@@ -466,7 +466,7 @@ static enum node_news serve(struct run *r, struct why *why)
 
 static void record_removal(struct run *r)
 {
-    struct why why = {""};
+    struct why why = {};
 
     log_info("I've been removed from the cluster! Shutting down.");
     if (r->options->etcd.logs_for_scripts)
@@ -486,7 +486,7 @@ static int record_old_copy(struct run *r, struct why *why)
 
 static enum node_news run_member(struct run *r, struct why *why)
 {
-    struct why cause = {""};
+    struct why cause = {};
     enum node_news ending = serve(r, why);
     uint64_t until = 0;
 

@@ -98,7 +98,7 @@ static void follow_backup_auth(struct run *r)
         "everything; enable authentication (see raftd-security(7)), or start this member once with "
         "-ignore-backup-auth");
     const enum auth_mode mode = datadir_identity(r->datadir)->backup_auth;
-    struct why why = {""};
+    struct why why = {};
 
     if (mode == AUTH_MODE_NONE)
         return;
@@ -132,7 +132,7 @@ static void report_etcd_files(struct run *r)
 
 static void report_missing_data(struct run *r)
 {
-    struct why message = {""};
+    struct why message = {};
 
     if (dir_contains(r->options->datadir, MEMBER_DIR_RESET))
         why_set(&message, 0,
@@ -169,7 +169,7 @@ static void report_force_flag(struct run *r)
 
 static void save_peer(struct run *r, const char *recorded)
 {
-    struct why why = {""};
+    struct why why = {};
 
     if (strcmp(recorded, r->saved_peer) == 0)
         return;
@@ -184,7 +184,7 @@ static void follow_peer_url(struct run *r)
 {
     const struct options *o = r->options;
     char recorded[ADDRESS_MAX];
-    struct why message = {""};
+    struct why message = {};
 
     if (o->etcd_dir == NULL)
         return;
@@ -256,7 +256,7 @@ static void report_contact(struct run *r)
 static void report_log_file(struct run *r)
 {
     const struct why error = logger_file_error();
-    struct why message = {""};
+    struct why message = {};
 
     if (error.text[0] != '\0')
         why_set(&message, 0, "a file in --log-outputs cannot be written: %.320s", error.text);
@@ -277,7 +277,7 @@ static void report_memory(struct run *r)
 
 static struct why describe_crowding(const struct crowding *c, unsigned limit)
 {
-    struct why holder = {""}, message = {""};
+    struct why holder = {}, message = {};
 
     if (c->connections == 0)
         return message;
@@ -305,7 +305,7 @@ static void report_audit_log(struct run *r)
 {
     const char *remedy = "repair it before the queue in memory is full and lines are lost";
     const char *path = r->options->audit_log;
-    struct why failure = {""}, gap = {""};
+    struct why failure = {}, gap = {};
 
     if (!audit_log_is_enabled())
         return;
@@ -346,7 +346,7 @@ static void follow_peer_names(struct run *r)
     r->peer_names_due_ms = clock_now_ms() + PEER_NAMES_POLL_MS;
     struct service_cluster *c = xmalloc(sizeof *c);
     struct service_stamp self;
-    struct why failure = {""};
+    struct why failure = {};
 
     service_stamp(r->node, &self);
     service_cluster(r->node, c);

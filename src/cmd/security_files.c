@@ -105,7 +105,7 @@ static int read_peer_tls(struct security_files *f, struct tls_context **out, str
 static int load_peer_tls(struct security_files *f, struct why *why)
 {
     struct tls_context *tls = NULL;
-    struct why unsuitable = {""};
+    struct why unsuitable = {};
     const int err = read_peer_tls(f, &tls, &f->peer.dates, &unsuitable, why);
 
     if (err != 0)
@@ -174,7 +174,7 @@ struct why security_files_check(const struct options *o, struct verify *v)
 {
     struct security_files f;
     struct tls_context *trust = NULL;
-    struct why why = {""};
+    struct why why = {};
 
     if (security_files_init(&f, o, &why) != 0)
         verify_error(v, "%s", why.text);
@@ -198,7 +198,7 @@ struct why security_files_check(const struct options *o, struct verify *v)
 /* After a reload of the files of `option`, which has failed if *why has a text. */
 static void report_reload(struct node *n, enum condition refused, const char *option, const struct why *why)
 {
-    struct why message = {""};
+    struct why message = {};
 
     if (why->text[0] != '\0')
         why_set(&message, 0, "a file given by %s was rejected, and would prevent the next start; correct it: %s",
@@ -224,7 +224,7 @@ static void report_exposed_key(const struct options *o, struct node *n)
 {
     const char *const keys[] = {o->tls_key != NULL ? o->tls_key : o->tls_cert,
                                 o->peer_tls.key != NULL ? o->peer_tls.key : o->peer_tls.cert, o->peer_tls.key_for_etcd};
-    struct why message = {""};
+    struct why message = {};
 
     if (!o->etcd.tolerates_weak_tls)
         return;
@@ -255,7 +255,7 @@ void security_files_report(struct security_files *f, struct node *n)
 /* Reads the file of -secret again. If it is invalid, the old secret stays in use. */
 static void reload_secret(struct security_files *f, struct node *n)
 {
-    struct why why = {""};
+    struct why why = {};
 
     if (f->options->secret == NULL)
         return;
@@ -271,7 +271,7 @@ static void reload_secret(struct security_files *f, struct node *n)
 
 static void reload_users(struct security_files *f, struct node *n)
 {
-    struct why why = {""};
+    struct why why = {};
 
     if (f->options->users == NULL)
         return;
@@ -316,8 +316,8 @@ static bool holds_back(struct certificate_files *c, struct validity next, struct
  * and for peers, so that it applies even if another file is rejected. */
 static void reload_tls(struct security_files *f, struct node *n, struct http *http)
 {
-    struct why refusal = {""}, delay = {""};
-    struct tls_read files = {.server = NULL};
+    struct why refusal = {}, delay = {};
+    struct tls_read files = {};
 
     if (f->options->tls_cert == NULL && f->options->tls_ca == NULL)
         return;
@@ -342,7 +342,7 @@ static void reload_peer_tls(struct security_files *f, struct node *n)
 {
     struct tls_context *tls = NULL;
     struct validity dates;
-    struct why unsuitable = {""}, why = {""};
+    struct why unsuitable = {}, why = {};
 
     if (f->peer.path == NULL)
         return;

@@ -55,7 +55,7 @@ static int take_option(const struct subcommand *c, int argc, char **argv, int *i
 
 int subcommand_parse(const struct subcommand *c, int argc, char **argv, const char **arguments)
 {
-    struct why why = {""};
+    struct why why = {};
     size_t count = 0;
     int status = SUBCOMMAND_RUNS;
 

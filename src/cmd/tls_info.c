@@ -8,7 +8,7 @@
 
 struct tls_info tls_info_of(const struct options *o, struct tls_context *server, const struct tls_context *trust)
 {
-    struct tls_info f = {.dates.begin_s = 0};
+    struct tls_info f = {};
 
     if (server != NULL) {
         f.dates.begin_s = tls_context_begin(server);
@@ -34,7 +34,7 @@ static const char *verb_for(int64_t end_s, int64_t now_s)
 
 static void report_certificate(const struct tls_info *f, const struct options *o, int64_t now_s, struct node *n)
 {
-    struct why invalid = {""}, ending = {""}, other_host = {""};
+    struct why invalid = {}, ending = {}, other_host = {};
 
     if (now_s < f->dates.begin_s)
         why_set(&invalid, 0,
@@ -63,7 +63,7 @@ static void report_certificate(const struct tls_info *f, const struct options *o
 /* Any CA in this file may be the only one of some client. */
 static void report_client_ca(const struct tls_ca_validity *a, const char *path, int64_t now_s, struct node *n)
 {
-    struct why message = {""};
+    struct why message = {};
 
     if (ends_soon(a->first_end_s, now_s))
         why_set(&message, 0,
@@ -78,7 +78,7 @@ static void report_client_ca(const struct tls_ca_validity *a, const char *path, 
 /* This file may be the system's bundle, in which some CA has always ended. */
 static void report_member_ca(const struct tls_ca_validity *a, const char *path, int64_t now_s, struct node *n)
 {
-    struct why message = {""};
+    struct why message = {};
 
     if (ends_soon(a->last_end_s, now_s))
         why_set(&message, 0, "the last CA in -tls-ca %s at %s, and joining requires a valid CA; renew %s",
@@ -99,7 +99,7 @@ void tls_info_report(const struct tls_info *f, const struct options *o, int64_t 
 
 void tls_info_report_peer(struct validity dates, const char *path, int64_t now_s, struct node *n)
 {
-    struct why invalid = {""}, expiring = {""};
+    struct why invalid = {}, expiring = {};
 
     if (now_s < dates.begin_s)
         why_set(&invalid, 0,

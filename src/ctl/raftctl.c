@@ -542,7 +542,7 @@ static const struct subcommand subcommands[] = {
      .usage = "NAME [-out FILE]",
      .summary = "Generates a token and its line for the users file.",
      .example = "raftctl token web -out web.token"},
-    {.name = NULL},
+    {},
 };
 
 int main(int argc, char **argv)

@@ -238,7 +238,7 @@ static void find_state(const struct children *all, struct child *c)
 
 void children_start_all(struct children *all)
 {
-    struct why why = {""};
+    struct why why = {};
 
     for (unsigned i = 0; i < DEV_MEMBERS_MAX; i++) {
         all->list[i].number = i;
@@ -305,7 +305,7 @@ int children_signal(struct children *all, unsigned member, int number, struct wh
 int children_delete(struct children *all, unsigned member, struct why *why)
 {
     struct child *c = &all->list[member];
-    struct why cause = {""};
+    struct why cause = {};
     int err = 0;
 
     pthread_mutex_lock(&all->lock);

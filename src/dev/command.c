@@ -48,7 +48,7 @@ static int write_key(const struct children *all, unsigned member, struct why *wh
 {
     struct http_call call = {.method = "PUT"};
     const char *key = call.target + strlen("/db/");
-    struct why cause = {""};
+    struct why cause = {};
 
     snprintf(call.target, sizeof call.target, "/db/lesson/%06" PRIx64, clock_random() >> 40);
     if (!is_success(call_member(all, member, call, "\"hello\"", &cause)))
@@ -129,7 +129,7 @@ int dev_command_run(struct children *all, const char *line, struct dev_result *r
     const int words = sscanf(line, "%15s %3s %3s %c", verb, first, second, &more);
     unsigned peer = 0;
 
-    *result = (struct dev_result){.member = 0};
+    *result = (struct dev_result){};
     if (!parse_name(first, &result->member))
         return ERR_MALFORMED;
     if (words == 2)

@@ -51,7 +51,7 @@ static int send_updates(struct lesson_server *s, struct mg_connection *c)
 {
     struct observer *observer = s->children->observer;
     struct viewer *viewer = observer_add_viewer(observer);
-    struct bytes updates = {.limit = 0};
+    struct bytes updates = {};
 
     if (viewer == NULL)
         return send_text(c, 503, "the lesson is open in too many tabs: close one");
@@ -123,7 +123,7 @@ static struct mg_context *listen_on(struct lesson_server *s, int port)
 
 void lesson_server_open(struct lesson_server *s, struct children *children)
 {
-    struct mg_server_port port = {0};
+    struct mg_server_port port = {};
 
     *s = (struct lesson_server){.children = children};
     mg_init_library(0);

@@ -66,7 +66,7 @@ bool bbolt_read(struct bbolt *b, struct bbolt_extent part, struct bytes *out)
 
 static bool read_head(struct bbolt *b, uint64_t offset, struct bbolt_meta *h)
 {
-    uint8_t bytes[HEAD_SIZE] = {0};
+    uint8_t bytes[HEAD_SIZE] = {};
     struct codec c = codec_decoder(view_of(bytes + BBOLT_PAGE_HEAD_SIZE, HEAD_SIZE - BBOLT_PAGE_HEAD_SIZE));
 
     if (!read_into(b, (struct bbolt_extent){offset, sizeof bytes}, bytes))
@@ -84,7 +84,7 @@ static bool read_head(struct bbolt *b, uint64_t offset, struct bbolt_meta *h)
 /* Both heads must be right. With one alone, nobody could tell whether the last writes are lost. */
 bool bbolt_init(struct bbolt *b, int fd, uint64_t size)
 {
-    struct bbolt_meta first = {0}, second = {0};
+    struct bbolt_meta first = {}, second = {};
     const struct bbolt_meta *later = NULL;
 
     *b = (struct bbolt){.fd = fd};
@@ -281,7 +281,7 @@ bool bbolt_find(struct bbolt *b, struct bbolt_bucket bucket, struct view key, st
 
 bool bbolt_find_bucket(struct bbolt *b, const char *name, struct bbolt_bucket *out)
 {
-    uint8_t bytes[BBOLT_BUCKET_SIZE] = {0};
+    uint8_t bytes[BBOLT_BUCKET_SIZE] = {};
     struct element e;
 
     if (!find_element(b, b->root, view_of_text(name), &e))

@@ -193,14 +193,14 @@ void bbolt_writer_put(struct bbolt_writer *w, struct view key, struct view value
         write_child(w, 0, leaf->count);
     for (unsigned level = 1; level < w->depth && is_full_branch(w->levels[level]); level++)
         write_child(w, level, w->levels[level]->count - BRANCH_CHILDREN_MIN);
-    add_element(w, leaf, (struct element){.flags = 0}, key, value);
+    add_element(w, leaf, (struct element){}, key, value);
 }
 
 /* A leaf is written only when another pair follows, and a branch keeps children for the next. So
  * every level has an unfinished page here, and the top level has at least two children. */
 void bbolt_writer_end_bucket(struct bbolt_writer *w, const char *name)
 {
-    uint8_t bucket[BBOLT_BUCKET_SIZE] = {0};
+    uint8_t bucket[BBOLT_BUCKET_SIZE] = {};
     unsigned level = 0;
 
     for (; level + 1 < w->depth; level++)

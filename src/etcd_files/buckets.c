@@ -11,10 +11,9 @@ const struct pb_field bucket_key_value_fields[] = {{.number = 1, .type = PB_BYTE
                                                    {.number = 4, .type = PB_INT},
                                                    {.number = 5, .type = PB_BYTES},
                                                    {.number = 6, .type = PB_INT},
-                                                   {.number = 0}};
+                                                   {}};
 
-const struct pb_field bucket_lease_fields[] = {
-    {.number = 1, .type = PB_INT}, {.number = 2, .type = PB_INT}, {.number = 0}};
+const struct pb_field bucket_lease_fields[] = {{.number = 1, .type = PB_INT}, {.number = 2, .type = PB_INT}, {}};
 
 const struct pb_field extra_header_fields[] = {{.number = 1, .type = PB_INT},
                                                {.number = 2, .type = PB_INT},
@@ -26,10 +25,10 @@ const struct pb_field extra_header_fields[] = {{.number = 1, .type = PB_INT},
                                                {.number = 8, .type = PB_INT},
                                                {.number = 9, .type = PB_INT},
                                                {.number = 10, .type = PB_INT},
-                                               {.number = 0}};
+                                               {}};
 
 const struct pb_field extra_lease_fields[] = {
-    {.number = 1, .type = PB_INT}, {.number = 2, .type = PB_BYTES}, {.number = 3, .type = PB_BOOL}, {.number = 0}};
+    {.number = 1, .type = PB_INT}, {.number = 2, .type = PB_BYTES}, {.number = 3, .type = PB_BOOL}, {}};
 
 int64_t bucket_ttl_s(uint64_t ttl_ms)
 {

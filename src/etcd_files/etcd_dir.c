@@ -238,7 +238,7 @@ static uint64_t sequence_of(const struct etcd_dir *d, size_t i)
 static int read_wal(struct etcd_dir *d, struct why *why)
 {
     for (size_t i = 0; i < d->segment_count; i++) {
-        struct why fault = {""};
+        struct why fault = {};
         int err = 0;
 
         if (i > 0 && sequence_of(d, i) != sequence_of(d, i - 1) + 1)

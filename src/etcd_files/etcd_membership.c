@@ -74,7 +74,7 @@ static void describe(struct etcd_listed_member *m, struct view json)
     json_auto_t *attributes = parse(json);
     const struct view name = text_of(json_object_get(attributes, "name"));
     const json_t *urls = json_object_get(attributes, "peerURLs");
-    struct address peer = {.port = 0}, next;
+    struct address peer = {}, next;
 
     if (name.size > 0 && m->name[0] == '\0')
         member_name_shorten(name, m->name);

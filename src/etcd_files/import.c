@@ -159,7 +159,7 @@ static struct extra_lease find_extra_lease(struct import *i, uint64_t id)
 {
     const uint64_t number = htobe64(id);
     uint8_t key[1 + sizeof number] = EXTRA_LEASE;
-    struct extra_lease lease = {.ttl_ms = 0};
+    struct extra_lease lease = {};
     struct bbolt_extent extent;
 
     memcpy(key + 1, &number, sizeof number);
@@ -171,7 +171,7 @@ static struct extra_lease find_extra_lease(struct import *i, uint64_t id)
         (uint64_t)lease.ttl_ms <= RECORD_TTL_MAX_MS)
         return lease;
     (void)bbolt_corrupt(&i->file, extent.offset, "a lease in raftd's bucket is invalid");
-    return (struct extra_lease){.ttl_ms = 0};
+    return (struct extra_lease){};
 }
 
 /* ---- from the buckets to the sorter ---- */
@@ -350,8 +350,8 @@ static bool take_older(struct import *i, struct stored_change *change, struct re
     struct sorter_pair pair;
     const int err = sorter_next_older(i->sorter, &pair);
 
-    *change = (struct stored_change){.position.revision = 0};
-    *record = (struct record){.revision = 0};
+    *change = (struct stored_change){};
+    *record = (struct record){};
     if (err == ERR_NOT_FOUND)
         return true;
     if (!sorter_works(i, err))
@@ -373,7 +373,7 @@ static bool follows(const struct record *next, const struct record *old)
 /* Adds the uncompacted changes of one key to the history, beginning with its last change. */
 static bool add_to_history(struct import *i, struct stored_change change)
 {
-    struct record record = {.revision = 0};
+    struct record record = {};
 
     if (!read_change(i, &change, &record))
         return false;
@@ -394,7 +394,7 @@ static bool add_to_history(struct import *i, struct stored_change change)
 
 static bool read_key(struct import *i, const struct stored_change *change, struct redo_row *row)
 {
-    struct record r = {.revision = 0};
+    struct record r = {};
 
     if (!read_change(i, change, &r))
         return false;
@@ -418,7 +418,7 @@ static bool take_sorted(struct import *i, struct redo_row *row)
 
     if (err == ERR_NOT_FOUND || !sorter_works(i, err))
         return false;
-    *row = (struct redo_row){.exists = false};
+    *row = (struct redo_row){};
     if (pair.key.data[0] == SORTED_LEASE) {
         row->exists = true;
         row->name.lease = record_lease_id(view_of(pair.key.data + 1, pair.key.size - 1));

@@ -26,7 +26,7 @@ struct role {
     struct view permissions;
 };
 
-static const struct pb_field role_fields[] = {{.number = 2, .type = PB_BYTES, .repeated = true}, {.number = 0}};
+static const struct pb_field role_fields[] = {{.number = 2, .type = PB_BYTES, .repeated = true}, {}};
 
 struct permission {
     int64_t type;
@@ -34,7 +34,7 @@ struct permission {
 };
 
 static const struct pb_field permission_fields[] = {
-    {.number = 1, .type = PB_INT}, {.number = 2, .type = PB_BYTES}, {.number = 3, .type = PB_BYTES}, {.number = 0}};
+    {.number = 1, .type = PB_INT}, {.number = 2, .type = PB_BYTES}, {.number = 3, .type = PB_BYTES}, {}};
 
 struct user {
     struct view password, roles, options;
@@ -43,13 +43,13 @@ struct user {
 static const struct pb_field user_fields[] = {{.number = 2, .type = PB_BYTES},
                                               {.number = 3, .type = PB_BYTES, .repeated = true},
                                               {.number = 4, .type = PB_BYTES},
-                                              {.number = 0}};
+                                              {}};
 
 struct user_options {
     int64_t no_password;
 };
 
-static const struct pb_field user_options_fields[] = {{.number = 1, .type = PB_BOOL}, {.number = 0}};
+static const struct pb_field user_options_fields[] = {{.number = 1, .type = PB_BOOL}, {}};
 
 /* ---- the records ---- */
 
@@ -145,7 +145,7 @@ static bool visit_role(void *context, const struct bbolt_pair *pair)
 
 static bool has_role(const struct import_auth *a, struct view name)
 {
-    struct record role = {.revision = 0};
+    struct record role = {};
     const struct record *wanted = &role;
     struct auth_key key;
 
@@ -276,7 +276,7 @@ static bool add_to_fingerprint(void *context, const struct bbolt_pair *pair)
 uint64_t import_auth_fingerprint(struct bbolt *file, const struct redo_auth *newer)
 {
     static const char *const buckets[] = {"auth", "authRoles", "authUsers"};
-    struct fingerprint f = {.sum = 0};
+    struct fingerprint f = {};
 
     for (size_t i = 0; i < sizeof buckets / sizeof buckets[0]; i++) {
         f.bucket = buckets[i];

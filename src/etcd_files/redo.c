@@ -416,7 +416,7 @@ static bool find_request(const struct redo *r, const struct wal_entry *e, struct
         if (request->number != REQUEST_ID && request->number != REQUEST_HEADER)
             return true;
     }
-    *request = (struct pb_item){0};
+    *request = (struct pb_item){};
     return true;
 }
 

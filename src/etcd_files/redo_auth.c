@@ -167,7 +167,7 @@ static enum redo_verdict check_range(const struct redo_auth *a, const struct nam
 
     bytes_append(&uncovered, wanted.key.data, wanted.key.size);
     while (contains(wanted, bytes_view(&uncovered))) {
-        struct auth_permission p = {0};
+        struct auth_permission p = {};
 
         verdict = find_permission(a, user, wanted.access, bytes_view(&uncovered), &p);
         if (verdict != REDO_ACCEPTED || is_open_ended(p))

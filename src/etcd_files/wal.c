@@ -28,7 +28,7 @@ struct wal_record {
 };
 
 static const struct pb_field record_fields[] = {
-    {.number = 1, .type = PB_INT}, {.number = 2, .type = PB_INT}, {.number = 3, .type = PB_BYTES}, {.number = 0}};
+    {.number = 1, .type = PB_INT}, {.number = 2, .type = PB_INT}, {.number = 3, .type = PB_BYTES}, {}};
 
 #define CRC_STEP 8 /* bytes */
 
@@ -268,5 +268,5 @@ int wal_read_last_segment(struct wal *w, struct view segment, struct why *why)
 void wal_clear(struct wal *w)
 {
     free(w->entries);
-    *w = (struct wal){0};
+    *w = (struct wal){};
 }

@@ -206,7 +206,7 @@ void shedding_tick(struct loop *l)
     struct http *h = l->http;
     const unsigned percent = h->crowding.connections > 0 ? HTTP_UNCROWDED_PERCENT : HTTP_CROWDED_PERCENT;
     const unsigned connections = atomic_load(&h->clients);
-    struct crowding report = {.connections = 0};
+    struct crowding report = {};
 
     if (connections > 0 && UINT64_C(100) * connections >= (uint64_t)percent * h->clients_max) {
         report.connections = connections;

@@ -250,7 +250,7 @@ static struct mg_context *start_civetweb(struct workers *all)
 int workers_start(struct http *h, struct workers **out, struct why *why)
 {
     struct workers *all = xcalloc(1, sizeof *all + h->worker_count * sizeof all->slots[0]);
-    struct mg_server_port port = {0};
+    struct mg_server_port port = {};
 
     all->http = h;
     all->is_starting = true;
@@ -271,7 +271,7 @@ int workers_start(struct http *h, struct workers **out, struct why *why)
 
 static bool listens_on(int fd, uint16_t port)
 {
-    struct sockaddr_in address = {.sin_port = 0};
+    struct sockaddr_in address = {};
     int listens = 0;
     socklen_t address_size = sizeof address, flag_size = sizeof listens;
 

@@ -149,7 +149,7 @@ static int accept_one(struct accept_queue *q, int listener)
  * no need to wait: the response fits. */
 static int exchange_nonces(struct pending_connection *c)
 {
-    uint8_t frame[FRAME_HEADER_SIZE + NONCE_SIZE] = {0};
+    uint8_t frame[FRAME_HEADER_SIZE + NONCE_SIZE] = {};
     struct view nonce = view_of(frame + FRAME_HEADER_SIZE, NONCE_SIZE);
 
     if (recv(c->fd, frame, sizeof frame, 0) != (ssize_t)sizeof frame)
@@ -225,7 +225,7 @@ static enum input reject_plaintext(struct pending_connection *c)
 /* Continues the handshake. A member sends its whole greeting in the first record after that. */
 static enum input check_tls_input(struct pending_connection *c)
 {
-    uint8_t prefix[PREFIX_SIZE] = {0};
+    uint8_t prefix[PREFIX_SIZE] = {};
     const int size = tls_peek(c->tls, prefix, sizeof prefix);
 
     if (size == ERR_TIMEOUT)

@@ -46,7 +46,7 @@ int dev_channel_send(int channel, struct dev_packet packet, struct view payload)
 {
     struct iovec parts[] = {{&packet, sizeof packet}, {(void *)(uintptr_t)payload.data, payload.size}};
     struct msghdr message = {.msg_iov = parts, .msg_iovlen = 2};
-    struct control control = {{0}};
+    struct control control = {};
 
     if (packet.type == DEV_PACKET_CONNECTION) {
         message.msg_control = &control;
@@ -77,7 +77,7 @@ int dev_channel_receive(int channel, struct dev_packet *packet, struct bytes *pa
 {
     bytes_reset(payload);
     struct iovec parts[] = {{packet, sizeof *packet}, {bytes_reserve(payload, payload->limit), payload->limit}};
-    struct control control = {{0}};
+    struct control control = {};
     struct msghdr message = {
         .msg_iov = parts, .msg_iovlen = 2, .msg_control = &control, .msg_controllen = sizeof control};
     const ssize_t size = recvmsg(channel, &message, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);

@@ -46,7 +46,7 @@ static struct tls *start_tls(int fd, const char *host)
 
     pthread_mutex_lock(&trust_lock);
     if (trust == NULL) /* the system's CAs */
-        (void)tls_context_new(&(struct tls_files){.ca = NULL}, &trust, NULL);
+        (void)tls_context_new(&(struct tls_files){}, &trust, NULL);
     t = tls_connect(trust, fd, host);
     pthread_mutex_unlock(&trust_lock);
     return t;

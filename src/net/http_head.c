@@ -215,7 +215,7 @@ struct http_head_error http_head_parse(struct view text, enum http_rules rules, 
 {
     struct http_head_error fault;
 
-    *out = (struct http_head){.repeated = NULL};
+    *out = (struct http_head){};
     fault = take_line(&text, rules, &out->first_line);
     for (unsigned count = 1; fault.text == NULL; count++) {
         struct view line = {NULL, 0};

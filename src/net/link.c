@@ -47,7 +47,7 @@ void link_close(struct link *l)
     l->accepted = false;
     l->drained = false;
     l->authenticated = false;
-    l->progress = (struct link_progress){.report = NULL};
+    l->progress = (struct link_progress){};
 }
 
 void link_free(struct link *l)
@@ -80,7 +80,7 @@ bool link_is_open(const struct link *l)
 
 struct round_trip link_round_trip(const struct link *l)
 {
-    return link_is_open(l) ? socket_round_trip(l->fd) : (struct round_trip){0};
+    return link_is_open(l) ? socket_round_trip(l->fd) : (struct round_trip){};
 }
 
 void link_interrupt(struct link *l)
@@ -271,7 +271,7 @@ int link_await_frame(struct link *l, uint32_t limit, struct socket_wait w, struc
 
 int link_receive(struct link *l, int timeout_ms, enum frame_type *type, struct view *payload)
 {
-    struct frame_header h = {0};
+    struct frame_header h = {};
     int err = link_is_usable(l) ? 0 : ERR_CLOSED;
 
     if (err == 0)
@@ -304,7 +304,7 @@ static bool may_refuse(enum frame_type type, const struct refusal *r, enum frame
 int link_read_response(struct link *l, enum frame_type expected, struct socket_wait w, struct view *payload,
                        struct refusal *refusal)
 {
-    struct frame_header h = {0};
+    struct frame_header h = {};
     struct refusal found;
     int err = link_await_frame(l, FRAME_GREETING_MAX, w, &h);
 

@@ -232,7 +232,7 @@ static int refuse_unverified(struct link *l, const char *text, struct socket_wai
 
 static int read_hello(struct link *l, const struct nonces *nonces, struct socket_wait w, struct hello *hello)
 {
-    struct frame_header h = {0};
+    struct frame_header h = {};
     struct view payload = {NULL, 0};
     int err;
 
@@ -309,7 +309,7 @@ static int send_refusal(struct link *l, const struct refusal *r, struct socket_w
 static int read_expectation(struct link *l, struct socket_wait w, struct expectation *out)
 {
     struct view payload = {NULL, 0};
-    struct frame_header h = {0};
+    struct frame_header h = {};
     int err = link_await_frame(l, FRAME_GREETING_MAX, w, &h);
 
     if (err != 0)

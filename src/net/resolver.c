@@ -44,7 +44,7 @@ static int query(const char *host, int flags, struct ip_addresses *out)
 
     if (error != 0)
         return error == EAI_SYSTEM && err_lacks_resources(errno) ? EAI_MEMORY : error;
-    *out = (struct ip_addresses){.count = 0};
+    *out = (struct ip_addresses){};
     for (const struct addrinfo *a = list; a != NULL && out->count < RESOLVER_ADDRESSES_MAX; a = a->ai_next)
         memcpy(&out->all[out->count++], a->ai_addr, MIN(a->ai_addrlen, sizeof out->all[0]));
     freeaddrinfo(list);
@@ -87,7 +87,7 @@ static bool needs_look_up(const char *host)
 static void *look_up(void *name)
 {
     struct name *n = name;
-    struct ip_addresses found = {.count = 0};
+    struct ip_addresses found = {};
     const int error = query(n->host, 0, &found);
 
     pthread_mutex_lock(&cache.lock);
@@ -127,7 +127,7 @@ static struct name *find_or_add_name(const char *host, uint64_t now)
     }
     if (chosen == NULL)
         return NULL;
-    *chosen = (struct name){.error = 0};
+    *chosen = (struct name){};
     snprintf(chosen->host, sizeof chosen->host, "%s", host);
     return chosen;
 }
@@ -215,7 +215,7 @@ void resolver_keep(const char *host)
 
 struct resolver_status resolver_status(const char *host)
 {
-    struct resolver_status status = {.error = NULL};
+    struct resolver_status status = {};
 
     pthread_mutex_lock(&cache.lock);
     const struct name *n = find_name(host);

@@ -135,7 +135,7 @@ static int take_lines(const char *path, char *text, struct secret *out, struct w
 int secret_load(const char *path, struct secret *out, struct why *why)
 {
     char text[SECRET_FILE_MAX_BYTES] = "";
-    struct secret found = {.count = 0};
+    struct secret found = {};
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | O_NONBLOCK);
     int err = read_text(fd, path, text, why);
 
@@ -203,7 +203,7 @@ static void sign(const uint8_t key[SECRET_KEY_SIZE], const uint8_t nonce[NONCE_S
     struct bytes text = {.limit = r->method.size + r->target.size + r->body.size + 3};
     struct mac m;
     uint8_t made[MAC_SIZE];
-    struct nonces nonces = {{0}, {0}};
+    struct nonces nonces = {};
 
     memcpy(nonces.called, nonce, NONCE_SIZE);
     /* Neither method nor target contains a blank. */

@@ -256,8 +256,8 @@ static int connect_error(int error)
 /* TCP can connect a socket to itself if the port is in the ephemeral range and has no listener. */
 static bool is_connected_to_itself(int fd)
 {
-    struct sockaddr_storage ours = {0};
-    struct sockaddr_storage theirs = {0};
+    struct sockaddr_storage ours = {};
+    struct sockaddr_storage theirs = {};
     socklen_t our_size = sizeof ours;
     socklen_t their_size = sizeof theirs;
 
@@ -442,11 +442,11 @@ static void describe_ipv6(const struct in6_addr *ip, uint16_t port, struct socke
 
 struct round_trip socket_round_trip(int fd)
 {
-    struct tcp_info info = {0};
+    struct tcp_info info = {};
     socklen_t size = sizeof info;
 
     if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) != 0)
-        return (struct round_trip){0};
+        return (struct round_trip){};
     if (info.tcpi_min_rtt == UINT32_MAX) /* TCP has no sample yet */
         return (struct round_trip){.smoothed_us = info.tcpi_rtt};
     return (struct round_trip){.smoothed_us = info.tcpi_rtt, .min_us = info.tcpi_min_rtt};
@@ -463,7 +463,7 @@ struct socket_wait socket_allow_for_distance(int fd, struct socket_wait w)
 
 uint32_t socket_segments_received(int fd)
 {
-    struct tcp_info info = {0};
+    struct tcp_info info = {};
     socklen_t size = sizeof info;
 
     return getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 ? info.tcpi_data_segs_in : 0;

@@ -299,7 +299,7 @@ int64_t tls_context_begin(struct tls_context *c)
 struct tls_ca_validity tls_context_ca_validity(const struct tls_context *c)
 {
     STACK_OF(X509) *all = X509_STORE_get1_all_certs(SSL_CTX_get_cert_store((const SSL_CTX *)c));
-    struct tls_ca_validity found = {.first_end_s = 0};
+    struct tls_ca_validity found = {};
 
     for (int i = 0; i < sk_X509_num(all); i++) {
         const int64_t end_s = validity_of(sk_X509_value(all, i), all).end_s;

@@ -287,7 +287,7 @@ static bool of_our_term(struct raft *r, const struct raft_message *m)
 void raft_receive(struct raft *r, raft_time now, const struct raft_message *m, struct raft_taken *taken)
 {
     INPUT(r, .verb = RAFT_DO_RECEIVE, .now = now, .message = m);
-    *taken = (struct raft_taken){.first = 0};
+    *taken = (struct raft_taken){};
     if (m->to != r->self || m->from == 0 || m->from == r->self)
         return;
     if (m->term == 0 || term_jumps_too_far(r, m->term))

@@ -15,7 +15,12 @@ struct raft_field {
 #define FIELD_UP_TO(tag, f, limit)                                                                                     \
     {.name = #tag "." #f, .offset = offsetof(struct tag, f), .size = sizeof(((struct tag *)0)->f), .max = (limit)}
 #define FIELD(tag, f) FIELD_UP_TO(tag, f, UINT64_MAX)
-#define FIELDS(...)   {__VA_ARGS__, {0}}
+#define FIELDS(...)                                                                                                    \
+    {                                                                                                                  \
+        __VA_ARGS__,                                                                                                   \
+        {                                                                                                              \
+        }                                                                                                              \
+    }
 
 static inline uint64_t field_get(const struct raft_field *f, const void *object)
 {

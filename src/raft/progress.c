@@ -60,7 +60,7 @@ static void need_snapshot(struct raft *r, struct progress *p)
         return;
     thrifty_suspend(r);
     p->state = RAFT_NEEDS_SNAPSHOT;
-    p->snapshot = (struct raft_pos){.index = 0};
+    p->snapshot = (struct raft_pos){};
     p->recovering = false;
     raft_queue_event(r, RAFT_EVENT_SNAPSHOT, p->id, p->next);
 }
@@ -75,7 +75,7 @@ static void progress_probe(struct raft *r, struct progress *p, raft_index next)
     p->next = next;
     p->probed = false;
     p->append_at = 0;
-    p->snapshot = (struct raft_pos){.index = 0};
+    p->snapshot = (struct raft_pos){};
     window_clear(&p->window);
     thrifty_suspend(r);
 }
@@ -86,7 +86,7 @@ static void replicate(struct raft *r, struct progress *p)
     if (p->snapshot.index != 0)
         p->recovering = true;
     p->state = RAFT_REPLICATE;
-    p->snapshot = (struct raft_pos){.index = 0};
+    p->snapshot = (struct raft_pos){};
     raft_queue_event(r, RAFT_EVENT_REPLICATE, p->id, p->match);
 }
 

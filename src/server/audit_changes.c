@@ -14,7 +14,7 @@ struct audit_changes {
     struct history_position next;
 };
 
-static const struct origin this_member = {.time_ms = 0};
+static const struct origin this_member = {};
 
 static void add_line(struct audit_changes *a, raft_index revision)
 {

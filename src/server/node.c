@@ -128,7 +128,7 @@ static int open_stores(struct node *n, struct why *why)
 {
     const char *path = datadir_path(n->datadir, DATADIR_KV);
     const unsigned readers = (unsigned)n->options.threads + NODE_EXTRA_READERS + NODE_PAUSED_RANGES;
-    struct why corruption = {""};
+    struct why corruption = {};
     int err = datadir_check_log(n->datadir, why);
 
     if (err == 0 && n->log == NULL)
@@ -189,7 +189,7 @@ static const char *const port_options[] = {[PROFILE_RAFTD] = "-peer-port, by def
 
 static int listen_for_peers(struct node *n, const char *host, uint16_t port, struct why *why)
 {
-    struct why cause = {""};
+    struct why cause = {};
     const int err = socket_listen(host, port, &n->listeners[n->listener_count], &cause);
 
     if (err == ERR_IN_USE || err == ERR_PERMISSION)
@@ -316,7 +316,7 @@ static void update_identity(struct node *n)
     struct shared *s = node_lock(n);
     const bool is_usable = s->lifecycle.failure == 0 && !s->lifecycle.removed;
     const bool is_fenced = s->split_brain.is_fenced;
-    struct why why = {""};
+    struct why why = {};
     int err = 0;
 
     if (clock_now_ms() >= n->started_ms + n->options.listen_ms + BOOTSTRAP_OVERDUE_MS)

@@ -334,7 +334,7 @@ static void log_rejection(const struct pending_connection *c, const char *reason
 
 static int read_hello(struct receiver *r, const struct pending_connection *c, int timeout_ms)
 {
-    struct why why = {""};
+    struct why why = {};
 
     if (c->tls == NULL)
         return link_accept(r->link, c->fd, c->challenged ? &c->nonces : NULL, timeout_ms, &r->hello);

@@ -63,7 +63,7 @@ static bool has_news_for_main(const struct node *n, const struct shared *s)
 static struct deferred collect_deferred(struct node *n, uint32_t may_borrow)
 {
     struct shared *s = &n->shared;
-    struct deferred o = {0};
+    struct deferred o = {};
     struct raft_event e;
 
 #ifdef RAFTD_INVARIANTS

@@ -261,8 +261,8 @@ int backup_directory_add(const struct backup_directory *f, struct backup_order *
 {
     const struct path path = hidden_path(f, "draft");
     struct dump_file *draft = dump_file_new(path.text);
-    struct content content = {.keys = 0};
-    struct backup_name name = {.serial = 0};
+    struct content content = {};
+    struct backup_name name = {};
     struct stat st;
     int err = write_draft(f, order, draft, why);
 
@@ -345,7 +345,7 @@ static bool pin_newest_valid(const struct backup_directory *f, const struct back
                              enum backup_rank *ranks)
 {
     for (size_t i = end; i-- > 0;) {
-        struct content content = {.keys = 0};
+        struct content content = {};
 
         if (read_content(backup_directory_path(f->path, &own->all[i].name).text, f->cancel, &content, NULL) != 0)
             continue;
@@ -361,7 +361,7 @@ static bool pin_newest_valid(const struct backup_directory *f, const struct back
 static uint64_t shortfall_of(const struct backup_directory *f, const struct backup_order *order)
 {
     struct dump_file *counter = dump_file_new_counter();
-    struct dump_id id = {.size = 0};
+    struct dump_id id = {};
     const int err = kv_store_backup(order->kv, f->cluster, BACKUP_WITH_USERS, order->auth, counter, f->cancel, &id);
     const uint64_t needed = id.size + reserve_for(f, order), available = dir_free(f->path);
 

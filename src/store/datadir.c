@@ -268,7 +268,7 @@ static int enter_to_serve(struct datadir *d, struct why *why)
         return err;
     err = datadir_read_identity(d, why);
     if (err == ERR_NOT_FOUND)
-        return datadir_write_identity(d, &(struct identity){.id = 0}, DATA_STAYS, why);
+        return datadir_write_identity(d, &(struct identity){}, DATA_STAYS, why);
     if (err != 0)
         return err;
     if (d->wipe)
@@ -425,14 +425,14 @@ static int retake_lock_file(struct datadir *d, struct why *why)
 /* For a file that raftd itself replaces by renames. */
 static bool is_missing(int directory, const char *path)
 {
-    struct stat any = {.st_ino = 0};
+    struct stat any = {};
 
     return is_gone(directory, path, &any);
 }
 
 static bool is_replaced(const struct datadir *d)
 {
-    struct stat own = {.st_ino = 0};
+    struct stat own = {};
 
     (void)fstat(d->directory, &own);
     return is_gone(AT_FDCWD, d->path, &own);
@@ -463,7 +463,7 @@ void datadir_require_marker(struct datadir *d, const char *path)
 int datadir_check_files(struct datadir *d, bool store_is_replaced, struct why *why)
 {
     const char *gone = find_gone(d, store_is_replaced);
-    struct stat lock = {.st_ino = 0};
+    struct stat lock = {};
 
     if (gone != NULL)
         return why_set(why, ERR_IO,

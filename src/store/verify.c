@@ -62,7 +62,7 @@ static void report_progress(const struct walk *w, const char *step, uint64_t don
 
 static bool open_env(struct walk *w, const char *path, struct env_options o)
 {
-    struct why why = {""};
+    struct why why = {};
     int err;
 
     o.flags |= MDB_RDONLY | MDB_NOLOCK; /* the caller makes sure that nothing writes */
@@ -169,7 +169,7 @@ static int walk_leases(struct walk *w, unsigned table)
 {
     struct kv_read_txn t = {.store = &w->kv, .reader = w->r, .state = w->kv.state, .table = table};
     const struct kv_leases leases = kv_read_leases(&t);
-    struct record r = {.revision = 0};
+    struct record r = {};
     int err = kv_leases_count(&leases, &w->leases);
 
     w->listed += w->leases;
@@ -450,7 +450,7 @@ void verify_log(const char *path, const struct verify_store *store, struct verif
     struct walk w = {.v = v};
     struct log_state *s = &w.log;
     struct log_table table;
-    struct log_journal journal = {.salt = 0};
+    struct log_journal journal = {};
     struct why why;
 
     if (!open_env(&w, path, log_env_options))

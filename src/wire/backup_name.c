@@ -61,7 +61,7 @@ static bool take_member(struct view rest, char member[MEMBER_NAME_MAX])
 bool backup_name_parse(const char *text, struct backup_name *out)
 {
     struct view rest = view_of_text(text);
-    struct backup_name name = {.serial = 0};
+    struct backup_name name = {};
 
     if (!text_skip(&rest, BEGINNING) || !take_time(&rest, &name.time_ms))
         return false;

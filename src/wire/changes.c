@@ -65,7 +65,7 @@ static inline uint64_t take_number(const uint8_t **at)
 struct lease_grant lease_grant_of(const struct record *lease)
 {
     if (lease->value.size > ORIGIN_TEXT_MAX) /* only an edited backup has such an owner */
-        return (struct lease_grant){.revision = 0};
+        return (struct lease_grant){};
     return (struct lease_grant){.revision = lease->revision, .ttl_ms = lease->ttl_ms, .owner = lease->value};
 }
 
@@ -276,7 +276,7 @@ void changes_unref(struct changes *c)
 static struct record previous_of(const uint64_t n[NUMBERS], const struct record *changed)
 {
     if ((n[KIND_AND_FLAGS] & HAS_PREVIOUS) == 0)
-        return (struct record){.revision = 0};
+        return (struct record){};
     return (struct record){.key = changed->key,
                            .value = {changed->key.data + changed->key.size, n[PREVIOUS_SIZE]},
                            .revision = changed->revision - n[PREVIOUS_AGE],
@@ -288,7 +288,7 @@ static struct record previous_of(const uint64_t n[NUMBERS], const struct record 
 
 bool changes_next(const struct changes *c, size_t *offset, struct key_change *out)
 {
-    uint64_t n[NUMBERS] = {0};
+    uint64_t n[NUMBERS] = {};
     const uint8_t *p = NULL;
 
     CHECK(*offset <= c->list.size);
@@ -300,7 +300,7 @@ bool changes_next(const struct changes *c, size_t *offset, struct key_change *ou
     for (unsigned i = KIND_AND_FLAGS + 1; i < count_of_numbers(n[KIND_AND_FLAGS]); i++)
         n[i] = take_number(&p);
     out->origin = n[ORIGIN_DISTANCE] == 0 ? take_origin(&p) : origin_at(c, *offset - n[ORIGIN_DISTANCE]);
-    out->grant = n[LEASE] != 0 ? take_grant(&p) : (struct lease_grant){.revision = 0};
+    out->grant = n[LEASE] != 0 ? take_grant(&p) : (struct lease_grant){};
     out->kind = (enum key_event)(n[KIND_AND_FLAGS] / KIND_FACTOR);
     out->had_ttl = (n[KIND_AND_FLAGS] & HAD_TTL) != 0;
     out->keeps_revision = (n[KIND_AND_FLAGS] & KEEPS_REVISION) != 0;

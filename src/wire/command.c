@@ -48,14 +48,14 @@ static bool find_origin(const struct entry *e, struct origin *out)
 
 uint64_t command_time_of(const struct entry *e)
 {
-    struct origin origin = {.time_ms = 0};
+    struct origin origin = {};
 
     return find_origin(e, &origin) ? origin.time_ms : 0;
 }
 
 void command_amend(struct entry *e, struct amendment a)
 {
-    struct origin origin = {.time_ms = 0};
+    struct origin origin = {};
     uint8_t *envelope = NULL, *numbers = NULL;
 
     if (!find_origin(e, &origin))
@@ -334,7 +334,7 @@ struct entry *command_entry(const struct command *c)
 int command_decode(struct view in, struct command *out)
 {
     struct codec c = codec_decoder(in);
-    struct command decoded = {0};
+    struct command decoded = {};
 
     walk_command(&c, &decoded);
     return codec_finish_to(&c, out, &decoded, sizeof decoded);
@@ -500,7 +500,7 @@ void command_part_append_whole(struct bytes *out, const struct record *r)
 int command_part_take(struct view *rest, struct record *out)
 {
     struct codec c = codec_decoder(*rest);
-    struct record r = {.revision = 0};
+    struct record r = {};
 
     walk_record(&c, &r, 0);
     if (c.err != 0)

@@ -306,7 +306,7 @@ static struct view take(struct reader *r, size_t size)
 
 bool dump_read_header(struct reader *r)
 {
-    struct prefix prefix = {0};
+    struct prefix prefix = {};
     struct view members = {NULL, 0};
     struct codec c;
 
@@ -476,7 +476,7 @@ bool dump_read_row(struct reader *r, struct history_row *row, struct record *old
         return false;
     struct codec c = codec_decoder(encoded);
     *row = (struct history_row){.kind = KEY_SET};
-    *old = (struct record){.revision = 0};
+    *old = (struct record){};
     walk_row(&c, row, old);
     if (codec_finish(&c) != 0)
         return corrupt(r, "a row of the history cannot be decoded");
@@ -516,7 +516,7 @@ static bool count_auth(struct reader *r, const struct record *record)
     auth_census_add(&r->census, decoded.kind);
     if (has_more_auth(r))
         return true;
-    r->last = (struct record_name){.is_lease = false}; /* the keys have an order of their own */
+    r->last = (struct record_name){}; /* the keys have an order of their own */
     if (!auth_totals_equal(r->auth_read, r->header.metadata.auth.totals))
         return corrupt(r, "the hash of its users, roles and limits does not match its header");
     return true;
@@ -531,7 +531,7 @@ bool dump_read_auth(struct reader *r, struct record *out)
     if (!take_sized(r, "the size of a user, role or rate limit is over its limit", &encoded))
         return false;
     struct codec c = codec_decoder(encoded);
-    *out = (struct record){.revision = 0};
+    *out = (struct record){};
     walk_auth(&c, out);
     if (codec_finish(&c) != 0)
         return corrupt(r, "a user, role or rate limit cannot be decoded");
@@ -555,7 +555,7 @@ bool dump_read_record(struct reader *r, struct record *out)
         return false;
     while (!r->ended && need(r, HEAD_SIZE)) {
         struct codec c = codec_decoder(r->rest);
-        struct head head = {0};
+        struct head head = {};
 
         walk_head(&c, &head);
         if (c.err != 0)
@@ -570,7 +570,7 @@ bool dump_read_record(struct reader *r, struct record *out)
             r->ended = take_trailer(r);
         r->staged = true;
         r->before_staged = r->count;
-        r->last = (struct record_name){.is_lease = false};
+        r->last = (struct record_name){};
     }
     return false;
 }

@@ -27,7 +27,7 @@ void history_prefixes_append(struct bytes *list, struct view prefix)
 bool history_prefixes_take(struct view *rest, struct view *out)
 {
     struct codec c = codec_decoder(*rest);
-    struct view prefix = {.size = 0};
+    struct view prefix = {};
 
     codec_view(&c, &prefix, COMMAND_KEY_MAX);
     if (c.err != 0)
@@ -81,7 +81,7 @@ void history_filter_init(struct history_filter *f, const struct history_choice *
 void history_filter_clear(struct history_filter *f)
 {
     free(f->prefixes);
-    *f = (struct history_filter){.prefix_count = 0};
+    *f = (struct history_filter){};
 }
 
 /* Only the last prefix that is not greater than the key can be its beginning. */

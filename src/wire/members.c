@@ -142,7 +142,7 @@ static int decode(struct view in, enum gone_form form, struct members *out)
 {
     const unsigned format = members_format(in);
     struct codec c = codec_decoder(in);
-    struct members m = {0};
+    struct members m = {};
     uint8_t count = 0, removed_count = 0;
 
     walk_mark(&c, format);

@@ -73,7 +73,7 @@ void incoming_clear(struct incoming *in)
         in->configs[i] = NULL;
     }
     in->count = 0;
-    in->message = (struct raft_message){0};
+    in->message = (struct raft_message){};
 }
 
 void incoming_free(struct incoming *in)

@@ -276,7 +276,7 @@ int recording_find(struct view in, size_t *skipped, struct view *block)
 int recording_open(struct recording_reader *r, struct view block, struct recording_head *head, uint64_t *state)
 {
     struct codec codec = codec_decoder(view_of(block.data + RECORDING_HEADER_SIZE, block.size - RECORDING_HEADER_SIZE));
-    struct cursor c = {0};
+    struct cursor c = {};
 
     memset(r, 0, sizeof *r);
     walk_head(&codec, head);

@@ -50,7 +50,7 @@ bool row_runs_take(struct view *rest, struct row_run *run)
 
 bool row_runs_are_valid(struct view runs)
 {
-    struct row_run run = {.count = 0};
+    struct row_run run = {};
 
     while (runs.size > 0) {
         if (!row_runs_take(&runs, &run))

@@ -38,7 +38,7 @@ CODEC_DEFINE_ENCODE(chunk, chunk, walk_chunk)
 int chunk_decode(struct view payload, struct chunk *out)
 {
     struct codec codec = codec_decoder(payload);
-    struct chunk c = {0};
+    struct chunk c = {};
 
     walk_chunk(&codec, &c);
     if (codec.err != 0)

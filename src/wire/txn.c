@@ -152,7 +152,7 @@ bool txn_take(struct view *rest, struct txn_step *step)
 {
     struct codec c = codec_decoder(*rest);
 
-    *step = (struct txn_step){0};
+    *step = (struct txn_step){};
     walk_step(&c, step);
     if (c.err != 0)
         return false;

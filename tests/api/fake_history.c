@@ -85,7 +85,7 @@ void service_undo_plan(struct node *n, const struct service_undo *undo, undo_vis
     service_scan_barrier(n, SERVICE_LINEARIZABLE, SERVICE_DEADLINE_MS, r);
     r->store_revision = r->stamp.index;
     fake_history_note_moment(undo->to, r);
-    *out = (struct service_undo_plan){.effect.bytes = 0};
+    *out = (struct service_undo_plan){};
     for (size_t i = 0; r->code == SERVICE_OK && i < fake_history.undone_count; i++) {
         visit(context, fake_history.undone[i].action, &(struct undone_key){.key = fake_history.undone[i].key});
         out->effect.keys[fake_history.undone[i].action]++;

@@ -285,7 +285,7 @@ void service_get_lease(struct node *n, uint64_t, enum service_consistency c, uns
 
 void service_scan_barrier(struct node *n, enum service_consistency c, unsigned deadline_ms, struct service_result *r)
 {
-    struct bytes none = {.limit = 0};
+    struct bytes none = {};
 
     service_get(n, view_of_text(""), c, deadline_ms, &none, r);
 }
@@ -635,7 +635,7 @@ bool service_send(struct node *, uint64_t, struct bytes *)
 
 struct bytes service_receive(struct node *)
 {
-    return (struct bytes){.size = 0};
+    return (struct bytes){};
 }
 
 /* ---- backups: the pairs; as a dump, a line for each ---- */
@@ -673,7 +673,7 @@ void service_backup_use_etcd_format(struct service_backup *, struct view, struct
 /* The fake makes no scheduled backups: tests/e2e/server/backups.sh has those. */
 void service_scheduled_list(struct node *n, struct service_scheduled *out, struct service_result *r)
 {
-    *out = (struct service_scheduled){.has_directory = false};
+    *out = (struct service_scheduled){};
     (void)begin(n, r);
     pthread_mutex_unlock(&n->lock);
 }

@@ -127,7 +127,7 @@ static struct watch_client some_client(const struct watch *)
 
 static json_t *response_for(struct watch *watches, size_t count)
 {
-    struct feed feed = {.count = 0};
+    struct feed feed = {};
     json_t *response = json_object();
 
     for (size_t i = count; i > 0; i--)

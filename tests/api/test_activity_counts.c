@@ -36,7 +36,7 @@ static struct load load_of(enum activity_tally by, const char *name)
     for (const struct tally_sum *sum = sums.by[by].list; sum < sums.by[by].list + sums.by[by].count; sum++)
         if (view_equal(view_of(sum->name, sum->name_size), view_of_text(name)))
             return sum->load;
-    return (struct load){.requests = 0};
+    return (struct load){};
 }
 
 START_TEST(a_few_names_are_counted_exactly)

@@ -115,7 +115,7 @@ static void append_item(struct lines_read *o, const struct record *pair)
 static struct lines_read read_lines(struct view in, size_t piece)
 {
     struct reader *r = reader_of_pieces(&(struct pieces){in, piece});
-    struct lines_read o = {0};
+    struct lines_read o = {};
     struct record pair;
 
     reader_begin_backup(r);

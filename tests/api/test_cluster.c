@@ -239,7 +239,7 @@ START_TEST(leadership_is_handed_over)
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         const struct response *a;
 
-        w->fake->transferred = (struct fake_call){0};
+        w->fake->transferred = (struct fake_call){};
         a = send_request(w, "POST", "/cluster/leader", NULL, cases[i].body);
         ck_assert_int_eq(a->status, cases[i].status);
         ck_assert_uint_eq(w->fake->transferred.count, a->status == 200);

@@ -16,7 +16,7 @@ static struct world *w;
 
 static void begin(void)
 {
-    fake_history = (struct fake_history){.plans = 0};
+    fake_history = (struct fake_history){};
     w = start_world(4, &patient);
     fake_set(w->node, view_of_text("k"), view_of_text("v"));
 }

@@ -24,7 +24,7 @@ static void load(const char *users)
 {
     const int fd = memfd_create("users", 0);
     uint8_t hash[USERS_HASH_SIZE];
-    struct why why = {""};
+    struct why why = {};
     char path[40];
 
     ck_assert(write(fd, users, strlen(users)) == (ssize_t)strlen(users));
@@ -98,7 +98,7 @@ START_TEST(a_request_on_behalf_of_a_user_outlasts_a_stop_but_not_its_user)
     load(WEB);
     ck_assert_int_eq(begin_with("w", FOR_USER), ADMITTED);
     client = user;
-    user = (struct user){.has_token = false};
+    user = (struct user){};
 
     atomic_store(&http.stage, HTTP_STOPPING);
     ck_assert_int_eq(request_begin(&api, &request, &user), ADMITTED);

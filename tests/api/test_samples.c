@@ -15,7 +15,7 @@ struct service_load service_load(struct node *)
 
 START_TEST(the_last_hour_is_kept_in_order)
 {
-    all = (struct samples){.total = 0};
+    all = (struct samples){};
     for (now_ms = 0; now_ms <= 10 * HOUR_MS; now_ms += 500)
         samples_add_if_due(&all, NULL, &counts, now_ms);
     ck_assert_uint_eq(samples_count(&all), SAMPLES_KEPT);
@@ -26,7 +26,7 @@ END_TEST
 
 START_TEST(a_pause_leaves_a_gap)
 {
-    all = (struct samples){.total = 0};
+    all = (struct samples){};
     samples_add_if_due(&all, NULL, &counts, 0);
     samples_add_if_due(&all, NULL, &counts, HOUR_MS);
     samples_add_if_due(&all, NULL, &counts, HOUR_MS + 1);

@@ -25,7 +25,7 @@ static void load(const char *text)
 {
     const int fd = memfd_create("users", 0);
     uint8_t hash[USERS_HASH_SIZE];
-    struct why why = {""};
+    struct why why = {};
     char path[40];
 
     ck_assert(write(fd, text, strlen(text)) == (ssize_t)strlen(text));

@@ -5,7 +5,7 @@
 
 #include "../suite.h"
 
-static const struct view nothing = {0};
+static const struct view nothing = {};
 
 /* A view of a literal with all its bytes, NULs too, but the last. */
 #define V(literal) view_of(literal, sizeof(literal) - 1)

@@ -189,7 +189,7 @@ END_TEST
 
 START_TEST(a_view_may_fill_its_maximum_but_not_exceed_it)
 {
-    struct view v = {0};
+    struct view v = {};
     struct codec c = codec_decoder(V("\x03\0\0\0abc"));
 
     codec_view(&c, &v, 3);
@@ -299,7 +299,7 @@ END_TEST
 
 START_TEST(single_integers_need_no_alignment)
 {
-    uint8_t p[9] = {0};
+    uint8_t p[9] = {};
 
     codec_put_u16(p + 1, 0x0102);
     ck_assert_mem_eq(p + 1, "\x02\x01", 2);

@@ -512,7 +512,7 @@ END_TEST
 
 START_TEST(a_url_may_name_a_port_that_speaks_tls)
 {
-    struct address a = {.host = ""};
+    struct address a = {};
 
     ck_assert_int_eq(address_parse_url("https://[::1]/", 7, &a), 0);
     ck_assert_str_eq(a.host, "::1");

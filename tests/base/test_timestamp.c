@@ -8,7 +8,7 @@
 
 static uint64_t parsed(const char *text)
 {
-    struct why why = {""};
+    struct why why = {};
     uint64_t ms = 0;
 
     ck_assert_msg(timestamp_parse(view_of_text(text), &ms, &why) == 0, "%s: %s", text, why.text);
@@ -17,7 +17,7 @@ static uint64_t parsed(const char *text)
 
 static void expect_refusal(const char *text, const char *cause)
 {
-    struct why why = {""};
+    struct why why = {};
     uint64_t ms = 777;
 
     ck_assert_msg(timestamp_parse(view_of_text(text), &ms, &why) == ERR_INVALID, "%s was taken", text);

@@ -78,7 +78,7 @@ static uint64_t fingerprint_of(struct row row)
 
 START_TEST(only_the_place_and_the_keys_count)
 {
-    const uint64_t original = fingerprint_of((struct row){.remote = NULL});
+    const uint64_t original = fingerprint_of((struct row){});
 
     for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
         const uint64_t fingerprint = fingerprint_of(rows[i]);

@@ -125,7 +125,7 @@ static void write_for(int to_leader, uint64_t duration_us)
 int main(int argc, char **argv)
 {
     const long seconds = argc == 3 ? strtol(argv[2], NULL, 10) : 0;
-    struct member leader = {0}, follower = {.to_follower = -1};
+    struct member leader = {}, follower = {.to_follower = -1};
     int to_leader = -1;
 
     if (seconds <= 0) {

@@ -186,7 +186,7 @@ static void open_both(const char *what)
     uint64_t start = now_ns(CLOCK_MONOTONIC), middle, end;
     struct log_state state;
     struct kv_position position;
-    struct why why = {""};
+    struct why why = {};
 
     if (log_store_open(log_path, SIZE, &log_store, &why) != 0)
         DIE("%s", why.text);
@@ -224,7 +224,7 @@ static void fill(void)
 int main(int argc, char **argv)
 {
     struct datadir *d;
-    struct why why = {""};
+    struct why why = {};
 
     if (argc != 2) {
         fprintf(stderr, "usage: bench_store NEW-DIRECTORY\n");
@@ -253,7 +253,7 @@ int main(int argc, char **argv)
     close_both();
     open_both("start, a million entries and keys");
     close_both();
-    CHECK(datadir_wipe(d, &(struct identity){0}, &why) == 0);
+    CHECK(datadir_wipe(d, &(struct identity){}, &why) == 0);
     datadir_close(d);
     return 0;
 }

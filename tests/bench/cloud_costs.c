@@ -77,7 +77,7 @@ void cloud_costs_end(void)
 
 struct disk_writes cloud_costs_total(void)
 {
-    struct disk_writes total = {0};
+    struct disk_writes total = {};
 
     for (unsigned i = 0; i < cloud.file_count; i++) {
         total.kb += cloud.files[i].written.kb;

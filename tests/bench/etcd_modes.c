@@ -354,7 +354,7 @@ static bool check_group_range(struct caller *c, struct view message)
     const unsigned begin = c->key - c->key / KINDS % GROUP_KEYS * KINDS;
     const unsigned end = MIN(begin + GROUP_KEYS * KINDS, dataset.keys);
     struct etcd_range_response response;
-    struct etcd_key_value record, edited = {0};
+    struct etcd_key_value record, edited = {};
 
     if (!pb_decode(etcd_range_response, message, &response))
         return false;

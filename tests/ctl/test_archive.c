@@ -255,7 +255,7 @@ static void add_uploads(struct upload_queue *q, const char *words)
 /* `states` has a letter for each file: w is waiting, d done, f former, and r refused. */
 static struct upload_queue queue_of(const char *words, const char *states)
 {
-    struct upload_queue q = {.all = NULL};
+    struct upload_queue q = {};
 
     add_uploads(&q, words);
     ck_assert_uint_eq(q.count, strlen(states));

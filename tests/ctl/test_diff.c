@@ -78,7 +78,7 @@ static unsigned make_text(unsigned *seed, char *text)
 
 static unsigned count_common_lines(const char *a, const char *b)
 {
-    unsigned common[RANDOM_LINES_MAX + 1][RANDOM_LINES_MAX + 1] = {{0}};
+    unsigned common[RANDOM_LINES_MAX + 1][RANDOM_LINES_MAX + 1] = {};
     const size_t a_lines = strlen(a) / 2, b_lines = strlen(b) / 2;
 
     for (size_t x = 0; x < a_lines; x++)

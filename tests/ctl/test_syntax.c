@@ -5,7 +5,7 @@
 /* "" if the value has no fault. */
 static struct why fault_of(const char *key, struct view value)
 {
-    struct why fault = {""};
+    struct why fault = {};
     const bool has_fault = syntax_find_fault(&(struct record){.key = view_of_text(key), .value = value}, &fault);
 
     ck_assert(has_fault == (fault.text[0] != '\0'));

@@ -88,7 +88,7 @@ static void start_http(void)
                                            .max_txn_ops = (unsigned)member->options.max_txn_ops,
                                            .progress_notify_ms = 20,
                                            .watch_progress_ms = 20}};
-    struct why why = {""};
+    struct why why = {};
 
     options.limits.tick_ms = 10;
     options.limits.leaderless_ms = leaderless_ms;
@@ -520,7 +520,7 @@ void hold_messages(void)
 void send_message(const char *format, ...)
 {
     struct bytes message = {.limit = NO_LIMIT};
-    struct why why = {""};
+    struct why why = {};
     struct bytes json;
     va_list arguments;
 

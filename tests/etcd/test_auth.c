@@ -61,7 +61,7 @@ static void load_file_with(const char *name, const char *permissions)
     FILE *file = fopen(temp_path("users"), "we");
     uint8_t hash[USERS_HASH_SIZE];
     char hex[2 * USERS_HASH_SIZE + 1];
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_ptr_nonnull(file);
     users_hash_token(view_of_text(name), hash);

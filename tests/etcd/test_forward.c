@@ -607,7 +607,7 @@ static void forward_renewals(int64_t *ids, int count)
 
 START_TEST(renewals_do_not_wait_for_each_other_and_are_answered_in_order)
 {
-    int64_t ids[LEASES + 1] = {0};
+    int64_t ids[LEASES + 1] = {};
 
     start_follower();
     forward_renewals(ids, LEASES);
@@ -621,7 +621,7 @@ END_TEST
 
 START_TEST(a_renewal_that_fails_ends_its_stream_after_the_earlier_responses)
 {
-    int64_t ids[5] = {0};
+    int64_t ids[5] = {};
 
     start_follower();
     forward_renewals(ids, 4); /* the last gets no response */

@@ -264,7 +264,7 @@ START_TEST(a_serializable_read_sees_a_long_deletion)
     char key[16];
 
     start_member();
-    service_bulk_open(member->node, (struct origin){0}, TIMEOUT_MS, &bulk, &result);
+    service_bulk_open(member->node, (struct origin){}, TIMEOUT_MS, &bulk, &result);
     for (unsigned i = 0; i < KEYS; i++) {
         snprintf(key, sizeof key, "k%u", i);
         ck_assert(service_bulk_set(bulk, &(struct record){.key = view_of_text(key), .value = view_of_text("v")}, i));

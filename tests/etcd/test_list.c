@@ -601,7 +601,7 @@ static uint64_t fill_folders(void)
     struct service_bulk *bulk = NULL;
     uint64_t written = 0;
 
-    service_bulk_open(member->node, (struct origin){.time_ms = 0}, TIMEOUT_MS, &bulk, &result);
+    service_bulk_open(member->node, (struct origin){}, TIMEOUT_MS, &bulk, &result);
     ck_assert_int_eq(result.code, SERVICE_OK);
     for (unsigned i = 0; i < FOLDERS; i++) {
         char key[16];

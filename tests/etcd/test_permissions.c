@@ -29,7 +29,7 @@ static void load_users(const char *permissions_of_web)
 {
     FILE *file = fopen(temp_path("users"), "we");
     uint8_t hash[USERS_HASH_SIZE];
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_ptr_nonnull(file);
     write_user(file, "writer", "write");

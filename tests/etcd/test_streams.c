@@ -21,7 +21,7 @@ static void lose_leader(void)
 
 START_TEST(a_stream_that_begins_during_an_election_outlasts_it)
 {
-    struct why why = {""};
+    struct why why = {};
 
     start_follower();
     lose_leader();

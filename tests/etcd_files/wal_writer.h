@@ -30,7 +30,7 @@ static inline void wal_write(struct wal_writer *w, uint64_t type, struct view da
         length[7] = (uint8_t)(0x80 + padding);
     bytes_append(&w->segment, length, sizeof length);
     bytes_append(&w->segment, record.data, record.size);
-    bytes_append(&w->segment, (uint8_t[8]){0}, padding);
+    bytes_append(&w->segment, (uint8_t[8]){}, padding);
     bytes_clear(&record);
 }
 

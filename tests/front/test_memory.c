@@ -21,7 +21,7 @@ static void ended(void *owner, enum memory_verdict verdict)
 static void begin(void)
 {
     memory_init(&m, 100);
-    a = b = c = (struct memory_claim){.bytes = 0};
+    a = b = c = (struct memory_claim){};
 }
 
 static void await(struct memory_claim *claim, uint64_t bytes)

@@ -555,7 +555,7 @@ START_TEST(a_port_that_is_taken_is_named)
     struct world *w = start_world(4, &patient);
     struct apis_options o = world_options(1, &http_limits_default);
     struct apis *second = NULL;
-    struct why why = {""};
+    struct why why = {};
     char port[8];
 
     world_server.port = w->port;

@@ -273,12 +273,12 @@ END_TEST
 
 static int server_end_of(const struct client *c)
 {
-    struct sockaddr_in own = {.sin_port = 0};
+    struct sockaddr_in own = {};
     socklen_t size = sizeof own;
 
     ck_assert_int_eq(getsockname(c->fd, (struct sockaddr *)&own, &size), 0);
     for (int fd = 3; fd < 200; fd++) {
-        struct sockaddr_in remote = {.sin_port = 0};
+        struct sockaddr_in remote = {};
 
         size = sizeof remote;
         if (getpeername(fd, (struct sockaddr *)&remote, &size) == 0 && remote.sin_port == own.sin_port)
@@ -322,7 +322,7 @@ END_TEST
 static uint16_t private_port(const struct world *w)
 {
     for (int fd = 3; fd < 200; fd++) {
-        struct sockaddr_in at = {.sin_port = 0};
+        struct sockaddr_in at = {};
         socklen_t size = sizeof at, length = sizeof(int);
         int listens = 0;
 
@@ -357,7 +357,7 @@ END_TEST
  * sends a request. 0: it was answered. */
 static int connect_silent_clients(int ports)
 {
-    struct world w = {.port = 0};
+    struct world w = {};
     uint64_t until = 0;
 
     if (read(ports, &w.port, sizeof w.port) != sizeof w.port)
@@ -410,7 +410,7 @@ START_TEST(too_few_descriptors_fail_the_start_with_a_hint)
     struct apis_options o = world_options(8, &http_limits_default);
     struct rlimit before, few;
     struct apis *apis = NULL;
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_int_eq(getrlimit(RLIMIT_NOFILE, &before), 0);
     few = before;
@@ -445,7 +445,7 @@ static int start_with_memory(rlim_t more)
     struct apis_options o = world_options(4, &patient);
     struct world w = {.node = fake_new()};
     struct rlimit before, few;
-    struct why why = {""};
+    struct why why = {};
     pthread_attr_t small; /* independent of "ulimit -s" */
     int err = ERR_IN_USE;
 

@@ -191,7 +191,7 @@ END_TEST
 
 START_TEST(forwarded_requests_are_no_connections)
 {
-    struct http_injection injection = {0};
+    struct http_injection injection = {};
 
     begin(1);
     for (unsigned i = 0; i < 3; i++)

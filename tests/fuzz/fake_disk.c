@@ -437,7 +437,7 @@ void link_close(struct link *l)
 
 struct round_trip link_round_trip(const struct link *)
 {
-    return (struct round_trip){0};
+    return (struct round_trip){};
 }
 
 bool link_is_open(const struct link *l)

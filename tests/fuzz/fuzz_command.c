@@ -9,7 +9,7 @@
 
 static void check_decision(const struct command *c, raft_index current)
 {
-    struct command_result r = {0};
+    struct command_result r = {};
     bool changes = command_decide(c, 1000, current, &r);
 
     CHECK(r.outcome >= COMMAND_CREATED);
@@ -81,7 +81,7 @@ static bool check_steps(const struct command *c)
               (record_name_is_valid((struct record_name){step.key, step.is_lease}) && step.end.size == 0));
         CHECK(step.ttl_ms <= RECORD_TTL_MAX_MS);
         CHECK(step.limit <= TXN_NO_LIMIT);
-        check_comparison(step, &(struct record){.revision = 0});
+        check_comparison(step, &(struct record){});
         check_comparison(step, &(struct record){.value = step.key, .revision = 7, .created = 3, .version = 2});
         check_prefix(step.key, step.key);
         check_prefix(step.key, step.end);

@@ -64,7 +64,7 @@ static struct raft_status status(void)
  * is absent, a learner or a voter. Some are invalid. */
 static struct raft_config config_of(uint16_t number)
 {
-    struct raft_config c = {.count = 0};
+    struct raft_config c = {};
     unsigned digits = number % 729;
 
     for (raft_id id = 1; id <= 6; id++, digits /= 3)
@@ -238,9 +238,9 @@ static void deliver(void)
                                                    RAFT_REQUEST_VOTE_RESPONSE,
                                                    RAFT_TIMEOUT_NOW};
     struct raft_message m = {.type = types[choose(&w.in, sizeof types / sizeof *types)], .to = SELF};
-    struct raft_head heads[BATCH_MAX] = {{0}};
+    struct raft_head heads[BATCH_MAX] = {};
     struct raft_config configs[BATCH_MAX];
-    uint16_t numbers[BATCH_MAX] = {0};
+    uint16_t numbers[BATCH_MAX] = {};
     struct raft_taken taken = {0, 0, 0};
 
     m.from = choose_member(&w.in);

@@ -38,7 +38,7 @@ static void try_as_backup_name(const uint8_t *data, size_t size)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct datadir *d = NULL;
-    struct why why = {""};
+    struct why why = {};
     int err;
 
     if (size == 0)

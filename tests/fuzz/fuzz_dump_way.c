@@ -110,7 +110,7 @@ static bool arrives(const struct made *m, struct view in, size_t piece, bool who
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct choices in = {data, size};
-    struct made m = {.count = 0};
+    struct made m = {};
     struct view all;
     size_t piece, at;
 

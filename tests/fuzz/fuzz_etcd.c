@@ -132,7 +132,7 @@ static void start_member(void)
                         .log_max_size = 4u << 20,
                         .threads = 2};
     static char path[512];
-    struct why why = {""};
+    struct why why = {};
 
     signal(NODE_SIGNAL, SIG_IGN); /* the next write shows a failure */
     logger_configure(LOG_LEVEL_ERROR, LOG_FORMAT_TEXT, "one");
@@ -142,8 +142,7 @@ static void start_member(void)
     o.datadir = path;
     CHECK(datadir_open(path, o.client, &datadir, &why) == 0);
     if (datadir_wipe(datadir, &(struct identity){.id = 1, .name = "one"}, &why) != 0 ||
-        node_bootstrap(&o, "", datadir, &why) != 0 ||
-        node_open(&o, datadir, &(struct node_setup){.secret.count = 0}, &node, &why) != 0)
+        node_bootstrap(&o, "", datadir, &why) != 0 || node_open(&o, datadir, &(struct node_setup){}, &node, &why) != 0)
         DIE("%s", why.text);
     node_await_own_leadership(node, PATIENCE_MS);
     users = users_new();

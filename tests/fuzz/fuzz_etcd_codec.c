@@ -37,7 +37,7 @@ static bool is_valid(const struct pb_field *fields, struct view in, unsigned dep
 static void check_member(const struct pb_field *f, struct view in, const void *member)
 {
     struct view list = f->repeated ? *(const struct view *)member : view_of(NULL, 0), one;
-    struct pb_item last = {.number = 0};
+    struct pb_item last = {};
 
     for (struct pb_item item; pb_next(&in, &item);) {
         if (item.number != f->number)
@@ -76,7 +76,7 @@ static void check_json(const struct pb_field *fields, struct view message)
 {
     struct bytes json = {.limit = SIZE_MAX / 2}, back = json, again = json;
     json_t *parsed = NULL;
-    struct why why = {""};
+    struct why why = {};
 
     message_to_json(fields, message, &json);
     parsed = json_loadb((const char *)json.data, json.size, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, NULL);
@@ -105,7 +105,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct bytes message = {.limit = SIZE_MAX / 2};
     const struct pb_field *fields = NULL;
-    struct why why = {""};
+    struct why why = {};
     union message m;
 
     if (size == 0)

@@ -91,7 +91,7 @@ static size_t try_head(struct view request)
 /* Decodes in pieces of `step` bytes, and returns the state at the end. */
 static int decode(struct view input, size_t step, struct bytes *out, size_t *total)
 {
-    struct chunks c = {0};
+    struct chunks c = {};
     uint8_t *piece = xmalloc(step);
 
     bytes_init(out, input.size + 1);

@@ -34,7 +34,7 @@ static uint16_t start_server(enum profile profile)
                                      .max_txn_ops = OPTIONS_TXN_OPS_DEFAULT,
                                      .progress_notify_ms = API_WATCH_PROGRESS_MS,
                                      .watch_progress_ms = API_WATCH_PROGRESS_MS}};
-    struct why why = {""};
+    struct why why = {};
     int err = ERR_IN_USE;
 
     nodes[profile] = fake_new();

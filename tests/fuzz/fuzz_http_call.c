@@ -20,8 +20,8 @@ static void check_request(struct view raw)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct http_response part = {0};
-    struct http_response whole = {0};
+    struct http_response part = {};
+    struct http_response whole = {};
     struct bytes body, body_again;
     struct view raw;
     int err, first;

@@ -97,7 +97,7 @@ static void check_conditions(const char *text)
 static void check_parameters(const char *query)
 {
     static const char *const known[] = {"prefix", "after", "dry-run"};
-    struct why why = {""};
+    struct why why = {};
     size_t expected = 0;
     struct view value;
 

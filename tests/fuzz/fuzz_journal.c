@@ -224,7 +224,7 @@ static void corrupt_data(void)
 /* A forged record where one may begin: its checksum is correct, the rest arbitrary. */
 static void forge(void)
 {
-    uint8_t record[SECTOR] = {0};
+    uint8_t record[SECTOR] = {};
     uint32_t size = choose_byte(&w.in), at;
     uint64_t generation = w.journal.generation - 1 + choose(&w.in, 4);
     struct entry *e = choose_entry(choose_near(&w.in, w.last, ENTRY_POSITION_LIMIT));

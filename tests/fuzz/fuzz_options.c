@@ -60,7 +60,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     char **const before = environ;
     char *words[WORDS_MAX + 1], *argv[WORDS_MAX + 1];
     char *text = xmalloc(size + 1), *rest = text;
-    struct why why = {""};
+    struct why why = {};
     int argc, err;
 
     if (size > 0)

@@ -17,7 +17,7 @@ static bool load(struct view text)
 {
     FILE *file = fopen(scratch_path("users"), "we");
     uint8_t hash[USERS_HASH_SIZE];
-    struct why why = {""};
+    struct why why = {};
     int err;
 
     CHECK(file != NULL);

@@ -30,8 +30,8 @@ static void check_rows(const struct redo *r)
 
 static void read_and_apply(struct view segment)
 {
-    struct wal wal = {0};
-    struct why why = {""};
+    struct wal wal = {};
+    struct why why = {};
 
     (void)wal_read_segment(&wal, segment, &why);
     wal_clear(&wal);

@@ -20,7 +20,7 @@
 
 static inline struct address loopback_address(int listener)
 {
-    struct sockaddr_in6 bound = {0}; /* an IPv4 address has its port at the same place */
+    struct sockaddr_in6 bound = {}; /* an IPv4 address has its port at the same place */
     socklen_t size = sizeof bound;
     struct address at = {.host = "127.0.0.1"};
 
@@ -32,7 +32,7 @@ static inline struct address loopback_address(int listener)
 /* Listens on a free port. */
 static inline int loopback_listen(struct address *at)
 {
-    struct why why = {{0}};
+    struct why why = {};
     int fd = -1;
 
     ck_assert_msg(socket_listen("127.0.0.1", 0, &fd, &why) == 0, "%s", why.text);

@@ -32,7 +32,7 @@ struct port {
 
 static struct port open_port(enum accept_queue_mode mode)
 {
-    struct port e = {.at = {.port = 0}};
+    struct port e = {};
 
     e.listener = loopback_listen(&e.at);
     e.queue = accept_queue_new(e.listener, mode);
@@ -310,7 +310,7 @@ START_TEST(a_refused_key_is_followed_by_the_next_one)
 {
     struct secret old = a_secret(1, 1), turned = {.count = 2};
     struct link *l = link_new();
-    struct refusal refusal = {0};
+    struct refusal refusal = {};
     struct side s;
 
     memcpy(turned.keys[0], a_secret(2, 1).keys[0], SECRET_KEY_SIZE);
@@ -326,12 +326,12 @@ END_TEST
 
 START_TEST(a_member_without_the_secret_is_refused_with_a_reason)
 {
-    struct secret none = {.count = 0}, one = a_secret(1, 1), other = a_secret(2, 2);
+    struct secret none = {}, one = a_secret(1, 1), other = a_secret(2, 2);
     const struct secret *const pairs[][2] = {{&one, &none}, {&none, &one}, {&one, &other}, {&other, &one}};
     struct link *l = link_new();
 
     for (size_t i = 0; i < sizeof pairs / sizeof *pairs; i++) {
-        struct refusal refusal = {0};
+        struct refusal refusal = {};
         struct side s;
 
         ck_assert_int_eq(meet(&s, pairs[i][0], l, pairs[i][1], &refusal), ERR_REFUSED);
@@ -597,7 +597,7 @@ END_TEST
 
 START_TEST(the_mac_of_a_request_covers_all_of_it)
 {
-    struct secret secret = a_secret(3, 2), other = a_secret(9, 1), second = {.count = 1}, none = {.count = 0};
+    struct secret secret = a_secret(3, 2), other = a_secret(9, 1), second = {.count = 1}, none = {};
     struct authenticated_request r = {view_of_text("PUT"), view_of_text("/a"), view_of_text("body")}, changed;
     uint8_t nonce[NONCE_SIZE] = {0xab, 1}, found[NONCE_SIZE];
     char text[NONCE_TEXT_MAX], mac[REQUEST_MAC_MAX];

@@ -44,7 +44,7 @@ START_TEST(a_refused_greeting_has_a_reason)
     struct host h;
     struct link *l = link_new();
     struct hello hello = a_hello();
-    struct refusal refusal = {0};
+    struct refusal refusal = {};
 
     host_start(&h);
     h.refusal = (struct refusal){.reason = REFUSAL_CLUSTER, .config_index = 9, .text = "not ours"};
@@ -137,7 +137,7 @@ START_TEST(a_slow_hello_does_not_extend_the_deadline)
 {
     struct link *l = link_new();
     struct hello hello;
-    uint8_t raw[FRAME_HEADER_SIZE + FRAME_GREETING_MAX] = {0}; /* it would take 20 s */
+    uint8_t raw[FRAME_HEADER_SIZE + FRAME_GREETING_MAX] = {}; /* it would take 20 s */
     struct dripper d = {.bytes = sizeof raw, .data = raw};
     int server;
     pthread_t thread;

@@ -42,7 +42,7 @@ struct parsed {
 
 static void expect_parsed(const struct parsed *p)
 {
-    struct http_response a = {0};
+    struct http_response a = {};
 
     ck_assert_msg(parse_bytes(view_of_text(p->raw), p->until_close, &a) == 0, "%s", p->raw);
     ck_assert_int_eq(a.status, p->status);
@@ -223,7 +223,7 @@ static void *server_main(void *arg)
 
 static void server_listen(struct server *s)
 {
-    *s = (struct server){0};
+    *s = (struct server){};
     s->listener = loopback_listen(&s->at);
 }
 
@@ -254,7 +254,7 @@ struct result {
 
 static struct result call(const struct address *to, const char *request, int timeout_ms)
 {
-    struct result r = {.err = 0};
+    struct result r = {};
     struct http_call c = {"POST", "/join", *to, NULL, clock_now_ms() + (uint64_t)timeout_ms};
     struct bytes response;
 
@@ -419,7 +419,7 @@ static void server_with_tls(struct server *s)
 {
     const char *certificate = certificate_make(NULL, "IP:127.0.0.1", 3600);
     struct tls_context *trust = NULL;
-    struct why why = {""};
+    struct why why = {};
 
     signal(SIGPIPE, SIG_IGN);
     server_listen(s);

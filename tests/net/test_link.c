@@ -292,7 +292,7 @@ START_TEST(a_refusal_after_the_greeting_is_seen_before_the_next_send)
     struct host h;
     struct link *l = a_pair(&h);
     struct refusal sent = {.reason = REFUSAL_NOT_A_MEMBER, .config_index = 30, .text = "removed"};
-    struct refusal refusal = {0};
+    struct refusal refusal = {};
 
     ck_assert_int_eq(send_text(l, "unread", &refusal), 0);
     link_refuse(h.link, &sent, WAIT);
@@ -311,7 +311,7 @@ START_TEST(a_send_fails_when_the_other_side_closed_or_refused)
     struct host h;
     struct link *l = a_pair(&h);
     struct refusal sent = {.reason = REFUSAL_NOT_READY};
-    struct refusal refusal = {0};
+    struct refusal refusal = {};
 
     ck_assert_int_eq(send_text(l, "alive", &refusal), 0);
     expect_text(h.link, "alive");
@@ -420,7 +420,7 @@ START_TEST(a_refusal_together_with_the_welcome_is_seen)
 {
     uint8_t raw[512];
     struct link *l = link_new();
-    struct refusal refusal = {0};
+    struct refusal refusal = {};
     size_t size = raw_welcome(raw);
     int fd;
 

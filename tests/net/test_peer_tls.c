@@ -33,7 +33,7 @@ static void enable(const char *names, long expires_s)
 {
     signal(SIGPIPE, SIG_IGN);
     issue(names, expires_s);
-    ck_assert_int_eq(load("alpha:1", &(struct validity){0}), 0);
+    ck_assert_int_eq(load("alpha:1", &(struct validity){}), 0);
 }
 
 static void *accept_one(void *host)
@@ -121,7 +121,7 @@ static void *report_bad_record(void *host)
 
 START_TEST(a_bad_record_in_the_handshake_does_not_blame_the_certificate)
 {
-    struct host h = {.link = NULL};
+    struct host h = {};
     struct refusal refusal;
 
     enable("DNS:alpha,IP:127.0.0.1", DAY_S);
@@ -243,7 +243,7 @@ END_TEST
 START_TEST(both_ends_accept_a_wildcard)
 {
     issue("DNS:*.etcd", DAY_S);
-    ck_assert_int_eq(load("a.etcd:1", &(struct validity){0}), 0);
+    ck_assert_int_eq(load("a.etcd:1", &(struct validity){}), 0);
     const struct pair p = connect_pair("a.etcd");
     ck_assert_int_eq(peer_tls_check_address(p.called, "b.etcd:1", NULL), 0);
     ck_assert_int_eq(peer_tls_check_address(p.called, "b.other:1", NULL), ERR_PERMISSION);

@@ -204,7 +204,7 @@ END_TEST
 
 START_TEST(an_address_that_cannot_be_listened_on_is_named)
 {
-    struct why why = {{0}};
+    struct why why = {};
     struct address at;
     char text[ADDRESS_MAX];
     char no_name[256];

@@ -405,7 +405,7 @@ static void hear(const struct world *w, unsigned to, enum side from, uint32_t me
 
 static void carry_only(unsigned link, unsigned message)
 {
-    carried = (struct set){.bits = {{0}}};
+    carried = (struct set){};
     carried.bits[link][message / 64] = UINT64_C(1) << message % 64;
 }
 
@@ -473,7 +473,7 @@ static void take_step(const struct world *w, unsigned i, enum step step)
 
 static void expand(const struct world *w)
 {
-    struct set said = {.bits = {{0}}};
+    struct set said = {};
 
     for (unsigned i = 0; i < MEMBERS; i++) {
         for (enum step s = 0; s < (w->crashes < bounds.crashes ? STEPS : STEP_CRASH); s++)
@@ -514,7 +514,7 @@ static bool look_at(uint32_t number)
     current = number;
     w = world_of(states[number]);
     carried = fresh[number];
-    fresh[number] = (struct set){.bits = {{0}}};
+    fresh[number] = (struct set){};
     expand(&w);
     looked_at[number] = true;
     return true;
@@ -533,7 +533,7 @@ static void search(void)
     count = 0;
     current = 0;
     waiting_count = 0;
-    carried = (struct set){.bits = {{0}}};
+    carried = (struct set){};
     found(&w);
     enter_all();
     while (more) {
@@ -642,7 +642,7 @@ static void live(void)
 
     story.wanted = false; /* the way there is not known */
     for (run = bounds.first_run; run < bounds.first_run + bounds.runs; run++) {
-        lived = (struct world){.crashes = 0};
+        lived = (struct world){};
         steps += walk(run, bounds.crashes);
     }
     printf("%u runs of real members, %llu steps: each state was among them\n", bounds.runs, (unsigned long long)steps);

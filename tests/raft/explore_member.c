@@ -174,7 +174,7 @@ static void restart_work(void)
     memcpy((char *)work + after_terms, (char *)blank + after_terms, peers - after_terms);
     memcpy((char *)work + after_peers, (char *)blank + after_peers, sizeof *blank - after_peers);
     work->seen = &work->seen_before;
-    work->seen_before = (struct seen){.term = 0};
+    work->seen_before = (struct seen){};
 }
 
 static struct raft *unpack(uint32_t member)
@@ -348,8 +348,7 @@ static uint32_t crash(struct raft *r, enum step how)
     restart_work();
     r->peer_count = 0;
     memset(r->peers, 0, 2 * sizeof r->peers[0]);
-    raft_recover(r, (struct raft_hard_state){.term = disk.now.term, .vote = disk.now.vote},
-                 (struct raft_pos){.index = 0}, &c, 0);
+    raft_recover(r, (struct raft_hard_state){.term = disk.now.term, .vote = disk.now.vote}, (struct raft_pos){}, &c, 0);
     for (unsigned i = 0; i < disk.now.log.last; i++)
         if (i == 0 || disk.now.log.terms[i] != disk.now.log.terms[i - 1])
             raft_recover_run(r, (struct raft_pos){.index = i + 1, .term = disk.now.log.terms[i]});
@@ -696,7 +695,7 @@ void members_begin(unsigned terms, unsigned entries)
     entries_limit = entries;
     blank = raft_new(1, 1, ELECTION, HEARTBEAT);
     work = raft_new(1, 1, ELECTION, HEARTBEAT);
-    raft_recover(blank, (struct raft_hard_state){.term = 0}, (struct raft_pos){.index = 0}, &c, 0);
+    raft_recover(blank, (struct raft_hard_state){}, (struct raft_pos){}, &c, 0);
     raft_start(blank, NOW, 0, 0);
     blank->ticket = 1; /* no reads */
     reads_lose(blank);
@@ -707,7 +706,7 @@ void members_begin(unsigned terms, unsigned entries)
 uint32_t member_new(void)
 {
     restart_work();
-    disk = (struct member_disk){.until = 0};
+    disk = (struct member_disk){};
     return write_all(work);
 }
 

@@ -59,7 +59,7 @@ static void start(unsigned i, raft_index applied)
 
     raft_free(walkers[i].raft);
     walkers[i].raft = r;
-    raft_recover(r, (struct raft_hard_state){disk->term, disk->vote}, (struct raft_pos){.index = 0}, &c, 0);
+    raft_recover(r, (struct raft_hard_state){disk->term, disk->vote}, (struct raft_pos){}, &c, 0);
     for (unsigned e = 0; e < disk->log.last; e++)
         if (e == 0 || disk->log.terms[e] != disk->log.terms[e - 1])
             raft_recover_run(r, (struct raft_pos){.index = e + 1, .term = disk->log.terms[e]});

@@ -51,7 +51,7 @@ START_TEST(reconfigurations_are_single)
 {
     struct raft *r = an_established_leader(.voters = 3, .learners = 1, .term = 1);
     const struct raft_config now_is = config_of(3, 1);
-    struct raft_config twice = now_is, none = config_of(0, 3), empty = {.count = 0}, zero = now_is;
+    struct raft_config twice = now_is, none = config_of(0, 3), empty = {}, zero = now_is;
     struct {
         struct raft_config next;
         enum raft_reconfig response;

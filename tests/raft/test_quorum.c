@@ -56,7 +56,7 @@ START_TEST(commit_index_equals_a_simple_count)
     for (unsigned round = 0; round < 500; round++) {
         unsigned voters = 1 + below(7), learners = below(4);
         struct raft *r = a_leader(.voters = voters, .learners = learners, .term = 1);
-        uint64_t match[RAFT_MEMBERS_MAX] = {0};
+        uint64_t match[RAFT_MEMBERS_MAX] = {};
 
         for (unsigned i = 0; i < 20; i++)
             propose(r);
@@ -84,10 +84,10 @@ START_TEST(terms_equal_an_array)
     static struct terms t;
 
     for (unsigned round = 0; round < 20; round++) {
-        raft_term array[LENGTH + 1] = {0};
+        raft_term array[LENGTH + 1] = {};
         raft_index base = 0, last = 0;
 
-        terms_reset(&t, (struct raft_pos){.index = 0});
+        terms_reset(&t, (struct raft_pos){});
         for (unsigned step = 0; step < 400; step++) {
             switch (below(8)) {
             case 0:
@@ -131,7 +131,7 @@ START_TEST(oldest_run_is_compacted)
 {
     static struct terms t;
 
-    terms_reset(&t, (struct raft_pos){.index = 0});
+    terms_reset(&t, (struct raft_pos){});
     for (raft_term term = 1; term <= 3 * RAFT_TERM_RUNS_MAX; term++) {
         terms_trim(&t, t.last, term);
         terms_append(&t, term);

@@ -2,7 +2,7 @@
  * snapshot. */
 #include "world.h"
 
-static struct raft_config nobody = {.count = 0};
+static struct raft_config nobody = {};
 
 /* 3.8: term and vote are those of before the crash: no second vote in the term. (A1) */
 START_TEST(vote_survives)

@@ -94,7 +94,7 @@ END_TEST
 START_TEST(invalid_appends_are_dropped)
 {
     struct raft *r = a_follower(.voters = 3, .term = 2, .log = "12");
-    struct raft_config nobody = {.count = 0};
+    struct raft_config nobody = {};
 
     ck_assert_uint_eq(receive(r, append(.from = 2, .term = 3, .prev = at(2, 2), .terms = "1")).count, 0);
     ck_assert_uint_eq(receive(r, append(.from = 2, .term = 3, .prev = at(2, 2), .terms = "32")).count, 0);

@@ -35,7 +35,7 @@ struct member {
 
 MAYBE struct raft_config config_of(unsigned voters, unsigned learners)
 {
-    struct raft_config c = {.count = 0};
+    struct raft_config c = {};
 
     for (unsigned i = 0; i < voters + learners; i++)
         c.members[c.count++] = (struct raft_member){.id = i + 1, .role = i < voters ? RAFT_VOTER : RAFT_LEARNER};

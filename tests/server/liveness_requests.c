@@ -347,7 +347,7 @@ static enum service_code write_in_bulk(struct view of_each, char family, unsigne
     struct service_bulk *b = NULL;
     uint64_t written = 0;
 
-    service_bulk_open(find_leader()->node, (struct origin){0}, TIMEOUT_MS, &b, &result);
+    service_bulk_open(find_leader()->node, (struct origin){}, TIMEOUT_MS, &b, &result);
     for (unsigned i = 0; b != NULL && i < shape.count; i += stride)
         if (!service_bulk_set(b, &(struct record){.key = key_of(in_order(i), family), .value = of_each}, i + 1))
             break;
@@ -379,7 +379,7 @@ static enum service_code restore_backup(void)
         dump_encode_record(&e, &(struct record){.key = key_of(i, 'a'), .value = value(), .revision = 1});
     dump_encode_end(&e);
     in = reader_of_view(bytes_view(&backup));
-    service_upload(find_leader()->node, (struct origin){0}, in, &result);
+    service_upload(find_leader()->node, (struct origin){}, in, &result);
     reader_free(in);
     bytes_clear(&backup);
     return result.code;
@@ -425,7 +425,7 @@ static enum service_code undo(void)
     service_undo_plan(n, &last, NULL, NULL, &plan, &result);
     if (result.code != SERVICE_OK)
         return result.code;
-    service_undo(n, &plan, &(struct origin){0}, &result);
+    service_undo(n, &plan, &(struct origin){}, &result);
     service_undo_plan_clear(&plan);
     return result.code;
 }
@@ -507,7 +507,7 @@ static enum service_code remove_role(void)
 
 static struct request_kind nth(unsigned n, const struct request_kind *kinds, unsigned count)
 {
-    return n < count ? kinds[n] : (struct request_kind){.name = NULL};
+    return n < count ? kinds[n] : (struct request_kind){};
 }
 
 static struct request_kind request_of_step(enum txn_kind kind, unsigned n)
@@ -529,7 +529,7 @@ static struct request_kind request_of_step(enum txn_kind kind, unsigned n)
     case TXN_READ:
         return NTH(n, {"reads", NULL, read_absent});
     }
-    return (struct request_kind){.name = NULL};
+    return (struct request_kind){};
 }
 
 static struct request_kind request_of_txn(unsigned n)
@@ -538,7 +538,7 @@ static struct request_kind request_of_txn(unsigned n)
         for (unsigned i = 0; request_of_step(kind, i).name != NULL; i++)
             if (n-- == 0)
                 return request_of_step(kind, i);
-    return (struct request_kind){.name = NULL};
+    return (struct request_kind){};
 }
 
 struct request_kind request_kind_of(enum command_op op, unsigned n)
@@ -581,5 +581,5 @@ struct request_kind request_kind_of(enum command_op op, unsigned n)
     case COMMAND_AUTH:
         return NTH(n, {"new user", with_role, add_large_user}, {"removal of a role", with_large_users, remove_role});
     }
-    return (struct request_kind){.name = NULL};
+    return (struct request_kind){};
 }

@@ -78,7 +78,7 @@ void end_test(void)
 
 void open_node(struct server *s)
 {
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_msg(node_open(&s->options, s->datadir, &(struct node_setup){.secret = s->secret}, &s->node, &why) == 0,
                   "%s", why.text);
@@ -88,7 +88,7 @@ struct server *new_server(unsigned i)
 {
     struct server *s = &servers[i];
     struct identity identity = {.id = 101 + i};
-    struct why why = {""};
+    struct why why = {};
 
     snprintf(s->name, sizeof s->name, "s%u", i);
     memcpy(identity.name, s->name, sizeof identity.name);
@@ -112,7 +112,7 @@ struct server *new_server(unsigned i)
 
 void bootstrap(struct server *s)
 {
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_int_eq(node_bootstrap(&s->options, "", s->datadir, &why), 0);
     open_node(s);
@@ -128,7 +128,7 @@ void close_server(struct server *s)
 
 void reopen_at_new_port(struct server *s)
 {
-    struct why why = {""};
+    struct why why = {};
 
     s->options.peer_port = new_peer_port(s);
     snprintf(s->options.peer, ADDRESS_MAX, "127.0.0.1:%u", (unsigned)s->options.peer_port);
@@ -203,7 +203,7 @@ unsigned voters_of(struct server *s)
 void join(struct server *leader, struct server *s)
 {
     struct service_reconfig reconfig = {.id = datadir_identity(s->datadir)->id};
-    struct why why = {""};
+    struct why why = {};
 
     open_node(s);
     memcpy(reconfig.name, s->name, sizeof reconfig.name);

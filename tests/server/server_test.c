@@ -33,7 +33,7 @@ struct entry *members_entry_at(raft_index index, raft_term term, const struct me
 
 static void open_stores(struct test_member *m)
 {
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_int_eq(log_store_open(temp_path("log"), m->log_max, &m->log, &why), 0);
     ck_assert_int_eq(kv_store_open(temp_path("kv"), m->kv_max, 8, &m->kv, &why), 0);
@@ -62,7 +62,7 @@ static void open_shared(struct test_member *m)
                                    .dump_path = m->dump,
                                    .dump_fresh_path = m->dump_fresh,
                                    .incoming_path = m->incoming};
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_int_eq(shared_recover(&m->s, &options, &self, m->self, m->log, m->kv, m->now, &why), 0);
     m->s.deferral_ms = 0; /* run_all would otherwise advance the clock by that much */
@@ -223,7 +223,7 @@ int deliver(struct test_member *m, const struct hello *h, const struct raft_mess
             struct entry *const *entries, unsigned count)
 {
     struct incoming *in = incoming_new();
-    struct refusal refusal = {0};
+    struct refusal refusal = {};
     struct bytes out;
     int err = 0;
 

@@ -18,7 +18,7 @@ static raft_index store_revision;
 
 static void start_member(void)
 {
-    all = (struct archives){.cluster = 0};
+    all = (struct archives){};
     now = 1000;
     store_revision = 100;
     archives_expire(&all, CLUSTER, now);

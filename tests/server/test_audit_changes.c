@@ -24,7 +24,7 @@ void kv_store_observe(struct kv_store *, const struct kv_observer *o)
 
 static void put(struct history_position at, const char *key)
 {
-    const struct record old = {.revision = 0}, next = {.key = view_of_text(key), .revision = at.revision};
+    const struct record old = {}, next = {.key = view_of_text(key), .revision = at.revision};
 
     observer->changed(
         observer->context,

@@ -317,7 +317,7 @@ static void check_all_uses(const struct shared *s)
 {
     for (size_t column = 0; column < COLUMNS; column++) {
         const struct row *row = first_row_that_forbids(column);
-        struct why why = {""};
+        struct why why = {};
         const enum service_code code = availability_explain(s, columns[column], 1, &why);
 
         ck_assert_msg(code == row->codes[column], "facts %#x, column %zu: code %d, '%s'", facts, column, (int)code,

@@ -35,7 +35,7 @@ static const struct {
     {.empty = 1, .failing = 3, .order = {2, 3, 4}, .sent = 2},
     {.requested = 3, .urgent = 4, .order = {3, 4, 1, 2}, .sent = 4},
     {.requested = 4, .failing = 4, .order = {4, 1, 2, 3}, .sent = 3},
-    {.empty = FILES, .urgent = 4, .order = {0}, .sent = 0},
+    {.empty = FILES, .urgent = 4, .order = {}, .sent = 0},
     {.empty = FILES, .requested = 3, .order = {3}, .sent = 0}, /* later empty ones stay unsent */
 };
 

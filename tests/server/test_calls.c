@@ -304,7 +304,7 @@ START_TEST(a_serializable_read_sees_a_bulk_write)
         uint64_t written = 0;
 
         snprintf(value, sizeof value, "%u", round);
-        service_bulk_open(servers[0].node, (struct origin){0}, TIMEOUT_MS, &bulk, &result);
+        service_bulk_open(servers[0].node, (struct origin){}, TIMEOUT_MS, &bulk, &result);
         ck_assert(service_bulk_set(bulk, &(struct record){.key = view_of_text("k"), .value = view_of_text(value)}, 1));
         service_bulk_close(bulk, &written, &result);
         ck_assert_int_eq(result.code, SERVICE_OK);
@@ -463,7 +463,7 @@ static void check_that_scans_return(struct node *n, enum service_code code)
 {
     const struct service_range_query query = {.keys = KEY_SPAN_ALL};
     struct budget budget = budget_unlimited();
-    struct service_keys_hash keys = {.revision = 0};
+    struct service_keys_hash keys = {};
     struct bytes output = {.limit = 100};
 
     ck_assert_ptr_null(service_range_open_after(n, 0, &query, &budget, &result));
@@ -492,7 +492,7 @@ START_TEST(no_key_is_served_on_an_old_store)
 
     service_write(n, &w, deadline_ms, &result);
     ck_assert_int_eq(result.code, SERVICE_NO_LEADER);
-    service_bulk_open(n, (struct origin){0}, deadline_ms, &bulk, &result);
+    service_bulk_open(n, (struct origin){}, deadline_ms, &bulk, &result);
     ck_assert_int_eq(result.code, SERVICE_NO_LEADER);
     service_scan_barrier(n, SERVICE_STALE, deadline_ms, &result);
     ck_assert_int_eq(result.code, SERVICE_NOT_READY);

@@ -110,7 +110,7 @@ END_TEST
 
 static void setup(void)
 {
-    pace = (struct commit_pace){.limit = 0};
+    pace = (struct commit_pace){};
 }
 
 int main(void)

@@ -54,7 +54,7 @@ static bool renew(const struct record *r)
 /* The revision that a renewal takes from the countdown; 0: it has to read the store. */
 static raft_index recalled(struct view key)
 {
-    struct record r = {.revision = 0};
+    struct record r = {};
 
     return countdowns_recall(&m.s, status_of(&m).applied, key, &r) ? r.revision : 0;
 }
@@ -374,7 +374,7 @@ static void restart(void)
 
 static struct record stored(void)
 {
-    struct bytes value = {.limit = 0};
+    struct bytes value = {};
     struct kv_as_of as_of;
     struct record r;
 

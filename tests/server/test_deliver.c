@@ -15,8 +15,8 @@ static struct test_member m;
 
 static int greet(const struct hello *h, enum refusal_reason *reason)
 {
-    struct welcome welcome = {0};
-    struct refusal refusal = {0};
+    struct welcome welcome = {};
+    struct refusal refusal = {};
     int err = deliver_hello(&m.s, h, &welcome, &refusal);
 
     *reason = refusal.reason;
@@ -168,7 +168,7 @@ END_TEST
 START_TEST(without_a_leader_the_welcome_names_the_voters)
 {
     struct hello h = hello_from(2, 1);
-    struct welcome welcome = {0};
+    struct welcome welcome = {};
     struct refusal refusal;
     unsigned named = 0;
 

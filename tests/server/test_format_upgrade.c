@@ -62,11 +62,11 @@ static void lead(uint16_t second, uint16_t third)
 static enum refusal_reason refusal_of(uint16_t version_min, uint16_t version_max)
 {
     struct hello h = hello_from(2, 1);
-    struct refusal refusal = {0};
+    struct refusal refusal = {};
 
     h.version_min = version_min;
     h.version_max = version_max;
-    deliver_hello(&m.s, &h, &(struct welcome){0}, &refusal);
+    deliver_hello(&m.s, &h, &(struct welcome){}, &refusal);
     return refusal.reason;
 }
 

@@ -313,7 +313,7 @@ END_TEST
 /* No majority can tell which one is right: both continue, and an operator decides. */
 START_TEST(of_two_different_members_neither_is_quarantined)
 {
-    struct request q = {0};
+    struct request q = {};
 
     a_leader_of(2);
     for (unsigned i = 0; i < 10; i++)
@@ -495,7 +495,7 @@ END_TEST
 START_TEST(a_quarantined_member_applies_and_answers_nothing)
 {
     struct entry *e = set_at(4, 2, "key", "other", 5);
-    struct request q = {0};
+    struct request q = {};
     struct hash_report r;
     struct hash_mismatch v;
 
@@ -585,7 +585,7 @@ END_TEST
 START_TEST(the_only_voter_stays_quarantined_and_changes_nothing)
 {
     struct kv_position before, after;
-    struct request q = {0};
+    struct request q = {};
 
     a_leader_of(1);
     propose_set(&m, "applied", "but not committed");

@@ -123,7 +123,7 @@ static bool leader_knows_who_is_down(void)
 
 static void restart(struct server *s)
 {
-    struct why why = {""};
+    struct why why = {};
 
     if (s->node != NULL)
         close_server(s);

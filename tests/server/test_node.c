@@ -17,7 +17,7 @@ START_TEST(one_server_serves_and_recovers)
     struct service_write w = {.op = SERVICE_SET, .condition = COMMAND_IF_ABSENT, .key = view_of_text("k")};
     struct server *s = &servers[0];
     char value[64];
-    struct why error = {""};
+    struct why error = {};
     uint64_t revision = 0;
 
     begin_test();
@@ -135,7 +135,7 @@ static struct service_undo_plan plan_undo(struct server *s, const struct service
 
 static enum service_code follow_plan(struct server *s, struct service_undo_plan *plan)
 {
-    service_undo(s->node, plan, &(struct origin){.time_ms = 0}, &result);
+    service_undo(s->node, plan, &(struct origin){}, &result);
     service_undo_plan_clear(plan);
     return result.code;
 }
@@ -590,7 +590,7 @@ END_TEST
 START_TEST(a_taken_port_is_refused)
 {
     struct server *s = NULL;
-    struct why why = {""};
+    struct why why = {};
     int fd = -1;
 
     begin_test();

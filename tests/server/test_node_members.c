@@ -16,7 +16,7 @@ START_TEST(an_interrupted_bootstrap_is_none)
 {
     struct server *s = NULL;
     struct identity fresh;
-    struct why why = {""};
+    struct why why = {};
 
     begin_test();
     s = new_server(0);
@@ -42,7 +42,7 @@ START_TEST(an_interrupted_join_is_resumed)
 {
     struct service_reconfig reconfig = {.id = 102, .name = "s1"};
     struct server *s = NULL;
-    struct why why = {""};
+    struct why why = {};
     uint64_t until = 0;
 
     begin_test();
@@ -79,9 +79,9 @@ END_TEST
 START_TEST(a_server_joins_through_any_member)
 {
     struct join_request request = {.id = 103, .name = "s2", .options = &servers[2].options};
-    struct identity joined = {.cluster = 0};
+    struct identity joined = {};
     char targets[2 * ADDRESS_MAX];
-    struct why why = {""};
+    struct why why = {};
 
     begin_test();
     bootstrap(new_server(0));
@@ -165,7 +165,7 @@ END_TEST
 START_TEST(a_server_that_joined_is_ready_once_it_has_its_vote)
 {
     uint64_t until = clock_now_ms() + TIMEOUT_MS;
-    struct why why = {""};
+    struct why why = {};
 
     begin_test();
     bootstrap(new_server(0));
@@ -185,8 +185,8 @@ START_TEST(a_join_ends)
 {
     static struct options o = {.client = "a:1", .peer = "a:2", .join_timeout_ms = 250};
     struct join_request request = {.targets = "127.0.0.1:1", .id = 9, .name = "n", .options = &o};
-    struct identity joined = {.cluster = 0};
-    struct why why = {""};
+    struct identity joined = {};
+    struct why why = {};
 
     begin_test();
     ck_assert_int_eq(join_run(&request, &joined, &why), ERR_TIMEOUT);
@@ -213,8 +213,8 @@ START_TEST(an_attempt_that_is_cut_short_does_not_hide_an_earlier_error)
     char targets[64];
     static struct options o = {.client = "a:1", .peer = "a:2", .join_timeout_ms = 300};
     struct join_request request = {.targets = targets, .id = 9, .name = "n", .options = &o};
-    struct identity joined = {.cluster = 0};
-    struct why why = {""};
+    struct identity joined = {};
+    struct why why = {};
 
     begin_test();
     socket_close(ended);
@@ -285,7 +285,7 @@ END_TEST
  * lost member. */
 START_TEST(adding_a_member_twice_is_no_conflict)
 {
-    struct service_reconfig by_id = {.id = 102, .name = "s1"}, by_address = {.id = 0};
+    struct service_reconfig by_id = {.id = 102, .name = "s1"}, by_address = {};
 
     begin_test();
     bootstrap(new_server(0));
@@ -339,7 +339,7 @@ START_TEST(members_tell_each_other_about_themselves)
     new_server(1);
     join(&servers[0], &servers[1]);
     for (unsigned i = 0; i < 2; i++) {
-        struct service_cluster cluster = {.count = 0};
+        struct service_cluster cluster = {};
 
         while ((cluster.count < 2 || cluster.members[1 - i].version[0] == '\0') && clock_now_ms() < until) {
             service_cluster(servers[i].node, &cluster);
@@ -537,7 +537,7 @@ START_TEST(members_that_all_moved_find_each_other)
     char seeds[2 * ADDRESS_MAX];
     struct identity fresh = {.id = 103, .name = "s2"};
     struct service_status other;
-    struct why why = {""};
+    struct why why = {};
 
     start_three();
     for (unsigned i = 0; i < 3; i++)

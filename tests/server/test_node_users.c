@@ -112,10 +112,10 @@ END_TEST
 
 START_TEST(a_snapshot_replaces_the_users)
 {
-    struct service_status status = {.log_first = 0};
+    struct service_status status = {};
     struct told told = {0, 0};
     struct service_reconfig add = {.id = 102, .name = "s1", .profile = PROFILE_BALSA};
-    struct why why = {""};
+    struct why why = {};
 
     begin_test();
     new_server(0)->options.log_max_entries = 10;

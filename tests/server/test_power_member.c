@@ -109,7 +109,7 @@ static enum start_result check_key(struct kv_read_txn *v, unsigned k, raft_index
     raft_index about = last_about(k, at), revision = 0;
     bool there = about != 0 && !is_delete(about);
     char key[16], value[2100];
-    struct view found = {.size = 0};
+    struct view found = {};
     int err;
 
     snprintf(key, sizeof key, "%02u", k);
@@ -247,7 +247,7 @@ static enum start_result check_directory(const char *path, struct why *why)
 
 static void look(void)
 {
-    struct why why = {""};
+    struct why why = {};
     char path[600];
 
     if (random_below(every) != 0)
@@ -360,7 +360,7 @@ static void make_identity(void)
 {
     struct identity identity = {.cluster = CLUSTER, .id = 1, .joined = 1, .name = "n"};
     struct datadir *d = NULL;
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_msg(datadir_open(temp_path("identity"), "nobody", &d, &why) == 0, "%s", why.text);
     ck_assert_int_eq(datadir_save(d, &identity, NULL), 0);
@@ -371,7 +371,7 @@ static void make_identity(void)
 
 static void start_member(struct kv_store **source, char leader[600])
 {
-    struct why why = {""};
+    struct why why = {};
 
     member_open(&m, 1, 3, CLOSED_PORT);
     make_identity();
@@ -449,7 +449,7 @@ static enum start_result check_in_child(const char *path)
 
     ck_assert_int_ge(pid, 0);
     if (pid == 0) {
-        struct why why = {""};
+        struct why why = {};
         enum start_result result;
 
         alarm(60);

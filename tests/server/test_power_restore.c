@@ -37,7 +37,7 @@ static void is_whole(struct datadir *d)
     struct shared *s = calloc(1, sizeof *s);
     struct log_store *log = NULL;
     struct kv_store *kv = NULL;
-    struct why why = {""};
+    struct why why = {};
     struct kv_stats stats;
 
     ck_assert_msg(datadir_check_log(d, &why) == 0, "%s", why.text);
@@ -58,7 +58,7 @@ static void is_whole(struct datadir *d)
 static void look(void)
 {
     struct datadir *d = NULL;
-    struct why why = {""};
+    struct why why = {};
     char path[600], inner[620];
     bool starts = false;
 

@@ -47,7 +47,7 @@ static struct service_reconfig a_server(uint64_t id, const char *name, unsigned 
     return c;
 }
 
-static const struct service_reconfig plain = {.id = 0}, forced = {.force = true};
+static const struct service_reconfig plain = {}, forced = {.force = true};
 
 START_TEST(a_reconfiguration_tells_the_failures_tolerated_after_it)
 {

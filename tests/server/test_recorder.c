@@ -44,10 +44,10 @@ ssize_t pwrite(int fd, const void *buf, size_t n, off_t offset)
 
 static void record(uint64_t max_bytes)
 {
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_msg(recorder_open(&m.s, path, max_bytes, &why) == 0, "%s", why.text);
-    job = task_job_new(&recorder_ops, &(struct task_context){0});
+    job = task_job_new(&recorder_ops, &(struct task_context){});
 }
 
 static void begin(uint64_t max_bytes)
@@ -112,7 +112,7 @@ static struct replay replayed;
 
 static void replay_file(const char *name)
 {
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_msg(replay_run_file(&replayed, name, &why) == 0, "%s", why.text);
     fflush(stdout);
@@ -370,7 +370,7 @@ END_TEST
 
 START_TEST(files_of_others_are_left_alone)
 {
-    struct why why = {""};
+    struct why why = {};
     FILE *f = NULL;
 
     begin(LARGE);

@@ -24,7 +24,7 @@ static const struct command_result created = {.outcome = COMMAND_CREATED, .key_r
 
 START_TEST(a_write_is_done_when_its_entry_is_applied)
 {
-    struct request r = {0};
+    struct request r = {};
 
     member_open(&m, 1, 3, CLOSED_PORT);
     request_begin_write(&m.s, &r, 5, 2);
@@ -44,7 +44,7 @@ END_TEST
 /* Another leader's entry has its index: ours can never be applied. */
 START_TEST(a_write_is_lost_when_another_term_has_its_place)
 {
-    struct request r = {0};
+    struct request r = {};
 
     member_open(&m, 1, 3, CLOSED_PORT);
     request_begin_write(&m.s, &r, 5, 2);
@@ -59,7 +59,7 @@ END_TEST
 
 START_TEST(writes_of_one_bucket_do_not_disturb_each_other)
 {
-    struct request r[4] = {{0}};
+    struct request r[4] = {};
 
     member_open(&m, 1, 3, CLOSED_PORT);
     request_begin_write(&m.s, &r[0], 7, 2);
@@ -85,7 +85,7 @@ END_TEST
 /* The client and its request are gone; the late result must not touch them. */
 START_TEST(an_abandoned_write_is_forgotten)
 {
-    struct request r = {0};
+    struct request r = {};
 
     member_open(&m, 1, 3, CLOSED_PORT);
     request_begin_write(&m.s, &r, 5, 2);
@@ -103,7 +103,7 @@ END_TEST
 /* A long entry is not given up at the deadline, unless its result may never come. */
 START_TEST(a_committed_write_awaits_an_applier_that_works)
 {
-    struct request r = {0};
+    struct request r = {};
     raft_index index = 0;
 
     member_open(&m, 1, 3, CLOSED_PORT);
@@ -141,7 +141,7 @@ static bool begin_read(struct request *r)
 
 START_TEST(no_read_begins_without_a_leader)
 {
-    struct request r = {0};
+    struct request r = {};
 
     member_open(&m, 1, 3, CLOSED_PORT);
 
@@ -155,7 +155,7 @@ END_TEST
 
 START_TEST(a_single_voter_confirms_its_reads_itself)
 {
-    struct request r = {0};
+    struct request r = {};
 
     member_open(&m, 1, 1, CLOSED_PORT);
     make_leader(&m);
@@ -171,7 +171,7 @@ END_TEST
  * moment. */
 START_TEST(a_read_waits_for_a_quorum_and_for_the_store)
 {
-    struct request r = {0};
+    struct request r = {};
     raft_index index = 0;
 
     member_open(&m, 1, 3, CLOSED_PORT);
@@ -200,7 +200,7 @@ END_TEST
  * index of its own round. */
 START_TEST(later_rounds_do_not_delay_a_read)
 {
-    struct request first = {0}, second = {0};
+    struct request first = {}, second = {};
     raft_index index = 0;
 
     member_open(&m, 1, 3, CLOSED_PORT);
@@ -260,7 +260,7 @@ static bool apply_with_reads(struct entry *e, struct request *reads, unsigned co
 
 START_TEST(only_a_scan_makes_the_store_commit)
 {
-    struct request key = {.of_key = true}, scan = {.of_key = false};
+    struct request key = {.of_key = true}, scan = {};
     struct command set = {.op = COMMAND_SET, .key = view_of_text("k"), .value = view_of_text("v")};
 
     lead_with_entries(&m, 0);
@@ -318,7 +318,7 @@ END_TEST
 
 START_TEST(reads_are_lost_with_the_leadership)
 {
-    struct request r[2] = {{0}};
+    struct request r[2] = {};
     struct raft_pos last = {0, 0};
 
     member_open(&m, 1, 3, CLOSED_PORT);
@@ -341,7 +341,7 @@ END_TEST
 /* A confirmed read stays valid: the store will reach the index that it asked for. */
 START_TEST(a_confirmed_read_survives_the_leadership)
 {
-    struct request r = {0};
+    struct request r = {};
     raft_index index = 0;
     struct raft_pos last = {0, 0};
 
@@ -369,7 +369,7 @@ END_TEST
 
 START_TEST(reads_may_be_abandoned_anywhere)
 {
-    struct request r[5] = {{0}};
+    struct request r[5] = {};
 
     member_open(&m, 1, 3, CLOSED_PORT);
     make_leader(&m);
@@ -399,7 +399,7 @@ END_TEST
 /* No quorum answers within one or two election timeouts, so the client is told. */
 START_TEST(a_read_without_a_quorum_is_lost_in_time)
 {
-    struct request r = {0};
+    struct request r = {};
 
     member_open(&m, 1, 3, CLOSED_PORT);
     make_leader(&m);
@@ -421,7 +421,7 @@ static void gather_at(struct request *r, uint64_t now_us)
 {
     struct command c = {.op = COMMAND_SET, .key = view_of_text("k"), .value = view_of_text("v")};
 
-    *r = (struct request){0};
+    *r = (struct request){};
     request_begin_batched_write(&m.s, r, command_entry(&c));
     requests_advance(&m.s, now_us);
 }
@@ -463,7 +463,7 @@ END_TEST
 
 START_TEST(a_batch_waits_for_most_of_the_expected_clients)
 {
-    struct request before[WRITERS] = {0}, r[WRITERS];
+    struct request before[WRITERS] = {}, r[WRITERS];
     unsigned count = 0;
     raft_index last = 0;
 
@@ -536,7 +536,7 @@ static void look(const struct request *r)
 
 START_TEST(a_batch_is_proposed_after_its_window)
 {
-    struct request before[WRITERS] = {0}, r;
+    struct request before[WRITERS] = {}, r;
     raft_index last = 0;
     raft_time begun = 0;
 
@@ -556,7 +556,7 @@ END_TEST
 /* A write that was never proposed is not applied, and its client is told so. */
 START_TEST(a_batch_is_lost_with_the_leadership)
 {
-    struct request before[WRITERS] = {0}, r;
+    struct request before[WRITERS] = {}, r;
 
     lead_writers(before);
     join_batch(&r);
@@ -586,7 +586,7 @@ END_TEST
 
 START_TEST(a_write_in_a_batch_may_be_abandoned)
 {
-    struct request before[WRITERS] = {0}, r[3];
+    struct request before[WRITERS] = {}, r[3];
 
     lead_writers(before);
     for (unsigned i = 0; i < 3; i++)
@@ -628,7 +628,7 @@ END_TEST
 /* The thread that releases the lock wakes the clients that wait. */
 START_TEST(giving_up_finishes_all_requests)
 {
-    struct request w[2] = {{0}, {0}}, r = {0};
+    struct request w[2] = {}, r = {};
 
     member_open(&m, 1, 3, CLOSED_PORT);
     make_leader(&m);
@@ -671,7 +671,7 @@ END_TEST
 
 START_TEST(a_forgotten_write_goes_on)
 {
-    struct request before[WRITERS] = {0}, r;
+    struct request before[WRITERS] = {}, r;
     raft_index last;
 
     lead_writers(before);
@@ -688,7 +688,7 @@ END_TEST
 
 START_TEST(a_forgotten_request_is_not_taken)
 {
-    struct request r[6] = {0};
+    struct request r[6] = {};
 
     member_open(&m, 1, 3, CLOSED_PORT);
     for (unsigned i = 0; i < 6; i++) {

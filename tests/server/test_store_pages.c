@@ -89,7 +89,7 @@ static void set_long_value(struct kv_store *kv, raft_index index, const char *ke
 
 static int scrub_pages(struct kv_store *kv, unsigned *steps)
 {
-    struct kv_page_pass pass = {0};
+    struct kv_page_pass pass = {};
     int err = 0;
 
     for (*steps = 0; err == 0 && *steps < 100; (*steps)++)

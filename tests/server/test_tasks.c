@@ -344,7 +344,7 @@ END_TEST
 
 START_TEST(the_applier_answers_with_results)
 {
-    struct request r[2] = {{0}};
+    struct request r[2] = {};
     struct kv_read_txn *view = NULL;
     struct view value;
     raft_index index = 0, revision = 0;
@@ -567,7 +567,7 @@ static void finish_applier(void)
 
 START_TEST(the_decider_answers_until_the_applier_has_caught_up)
 {
-    struct request first = {0}, second = {0}, third = {0};
+    struct request first = {}, second = {}, third = {};
     void *decider = NULL;
 
     member_open_small(&m, 1u << 30, 64u << 20);
@@ -596,7 +596,7 @@ END_TEST
  * decider answers. */
 static unsigned responses_during_commit(void *decider, const char *value)
 {
-    struct request r = {0};
+    struct request r = {};
     unsigned responses = 0;
     char key[16] = "k0";
 
@@ -938,7 +938,7 @@ static void *listener_run(void *arg)
 static struct listener *listener_open(void)
 {
     struct listener *e = calloc(1, sizeof *e);
-    struct sockaddr_in at = {0};
+    struct sockaddr_in at = {};
     socklen_t size = sizeof at;
 
     ck_assert_int_eq(socket_listen("127.0.0.1", 0, &e->listener, NULL), 0);
@@ -1278,7 +1278,7 @@ START_TEST(stores_of_two_members_are_refused)
     struct options options = {.client = "a:1", .peer = "a:2", .election_ms = ELECTION_MS, .heartbeat_ms = HEARTBEAT_MS};
     struct log_store *log = NULL;
     struct shared s;
-    struct why why = {""};
+    struct why why = {};
 
     member_open(&m, 1, 1, CLOSED_PORT);
     make_leader(&m);

@@ -40,7 +40,7 @@ static bool lacks_threads(struct server *s)
 {
     static struct conditions conditions;
     struct service_invitation invitation;
-    struct why failure = {""};
+    struct why failure = {};
 
     ck_assert_int_eq(node_news(s->node, &failure, &invitation), NODE_NOTHING);
     service_conditions(s->node, &conditions);

@@ -113,8 +113,7 @@ raft_index stream_next(const struct world *w, const struct stream *s)
 
 static bool is_version(const struct key_change *change, const struct version *v)
 {
-    struct store_record r =
-        change->kind == KEY_SET ? store_record_of(&change->record) : (struct store_record){.revision = 0};
+    struct store_record r = change->kind == KEY_SET ? store_record_of(&change->record) : (struct store_record){};
 
     return change->kind == v->kind && store_records_look_alike(r, v->record);
 }
@@ -156,7 +155,7 @@ void check_previous(struct world *w, const struct key_change *change)
 {
     const struct store_record was = model_record(w, key_number(change->record.key), change->record.revision - 1);
     const struct store_record told =
-        record_exists(&change->previous) ? store_record_of(&change->previous) : (struct store_record){.revision = 0};
+        record_exists(&change->previous) ? store_record_of(&change->previous) : (struct store_record){};
 
     if (!store_records_look_alike(was, told))
         sim_fail(w, "changes", "revision %" PRIu64 " has a wrong previous record, of %" PRIu64 " for that of %" PRIu64,

@@ -21,7 +21,7 @@ static struct version version_at(const struct key_fact *k, raft_index index)
 {
     const struct version *v = model_version(k, index);
 
-    return v != NULL ? *v : (struct version){.since = 0};
+    return v != NULL ? *v : (struct version){};
 }
 
 static void raise_compact_revision(struct key_fact *k, raft_index index)

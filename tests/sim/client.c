@@ -364,7 +364,7 @@ static void write_done(struct world *w, struct client *c, struct pending *p)
 static int read_key(struct machine *m, struct view key, struct store_record *found, raft_index *applied)
 {
     struct bytes value;
-    struct kv_as_of as_of = {0};
+    struct kv_as_of as_of = {};
     struct record r;
     int err = 0;
 
@@ -408,7 +408,7 @@ static void check_recall(struct world *w, struct machine *m, const struct pendin
 static void read_store(struct world *w, struct client *c, struct machine *m, struct pending *p)
 {
     struct op *op = &w->ops[p->op];
-    struct store_record found = {.revision = 0};
+    struct store_record found = {};
     raft_index applied = 0;
     int err = (p->request.of_key ? read_key : read_committed)(m, key_name(op->key), &found, &applied);
 

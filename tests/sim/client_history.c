@@ -35,7 +35,7 @@ static struct key_span span_draw(struct world *w, uint8_t end[COMMAND_KEY_MAX], 
 /* A renewal changes no history, so the model does not know all that it does to a record. */
 static bool is_same(const struct record *r, struct store_record right)
 {
-    const struct store_record is = record_exists(r) ? store_record_of(r) : (struct store_record){.revision = 0};
+    const struct store_record is = record_exists(r) ? store_record_of(r) : (struct store_record){};
 
     return is.revision == right.revision && is.value == right.value && is.created == right.created &&
            is.version == right.version && is.ttl_ms == right.ttl_ms;
@@ -92,7 +92,7 @@ static void read_keys(struct machine *m, struct kv_read_txn *t)
     const struct metadata *metadata = kv_read_txn_metadata(t);
     const raft_index revision = revision_draw(w, metadata->compact_revision, metadata->store_revision);
     uint8_t end[COMMAND_KEY_MAX];
-    struct drawn_span drawn = {.keys = 0};
+    struct drawn_span drawn = {};
 
     drawn.span = span_draw(w, end, &drawn.keys);
     if (!shows_model(w, kv_read_txn_tables(t, NULL), revision, drawn))

@@ -306,7 +306,7 @@ static int decode(struct kv_store *s, struct view in, struct store_state *state)
 int kv_store_load(struct kv_store *s, uint64_t, const char *, const atomic_bool *)
 {
     struct machine *m = s->machine;
-    struct store_state state = {.hash = 0};
+    struct store_state state = {};
     int err = 0;
 
     CHECK(s->now.applied.index == s->committed.applied.index);

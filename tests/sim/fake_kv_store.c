@@ -177,7 +177,7 @@ static int write_change(void *context, const struct key_change *change)
     s->now.corrupt &= ~(1u << key);
     s->now.wrong &= ~(1u << key);
     s->now.hash -= store_record_hash(key, slot);
-    *slot = change->kind == KEY_SET ? store_record_of(r) : (struct store_record){.revision = 0};
+    *slot = change->kind == KEY_SET ? store_record_of(r) : (struct store_record){};
     s->now.hash += store_record_hash(key, slot);
     return 0;
 }
@@ -217,7 +217,7 @@ static void stage(struct staged_restore *g, struct view records, raft_index inde
         r.version = r.version != 0 ? r.version : 1;
         if (stage_one(g, key_number(r.key), store_record_of(&r)))
             continue;
-        *g = (struct staged_restore){.begin = 0};
+        *g = (struct staged_restore){};
         *result = (struct command_result){.outcome = COMMAND_ABANDONED};
         return;
     }

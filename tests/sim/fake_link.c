@@ -43,7 +43,7 @@ bool link_is_open(const struct link *l)
 
 struct round_trip link_round_trip(const struct link *)
 {
-    return (struct round_trip){0};
+    return (struct round_trip){};
 }
 
 int link_open(struct link *l, const struct address *to, const struct hello *hello, int timeout_ms,

@@ -456,7 +456,7 @@ static uint64_t read_wall_ms(const void *machine)
 void machine_start(struct machine *m)
 {
     struct world *w = m->world;
-    struct why why = {""};
+    struct why why = {};
     struct identity self = {.id = m->id, .cluster = SIM_CLUSTER, .joined = m->joined};
     struct options options = {.election_ms = w->config.election_ms,
                               .heartbeat_ms = w->config.heartbeat_ms,

@@ -58,7 +58,7 @@ static void set(struct turn *t, const struct record *r)
 static void drop(struct turn *t, unsigned key)
 {
     t->result.deleted += t->next[key].revision != 0;
-    t->next[key] = (struct store_record){.revision = 0};
+    t->next[key] = (struct store_record){};
 }
 
 /* The clients use two conditions: a revision, and absence with `expected` 0. */
@@ -129,7 +129,7 @@ static bool holds(const struct turn *t, const struct txn_step *s)
             return false;
         any = true;
     }
-    return any || holds_for(s, &(struct store_record){.revision = 0});
+    return any || holds_for(s, &(struct store_record){});
 }
 
 static void drop_named(struct turn *t, const struct txn_step *s)
@@ -173,7 +173,7 @@ struct store_record model_record(const struct world *w, unsigned key, raft_index
 {
     const struct version *v = model_version(&w->checker.keys[key], revision);
 
-    return v != NULL ? v->record : (struct store_record){.revision = 0};
+    return v != NULL ? v->record : (struct store_record){};
 }
 
 static void refuse(struct turn *t, enum command_absence why)
@@ -456,7 +456,7 @@ void model_apply(struct world *w, const struct entry *e, struct fact *f)
 {
     struct store_state *model = &w->checker.model;
     struct turn t = {.world = w, .model = model, .index = entry_pos(e).index};
-    struct command c = {.expected = 0};
+    struct command c = {};
 
     memcpy(t.next, model->records, sizeof t.next);
     if (entry_type(e) == RAFT_COMMAND) {

@@ -230,7 +230,7 @@ static bool record_script(const struct sim_run *run, uint64_t seed, struct scrip
 bool sim_shrink(const struct sim_run *run, uint64_t seed, struct script *s)
 {
     struct shrinker h = {.run = *run, .seed = seed, .best = s};
-    struct script attempt = {.count = 0};
+    struct script attempt = {};
     bool found = false;
 
     h.run.quiet = true;

@@ -125,7 +125,7 @@ void sim_push(struct world *w, uint64_t delay, enum sim_event_type type, unsigne
 
 static void form_cluster(struct world *w)
 {
-    struct members first = {0};
+    struct members first = {};
 
     for (unsigned i = 0; i < w->config.voters + w->config.learners; i++) {
         struct machine *m = machine_add(w);

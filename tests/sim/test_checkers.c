@@ -986,7 +986,7 @@ static const char *add_tally(struct run_counts *sum, const struct run_counts *t)
 /* A checker proves nothing about operations that no run has. */
 START_TEST(drawn_runs_have_every_operation)
 {
-    struct run_counts sum = {0};
+    struct run_counts sum = {};
     const char *missing = "";
 
     for (uint64_t seed = 1; seed <= 200 && missing != NULL; seed++) {

@@ -252,7 +252,7 @@ END_TEST
 static struct why link_condition(void)
 {
     const struct machine *m = machine_leader(w);
-    struct conditions all = {0};
+    struct conditions all = {};
 
     voter_links_add_condition(&m->shared, machine_ms(m), &all);
     return all.messages[CONDITION_LINK_BROKEN];
@@ -324,7 +324,7 @@ static struct service_result plan_removal(const struct machine *m)
 {
     const struct machine *leader = machine_leader(w);
     struct service_reconfig request = {.kind = RECONFIG_REMOVE};
-    struct service_result result = {0};
+    struct service_result result = {};
     struct reconfig plan = {.request = &request, .r = &result};
 
     snprintf(request.name, sizeof request.name, "%s", m->name);

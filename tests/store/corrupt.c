@@ -80,7 +80,7 @@ static int put(struct opened *o, MDB_dbi dbi, const char *key, uint8_t *data, si
 
 static int invert_bit(const char *path, const char *table, const char *key, size_t bit)
 {
-    struct opened o = {0};
+    struct opened o = {};
     uint8_t *copy = NULL;
     size_t size = 0;
     MDB_dbi dbi = 0;
@@ -144,7 +144,7 @@ static int move_sum(struct opened *o, uint64_t by)
 
 int corrupt_sum(const char *path, uint64_t by)
 {
-    struct opened o = {0};
+    struct opened o = {};
     int rc = begin(path, &o);
 
     if (rc == 0)
@@ -154,7 +154,7 @@ int corrupt_sum(const char *path, uint64_t by)
 
 int corrupt_value(const char *path, const char *key, const void *value, size_t size)
 {
-    struct opened o = {0};
+    struct opened o = {};
     uint8_t *old = NULL, *fresh = malloc(RECORD_HEAD + size);
     size_t old_size = 0;
     uint64_t before = 0, after = 0;
@@ -202,7 +202,7 @@ static int strip_hashes(struct opened *o)
 
 int corrupt_format(const char *path)
 {
-    struct opened o = {0};
+    struct opened o = {};
     uint8_t *format = NULL, *position = NULL;
     size_t size = 0;
     int rc = begin(path, &o);

@@ -400,7 +400,7 @@ int rename(const char *old, const char *new)
 {
     int (*real)(const char *, const char *);
     const char *from = below(old), *to = below(new);
-    struct name_change c = {.gone = false};
+    struct name_change c = {};
     int rc = 0;
 
     find_real("rename", &real);
@@ -458,7 +458,7 @@ int mkdir(const char *path, mode_t mode)
 {
     int (*real)(const char *, mode_t);
     const char *ours = below(path);
-    struct name_change c = {.gone = false};
+    struct name_change c = {};
     struct stat st;
     int rc = 0;
 

@@ -48,7 +48,7 @@ static void count_fault(void *, const char *)
 
 static struct verify_store verify(const char *name)
 {
-    struct verify_store verified = {.is_valid = false};
+    struct verify_store verified = {};
 
     faults = 0;
     verify_store(temp_path(name), &(struct verify){.on_error = count_fault}, &verified);
@@ -89,7 +89,7 @@ static void begin_in_format_5(void)
 {
     directory = temp_make();
     roles = permissions = buffer = (struct bytes){.limit = BYTES_NO_LIMIT};
-    outside = (struct auth_outside){.has_file = false};
+    outside = (struct auth_outside){};
     mirror = auth_mirror_new();
     last = 0;
     open_store("kv");
@@ -195,7 +195,7 @@ static bool exists(enum auth_kind kind, const char *name)
 
 static struct auth_record get(enum auth_kind kind, const char *name)
 {
-    struct auth_record r = {.generation = 0};
+    struct auth_record r = {};
 
     ck_assert(auth_mirror_get(mirror, kind, T(name), &buffer, &r));
     return r;

@@ -106,7 +106,7 @@ START_TEST(the_log_survives_kill_9)
 {
     static struct log_history next;
     struct log_store *s;
-    struct why why = {""};
+    struct why why = {};
     unsigned ahead = 0, steps = 0;
 
     memset(&history, 0, sizeof history);
@@ -164,7 +164,7 @@ static void apply_map(int pipe)
 START_TEST(the_store_survives_kill_9)
 {
     struct kv_store *s;
-    struct why why = {""};
+    struct why why = {};
     raft_index applied = 0, before = 0;
 
     for (int round = 0; round < ROUNDS; round++) {
@@ -213,7 +213,7 @@ static void save_identity(int pipe)
 START_TEST(the_identity_survives_kill_9)
 {
     struct datadir *d;
-    struct why why = {""};
+    struct why why = {};
 
     identity_step = 0;
     for (int round = 0; round < ROUNDS; round++) {

@@ -38,7 +38,7 @@ static void teardown(void)
 static struct datadir *open_dir(const char *name)
 {
     struct datadir *d;
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_msg(datadir_open(temp_path(name), OWNER, &d, &why) == 0, "%s", why.text);
     return d;
@@ -79,7 +79,7 @@ static void expect_identity(const struct datadir *d, const struct identity *want
 static void expect_refused(const char *name, int want, const char *word)
 {
     struct datadir *d = NULL;
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_int_eq(datadir_open(temp_path(name), OWNER, &d, &why), want);
     ck_assert_ptr_null(d);
@@ -91,7 +91,7 @@ START_TEST(a_new_directory_is_made_with_its_parents)
     struct datadir *d = open_dir("a/b/c");
     struct stat st;
 
-    expect_identity(d, &(struct identity){0});
+    expect_identity(d, &(struct identity){});
     ck_assert_int_eq(stat(temp_path("a"), &st), 0);
     ck_assert_uint_eq(st.st_mode & 07777, 0700);
     ck_assert_int_eq(stat(temp_path("a/b/c"), &st), 0);
@@ -253,7 +253,7 @@ START_TEST(a_half_written_identity_is_ignored)
 
     unlink(temp_path("d/raftd")); /* interrupted during the very first start */
     d = open_dir("d");
-    expect_identity(d, &(struct identity){0});
+    expect_identity(d, &(struct identity){});
     datadir_close(d);
 }
 END_TEST
@@ -332,7 +332,7 @@ END_TEST
 START_TEST(a_member_without_its_log_is_refused)
 {
     struct datadir *d = open_dir("d");
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_int_eq(datadir_check_log(d, &why), 0); /* not a member yet */
     ck_assert_int_eq(datadir_save(d, &someone, NULL), 0);
@@ -420,7 +420,7 @@ END_TEST
 START_TEST(a_replaced_lock_file_is_locked_again)
 {
     struct datadir *d = open_dir("d");
-    struct why why = {""};
+    struct why why = {};
     int lock = -1;
 
     make_stores(d);
@@ -441,7 +441,7 @@ END_TEST
 
 static void expect_loss(struct datadir *d, const char *word)
 {
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_int_eq(datadir_check_files(d, false, &why), ERR_IO);
     ck_assert_msg(strstr(why.text, word) != NULL, "\"%s\" does not say \"%s\"", why.text, word);
@@ -449,7 +449,7 @@ static void expect_loss(struct datadir *d, const char *word)
 
 static void expect_no_loss(struct datadir *d)
 {
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_msg(datadir_check_files(d, false, &why) == 0, "%s", why.text);
 }
@@ -545,7 +545,7 @@ START_TEST(a_removal_leaves_another_identity_unchanged)
     ck_assert_int_eq(datadir_save(d, &someone, NULL), ERR_CORRUPT);
     datadir_close(d);
     d = open_dir("d");
-    expect_identity(d, &(struct identity){0});
+    expect_identity(d, &(struct identity){});
     datadir_close(d);
 }
 END_TEST

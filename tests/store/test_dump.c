@@ -23,7 +23,7 @@ static const struct raft_pos end = {40, 3};
 static struct kv_store *open_map(const char *name)
 {
     struct kv_store *s = NULL;
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_msg(kv_store_open(temp_path(name), MAP_SIZE, 4, &s, &why) == 0, "%s", why.text);
     return s;
@@ -65,7 +65,7 @@ static void teardown(void)
 
 static struct dump_id dump(void)
 {
-    struct dump_id id = {.size = 0};
+    struct dump_id id = {};
 
     ck_assert_int_eq(kv_store_dump(from, CLUSTER, temp_path("fresh"), temp_path("dump"), &cancel, &id), 0);
     ck_assert(!path_exists(temp_path("fresh")));
@@ -292,7 +292,7 @@ START_TEST(a_restored_store_gets_the_given_position)
     struct kv_position as = {.applied = {100, 9}, .config_index = 100, .metadata.format = FORMAT_OLDEST};
     struct dump_id id = dump();
     struct dump_file *f = dump_file_new(temp_path("dump"));
-    struct why why = {""};
+    struct why why = {};
     struct kv_read_txn *v;
     struct view value;
     raft_index index;

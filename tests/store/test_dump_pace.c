@@ -65,7 +65,7 @@ START_TEST(the_pauses_end_when_the_applier_is_idle)
     static char value[DUMP_FILE_PIECE];
     struct kv_store *s = NULL;
 
-    ck_assert_int_eq(kv_store_open(temp_path("kv"), 1u << 28, 4, &s, &(struct why){""}), 0);
+    ck_assert_int_eq(kv_store_open(temp_path("kv"), 1u << 28, 4, &s, &(struct why){}), 0);
     for (unsigned i = 0; i <= PIECES; i++) {
         const char key[] = {(char)('0' + i), '\0'};
         struct entry *e = i == 0 ? config_at(1, 1, 3) : set_at(i + 1, 1, key, value, sizeof value);

@@ -40,7 +40,7 @@ static struct env *open_first_format(void)
                             .readers = 1,
                             .table_count = ENV_TABLES_MAX};
     struct env *e = NULL;
-    struct why why = {""};
+    struct why why = {};
 
     for (unsigned i = 0; i < ENV_TABLES_MAX; i++)
         o.tables[i] = (struct env_table){.name = table_names[i], .since = i + 1};

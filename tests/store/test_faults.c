@@ -278,7 +278,7 @@ static int write_log(struct log_store *s, struct log_history *h)
 static struct log_store *open_log(void)
 {
     struct log_store *s;
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_msg(log_store_open(temp_path("log"), MAP_SIZE, &s, &why) == 0, "%s", why.text);
     return s;
@@ -306,7 +306,7 @@ START_TEST(the_log_reports_each_fault)
 {
     static struct log_history h, next, more;
     unsigned no_space = 0, io = 0;
-    struct why why = {""};
+    struct why why = {};
 
     memset(&h, 0, sizeof h);
     for (unsigned round = 0; round < 30 * WAYS; round++) {
@@ -351,7 +351,7 @@ END_TEST
 START_TEST(the_log_is_flushed_before_its_first_write)
 {
     struct log_store *s = NULL;
-    struct why why = {""};
+    struct why why = {};
 
     log_store_close(open_log());
     arm(1, EIO);
@@ -379,7 +379,7 @@ static int apply(struct kv_store *s, raft_index *applied)
 static struct kv_store *open_map(void)
 {
     struct kv_store *s;
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_msg(kv_store_open(temp_path("kv"), MAP_SIZE, 2, &s, &why) == 0, "%s", why.text);
     return s;
@@ -388,7 +388,7 @@ static struct kv_store *open_map(void)
 START_TEST(the_store_reports_each_fault)
 {
     raft_index applied = 0, after = 0;
-    struct why why = {""};
+    struct why why = {};
 
     for (unsigned round = 0; round < 20 * WAYS; round++) {
         struct kv_store *s = open_map();

@@ -98,7 +98,7 @@ START_TEST(the_log_continues_when_there_is_space_again)
     struct log_store *s, *other;
     struct log_write w;
     struct entry *entries[HISTORY_BATCH_MAX];
-    struct why why = {""};
+    struct why why = {};
     int err = 0;
 
     memset(&h, 0, sizeof h);
@@ -238,7 +238,7 @@ struct served {
 
 static struct served open_served(void)
 {
-    struct served m = {.applied = 0};
+    struct served m = {};
 
     ck_assert_int_eq(mount(NULL, directory, NULL, MS_REMOUNT, "size=32m"), 0);
     ck_assert_int_eq(kv_store_open(temp_path("kv"), MAP_SIZE, 2, &m.store, NULL), 0);
@@ -396,7 +396,7 @@ START_TEST(a_full_disk_does_not_change_the_identity)
 {
     struct identity old = identity_history(1), new = identity_history(2);
     struct datadir *d, *other;
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_int_eq(datadir_open(temp_path("d"), "nobody", &d, NULL), 0);
     ck_assert_int_eq(datadir_save(d, &old, NULL), 0);

@@ -1092,7 +1092,7 @@ static void expect_corruption_is_found(const char *text)
 {
     static const atomic_bool never;
     const raft_index old = set("a-key", "an old value");
-    struct kv_history_pass pass = {.last = 0};
+    struct kv_history_pass pass = {};
     struct kv_read_txn *t = NULL;
     struct kv_past *past = NULL;
     struct dump_id id;
@@ -1108,7 +1108,7 @@ static void expect_corruption_is_found(const char *text)
     ck_assert_ptr_nonnull(strstr(fault_of("kv"), "its history is corrupt"));
     s = open_store("kv");
 
-    pass = (struct kv_history_pass){.last = 0};
+    pass = (struct kv_history_pass){};
     ck_assert_int_eq(kv_store_scrub_history(s, &pass, 10, 1000, &looked), ERR_CORRUPT);
     ck_assert_int_eq(kv_store_dump(s, CLUSTER, temp_path("fresh"), temp_path("dump"), &never, &id), ERR_CORRUPT);
     t = read_txn();

@@ -23,7 +23,7 @@ static raft_index applied;
 static struct kv_store *open_at(const char *name)
 {
     struct kv_store *out = NULL;
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_msg(kv_store_open(temp_path(name), MAP_SIZE, READERS, &out, &why) == 0, "%s", why.text);
     return out;
@@ -469,7 +469,7 @@ static void overwrite(const char *path, long at, long size)
 START_TEST(an_unreadable_store_is_renamed)
 {
     static atomic_bool cancel;
-    struct why why = {""};
+    struct why why = {};
     struct dump_id id;
 
     set("a", "1");
@@ -492,7 +492,7 @@ END_TEST
 /* The note written by a signal handler (guard.h): the store is not opened again. */
 START_TEST(a_note_written_by_a_signal_handler_is_read)
 {
-    struct why why = {""};
+    struct why why = {};
     FILE *f = NULL;
 
     set("a", "1");
@@ -519,7 +519,7 @@ END_TEST
  * process ends with a message. */
 START_TEST(a_truncated_file_ends_the_process_with_a_message)
 {
-    struct why why = {""};
+    struct why why = {};
     int status = 0;
     pid_t pid;
 
@@ -549,7 +549,7 @@ END_TEST
 START_TEST(a_page_size_of_zero_is_reported)
 {
     const off_t page_size_at = (off_t)library_page_header() + 24; /* in the first meta page */
-    struct why why = {""};
+    struct why why = {};
     int status = 0, fd;
     pid_t pid;
 

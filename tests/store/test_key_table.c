@@ -43,7 +43,7 @@ static void commit(void)
 
 static void setup(void)
 {
-    struct why why = {""};
+    struct why why = {};
 
     temp_make();
     table = (struct key_table){.heads = HEADS, .tails = TAILS};

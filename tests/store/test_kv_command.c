@@ -698,7 +698,7 @@ static void expect_revision(raft_index revision)
 {
     ck_assert_uint_eq(result.store_revision, revision);
     for (unsigned i = 0; i < 4; i++) {
-        struct kv_as_of as_of = {0};
+        struct kv_as_of as_of = {};
         struct record r;
 
         if (i == 2)

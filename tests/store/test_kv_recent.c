@@ -15,7 +15,7 @@ static raft_index applied; /* by the test */
 
 static void open_map(const char *name, uint64_t size)
 {
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_msg(kv_store_open(temp_path(name), size, READERS, &s, &why) == 0, "%s", why.text);
 }
@@ -45,7 +45,7 @@ static int try_apply(struct entry *e, struct command_result *result)
 
 static enum command_outcome apply(const struct command *c)
 {
-    struct command_result result = {0};
+    struct command_result result = {};
 
     ck_assert_int_eq(try_apply(command_at(applied + 1, 1, c), &result), 0);
     return result.outcome;
@@ -262,7 +262,7 @@ static _Atomic raft_index responded; /* the last entry whose client has its resp
 static void *read_rising(void *arg)
 {
     struct bytes value;
-    raft_index seen[KEYS] = {0};
+    raft_index seen[KEYS] = {};
 
     bytes_init(&value, sizeof(raft_index));
     for (unsigned n = 0; responded < ROUNDS; n++) {

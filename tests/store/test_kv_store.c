@@ -21,7 +21,7 @@ static raft_index applied; /* by the test */
 
 static void open_map(void)
 {
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_msg(kv_store_open(temp_path("kv"), MAP_SIZE, READERS, &s, &why) == 0, "%s", why.text);
 }
@@ -47,7 +47,7 @@ static void teardown(void)
 
 static struct command_result apply(struct entry *e)
 {
-    struct command_result result = {0};
+    struct command_result result = {};
 
     ck_assert_int_eq(apply_and_commit(s, &e, 1, &result), 0);
     applied = entry_pos(e).index;
@@ -607,7 +607,7 @@ static void *read_pairs(void *arg)
 START_TEST(readers_during_writes_see_whole_batches)
 {
     pthread_t threads[READERS - 1];
-    unsigned reads[READERS - 1] = {0};
+    unsigned reads[READERS - 1] = {};
 
     for (unsigned i = 0; i < READERS - 1; i++)
         ck_assert_int_eq(pthread_create(&threads[i], NULL, read_pairs, &reads[i]), 0);

@@ -261,7 +261,7 @@ START_TEST(a_file_of_the_other_line_is_not_corrupt)
     ck_assert_int_eq(log_store_open(temp_path("log"), 64u << 20, &log, &why), ERR_FORMAT);
     expect_advice();
 
-    overwrite_start("kv" ENV_DATA, (uint32_t[START_WORDS]){0});
+    overwrite_start("kv" ENV_DATA, (uint32_t[START_WORDS]){});
     ck_assert_int_eq(kv_store_open(temp_path("kv"), 0, 1, &s, &why), ERR_CORRUPT);
 }
 END_TEST

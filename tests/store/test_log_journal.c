@@ -93,7 +93,7 @@ int open(const char *file, int oflag, ...)
 static struct log_store *open_at(const char *name)
 {
     struct log_store *opened = NULL;
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_msg(log_store_open(temp_path(name), LOG_SIZE, &opened, &why) == 0, "%s", why.text);
     return opened;
@@ -151,7 +151,7 @@ static void copy_log(void)
 
 static void expect_history(struct log_store *of)
 {
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_msg(log_history_holds(&h, of, &why), "after step %u: %s", h.step, why.text);
 }
@@ -236,7 +236,7 @@ static void expect_refused(const char *text)
 {
     for (unsigned start = 0; start < 3; start++) {
         struct log_store *copy = NULL;
-        struct why why = {""};
+        struct why why = {};
 
         ck_assert_int_eq(log_store_open(temp_path("copy"), LOG_SIZE, &copy, &why), ERR_CORRUPT);
         ck_assert_msg(strstr(why.text, text) != NULL, "%s", why.text);
@@ -713,7 +713,7 @@ static void fail_with(void *, const char *fault)
 
 START_TEST(verify_does_not_write_to_the_journal)
 {
-    struct verify_log found = {.is_valid = false};
+    struct verify_log found = {};
     struct log_state st;
 
     write_steps(5);
@@ -728,7 +728,7 @@ END_TEST
 /* A power failure can lose the file with the note, which is never flushed. */
 START_TEST(verify_finds_the_applied_entry_in_the_journal)
 {
-    struct verify_log found = {.is_valid = false};
+    struct verify_log found = {};
     struct log_state st;
 
     write_steps(5);
@@ -768,8 +768,8 @@ START_TEST(a_checkpoint_never_has_too_much_to_delete)
     w.last = last;
     w.keep_from = 110000;
     do {
-        struct log_table table = {0};
-        struct log_state of_table = {0};
+        struct log_table table = {};
+        struct log_state of_table = {};
         raft_index taken;
 
         for (unsigned i = 0; i < 7; i++) {

@@ -30,7 +30,7 @@ static struct {
 
 static void open_log(uint64_t max_size)
 {
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_msg(log_store_open(temp_path("log"), max_size, &s, &why) == 0, "%s", why.text);
 }
@@ -423,8 +423,8 @@ END_TEST
 /* A reader may reach the table after the entry that it wants has been deleted. */
 START_TEST(a_deleted_entry_is_not_mistaken_for_corruption)
 {
-    struct log_table table = {0};
-    struct log_state st = {0};
+    struct log_table table = {};
+    struct log_state st = {};
     struct entry *e = NULL;
     unsigned count = 0;
 

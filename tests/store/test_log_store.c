@@ -15,7 +15,7 @@ static struct raft_hard_state hard;
 
 static void open_log(void)
 {
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_msg(log_store_open(temp_path("log"), LOG_SIZE, &s, &why) == 0, "%s", why.text);
 }
@@ -29,7 +29,7 @@ static void reopen(void)
 static void setup(void)
 {
     temp_make();
-    hard = (struct raft_hard_state){0};
+    hard = (struct raft_hard_state){};
     open_log();
 }
 
@@ -515,7 +515,7 @@ START_TEST(an_environment_of_another_kind_is_refused)
 {
     struct log_store *other = NULL;
     struct kv_store *kv;
-    struct why why = {""};
+    struct why why = {};
     FILE *f;
 
     ck_assert_int_eq(kv_store_open(temp_path("kv"), 1 << 20, 1, &kv, &why), 0);
@@ -625,7 +625,7 @@ START_TEST(a_lack_of_address_space_names_the_limit_to_raise)
 {
     const struct env_options options = {.headroom = 1ull << 60, .table_count = 1};
     struct env *huge;
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_int_eq(env_open(temp_path("log2"), &options, &huge, &why), ERR_NO_RESOURCES);
     ck_assert_ptr_nonnull(strstr(why.text, "ulimit -v"));

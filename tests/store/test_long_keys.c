@@ -147,7 +147,7 @@ static void transfer(void)
 
 START_TEST(ranges_have_long_keys_in_their_order)
 {
-    put_all(7, (struct txn_step){.ttl_ms = 0});
+    put_all(7, (struct txn_step){});
     expect_keys(0, KEYS);
     run((struct txn_step){.kind = TXN_DELETE, .key = key_at(17), .end = TXN_END_OF_KEYS});
     run((struct txn_step){.kind = TXN_DELETE, .key = key_at(0), .end = key_at(6)});

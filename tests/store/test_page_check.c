@@ -57,7 +57,7 @@ static MDB_txn *begin(void)
 
 static void commit(MDB_txn *txn)
 {
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_int_eq(env_write_end(env, txn, 0), 0);
     ck_assert_msg(env_check_pages(env, &why) == 0, "%s", why.text);
@@ -234,7 +234,7 @@ START_TEST(a_corrupt_transaction_id_is_found)
     expect_flips_found(newest + META_TXN_ID, sizeof(uint64_t));
     expect_flips_found(older + META_TXN_ID + 1, sizeof(uint64_t) - 1); /* LMDB ignores a lower ID */
     flip(older + META_TXN_ID, 7);
-    ck_assert_int_eq(env_check_page_range(env, &(struct env_page_check){.end = 0}, &page), ERR_CORRUPT);
+    ck_assert_int_eq(env_check_page_range(env, &(struct env_page_check){}, &page), ERR_CORRUPT);
     ck_assert_uint_eq(page, older / env->page_size);
 }
 END_TEST

@@ -99,7 +99,7 @@ struct page {
 static struct page read_page(const struct page_query *q, unsigned limit)
 {
     struct kv_read_txn *t = read_txn();
-    struct page page = {.count = 0};
+    struct page page = {};
     struct history_change c;
     struct kv_page *p = NULL;
     bool are_values_right = true;
@@ -283,7 +283,7 @@ START_TEST(a_time_has_the_same_revision_with_and_without_a_bookmark_although_clo
             struct kv_read_txn *t = read_txn();
             raft_index right = 0;
 
-            (void)kv_history_search_time(t, NULL, time_ms, &(struct time_search){.last = 0}, &right);
+            (void)kv_history_search_time(t, NULL, time_ms, &(struct time_search){}, &right);
             kv_read_txn_close(t);
             ck_assert_uint_eq(revision_at(time_ms), right);
         }

@@ -56,7 +56,7 @@ static bool log_state_is_good(struct why *why)
 
 static void look_at_log(void)
 {
-    struct why why = {""};
+    struct why why = {};
 
     if (random_below(every) != 0)
         return;
@@ -152,7 +152,7 @@ static raft_index map_acked, map_before, map_next, map_settled;
 static void map_state_is_good(const char *path)
 {
     struct kv_store *s;
-    struct why why = {""};
+    struct why why = {};
     raft_index applied = 0;
 
     ck_assert_msg(kv_store_open(path, MAP_SIZE, 1, &s, &why) == 0, "%s", why.text);

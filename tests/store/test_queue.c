@@ -75,7 +75,7 @@ static bool is_same_output(struct view a, struct view b)
 
 static void apply_entry(struct entry *e)
 {
-    struct command_result result = {0}, expected = {0};
+    struct command_result result = {}, expected = {};
     struct changes *changes = NULL, *expected_changes = NULL;
     uint64_t hash = 0, expected_hash = 0;
 
@@ -253,7 +253,7 @@ static void ignore_error(void *, const char *)
 static unsigned errors_of_closed_store(void)
 {
     struct verify v = {.on_error = ignore_error};
-    struct verify_store summary = {.is_valid = false};
+    struct verify_store summary = {};
 
     verify_store(temp_path("kv"), &v, &summary);
     return v.errors;
@@ -808,7 +808,7 @@ static atomic_bool stops;
 static void *read_pairs(void *mismatches)
 {
     while (!stops) {
-        struct record first = {.revision = 0}, second = {.revision = 0};
+        struct record first = {}, second = {};
         struct kv_read_txn *t = NULL;
         int err = kv_read_txn_open(store, &t);
 
@@ -1043,7 +1043,7 @@ static unsigned salvage(void)
 static raft_index revision_of(unsigned i)
 {
     struct kv_read_txn *t = NULL;
-    struct record r = {.revision = 0};
+    struct record r = {};
 
     ck_assert_int_eq(kv_read_txn_open(store, &t), 0);
     (void)kv_read_txn_get(t, key_of(i), &r);

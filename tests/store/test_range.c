@@ -715,7 +715,7 @@ static bool names_corrupt_key(struct view end)
     const struct kv_range_query query = {.keys = {T("k"), end}, .revision = last};
     struct kv_read_txn *t = read_txn();
     struct kv_range *range = NULL;
-    struct record r = {.revision = 0};
+    struct record r = {};
     int err = kv_range_open(t, NULL, &query, &range);
 
     while (err == 0)

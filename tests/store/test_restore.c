@@ -23,7 +23,7 @@ static atomic_bool cancel;
 static struct kv_store *open_store(const char *name)
 {
     struct kv_store *opened = NULL;
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_msg(kv_store_open(temp_path(name), MAP_SIZE, 4, &opened, &why) == 0, "%s", why.text);
     return opened;
@@ -34,7 +34,7 @@ static struct kv_store *open_store(const char *name)
 static struct command_result apply_to(struct kv_store *to, raft_index index, const struct command *c)
 {
     struct entry *e = command_at(index, 1, c);
-    struct command_result result = {.key_revision = 0};
+    struct command_result result = {};
 
     ck_assert_int_eq(apply_and_commit(to, &e, 1, &result), 0);
     entry_unref(e);
@@ -129,7 +129,7 @@ static void print(void *, const char *fault)
 static void expect_sound(void)
 {
     struct verify v = {.on_error = print};
-    struct verify_store checked = {.is_valid = false};
+    struct verify_store checked = {};
 
     kv_store_close(s);
     verify_store(temp_path("map"), &v, &checked);
@@ -306,7 +306,7 @@ START_TEST(a_backup_excludes_a_restore_in_progress)
     struct dump_file *f = dump_file_new(temp_path("scratch"));
     struct kv_position as = {.applied = {100, 9}, .metadata.format = FORMAT_OLDEST};
     struct dump_id id;
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_int_eq(part(begin(), 0), COMMAND_STAGED);
     ck_assert_int_eq(dump_file_create_nameless(f), 0);

@@ -239,7 +239,7 @@ static void salvage(void)
     struct kv_salvage *from = NULL;
     struct kv_salvage_counts counts;
     struct verify_store verified;
-    struct why why = {""};
+    struct why why = {};
 
     memset(is_reported, 0, sizeof is_reported);
     memset(reports, 0, sizeof reports);

@@ -435,7 +435,7 @@ static void begin_store(long page)
 
     kernel_page = page;
     open_store("kv");
-    ck_assert_int_eq(apply_and_commit(store, first, 2, (struct command_result[2]){{0}}), 0);
+    ck_assert_int_eq(apply_and_commit(store, first, 2, (struct command_result[2]){}), 0);
     unref_all(first, 2);
     last = 2;
 }

@@ -248,7 +248,7 @@ static void compare_keys(void)
 
     for (unsigned key = 0; key < KEYS; key++) {
         const struct state *state = &model[last][key];
-        struct record r = {.revision = 0};
+        struct record r = {};
         const int err = tables->find(tables->context, key_of(key), KV_FIND_VERIFIED, &r);
 
         ck_assert_int_eq(err, state->value != 0 ? 0 : ERR_NOT_FOUND);

@@ -35,7 +35,7 @@ static void make(void)
     struct kv_store *kv = NULL;
     struct entry *entries[LAST];
     struct command_result results[LAST];
-    struct why why = {""};
+    struct why why = {};
     char key[16];
 
     for (unsigned i = 0; i < LAST; i++) {
@@ -227,7 +227,7 @@ END_TEST
 static void quarantine(void)
 {
     struct kv_store *kv = NULL;
-    struct why why = {""};
+    struct why why = {};
 
     ck_assert_int_eq(kv_store_open(temp_path("kv"), MAP_SIZE, 4, &kv, &why), 0);
     ck_assert_int_eq(kv_store_quarantine(kv, "somebody said so"), 0);
@@ -301,7 +301,7 @@ static void write_and_be_killed(void)
 
     if (pid == 0) {
         struct log_store *log = NULL;
-        struct why why = {""};
+        struct why why = {};
 
         if (log_store_open(temp_path("log"), MAP_SIZE, &log, &why) != 0)
             _exit(1);

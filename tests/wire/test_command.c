@@ -108,7 +108,7 @@ START_TEST(every_truncation_and_anything_left_over_is_malformed)
     struct command out = {.expected = 77};
     struct entry *e = command_entry(&c);
     struct view payload = entry_payload(e);
-    uint8_t longer[64] = {0};
+    uint8_t longer[64] = {};
 
     for (size_t size = 0; size < payload.size; size++)
         ck_assert_int_eq(command_decode(view_of(payload.data, size), &out), ERR_MALFORMED);
@@ -176,7 +176,7 @@ START_TEST(a_command_is_decided_by_the_revision_of_its_key)
     for (size_t i = 0; i < sizeof table / sizeof *table; i++) {
         const struct decision *d = &table[i];
         struct command c = {.op = d->op, .condition = d->condition, .expected = d->expected};
-        struct command_result result = {0};
+        struct command_result result = {};
 
         ck_assert_msg(command_decide(&c, 9, d->current, &result) == d->changes, "row %zu", i);
         ck_assert_msg(result.outcome == d->outcome, "row %zu: outcome %d", i, (int)result.outcome);

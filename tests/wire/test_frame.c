@@ -168,7 +168,7 @@ END_TEST
 START_TEST(a_welcome_comes_back_as_it_was)
 {
     struct welcome w = {.version = 1, .id = 7, .leader = 8, .leader_peer = "two.example:14001"};
-    struct welcome back = {0};
+    struct welcome back = {};
     struct bytes b;
 
     bytes_init(&b, FRAME_GREETING_MAX);
@@ -237,7 +237,7 @@ END_TEST
 START_TEST(a_refusal_comes_back_and_cannot_forge_log_lines)
 {
     struct refusal r = {.reason = REFUSAL_NOT_A_MEMBER, .config_index = 12, .text = "you\nare \x1b[31mout\x7f"};
-    struct refusal back = {0};
+    struct refusal back = {};
     struct bytes b;
 
     bytes_init(&b, FRAME_GREETING_MAX);

@@ -268,7 +268,7 @@ END_TEST
 
 START_TEST(the_last_removed_members_are_stored)
 {
-    struct members m = {.count = 0};
+    struct members m = {};
     struct members out;
     struct bytes b;
 
@@ -324,7 +324,7 @@ END_TEST
 
 START_TEST(a_name_is_letters_digits_and_three_signs)
 {
-    char longest[MEMBER_NAME_MAX + 1] = {0};
+    char longest[MEMBER_NAME_MAX + 1] = {};
 
     ck_assert(member_name_valid("a"));
     ck_assert(member_name_valid("Node-1_b.example"));

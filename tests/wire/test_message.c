@@ -415,7 +415,7 @@ END_TEST
 
 START_TEST(unknown_types_are_malformed)
 {
-    uint8_t payload[256] = {0};
+    uint8_t payload[256] = {};
 
     begin();
     payload[1] = 1;

@@ -18,7 +18,7 @@ static const struct pb_field sample[] = {{1, PB_INT, .name = "number"},
                                          {4, PB_BYTES, .name = "list", .repeated = true},
                                          {5, PB_ENUMS, .name = "set"},
                                          {64, PB_BOOL, .name = "far"},
-                                         {.number = 0}};
+                                         {}};
 
 static struct sample decoded(struct view in)
 {

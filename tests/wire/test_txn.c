@@ -109,7 +109,7 @@ END_TEST
 START_TEST(only_the_first_block_of_comparisons_with_a_failure_is_told)
 {
     const unsigned first = 2 * COMMAND_COMPARES_REPORTED + 5, last = 3 * COMMAND_COMPARES_REPORTED - 1;
-    struct command_failures failed = {.block = 0};
+    struct command_failures failed = {};
 
     ck_assert(!command_failures_any(&failed));
     command_failures_add(&failed, first);

@@ -112,7 +112,7 @@ static bool may_report(struct exchange *x)
 
 void api_archive_report(struct exchange *x)
 {
-    struct archive_report report = {.cluster = 0};
+    struct archive_report report = {};
 
     if (!may_report(x))
         return;

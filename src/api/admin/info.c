@@ -106,7 +106,7 @@ void api_info_status(struct exchange *x)
 {
     struct service_status s;
     struct service_stamp stamp;
-    struct why why = {""};
+    struct why why = {};
     char hash[17];
     const bool ready = service_allows(x->api->node, USE_READYZ, &why);
     json_t *object = json_object();

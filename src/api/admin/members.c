@@ -165,7 +165,7 @@ void api_members_get_identity(struct exchange *x)
 
 void api_members_invite(struct exchange *x)
 {
-    struct service_invitation invitation = {.cluster = 0};
+    struct service_invitation invitation = {};
     json_auto_t *object = json_body_object(x, NULL);
     struct why why;
 

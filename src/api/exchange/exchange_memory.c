@@ -43,7 +43,7 @@ static void end_wait(void *request, enum memory_verdict verdict)
 
 void exchange_in_worker_with_memory(struct exchange *x, uint64_t bytes, exchange_callback *callback)
 {
-    static const struct http_deferral for_memory = {.abandon = NULL};
+    static const struct http_deferral for_memory = {};
     struct http_request *request = x->request;
     struct http *h = request->http;
 

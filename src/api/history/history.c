@@ -96,7 +96,7 @@ static void append_revision(struct history_response *h)
 {
     const uint64_t revision = h->change.position.revision;
     struct bytes first_key = {.limit = COMMAND_KEY_MAX};
-    uint64_t counts[CHANGE_KINDS] = {0};
+    uint64_t counts[CHANGE_KINDS] = {};
 
     json_text_begin(h->out);
     json_text_number(h->out, "revision", revision);

@@ -131,7 +131,7 @@ static void append_value(struct watcher *w, const struct key_change *change, str
 {
     w->line.value = change->record.value;
     if (jsonl_append_value(out, &w->line, WATCH_PIECE_BYTES))
-        w->line = (struct jsonl_value){.sent = 0};
+        w->line = (struct jsonl_value){};
     else
         feed_put_back(feed_of(w), &w->watch);
 }

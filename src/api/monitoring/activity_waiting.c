@@ -39,7 +39,7 @@ void waiting_counts_clear(struct waiting_counts *counts)
 {
     json_decref(counts->by_client);
     json_decref(counts->by_user);
-    *counts = (struct waiting_counts){.total = 0};
+    *counts = (struct waiting_counts){};
 }
 
 static void add_to_existing(json_t *by_name, json_t *row, const char *name)
@@ -56,7 +56,7 @@ static json_t *row_without_load(const char *field, const char *name)
     json_t *row = json_object();
 
     row_add_name(row, field, view_of_text(name));
-    row_add_load(row, &(struct load){.requests = 0});
+    row_add_load(row, &(struct load){});
     return row;
 }
 

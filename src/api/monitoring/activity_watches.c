@@ -70,7 +70,7 @@ static json_t *row_of(const struct watch *w)
 
 void activity_add_watches(json_t *response, const struct feed *feed)
 {
-    struct laggards laggards = {.count = 0};
+    struct laggards laggards = {};
     json_t *rows = json_array();
     uint64_t count = 0;
 

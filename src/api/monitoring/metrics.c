@@ -411,8 +411,8 @@ static uint64_t open_descriptors(void)
 
 static void append_process(struct bytes *out, int64_t started_s)
 {
-    struct rlimit limit = {0};
-    struct rusage used = {0};
+    struct rlimit limit = {};
+    struct rusage used = {};
 
     getrusage(RUSAGE_SELF, &used);
     getrlimit(RLIMIT_NOFILE, &limit);

@@ -124,7 +124,7 @@ static void append_responses(struct bytes *out, const struct method_counts rows[
 static void append_method_durations(struct bytes *out, const struct method_counts rows[METHODS])
 {
     static const char name[] = "raftd_http_method_duration_seconds";
-    struct histogram all = {.sum_us = 0};
+    struct histogram all = {};
 
     metric_family(out, name, "histogram", "HTTP request latency, by method.");
     for (unsigned method = 0; method < METHODS; method++) {

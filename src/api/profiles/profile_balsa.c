@@ -55,7 +55,7 @@ static bool take_key(struct exchange *x, enum permission_type permission)
 /* A GET may change the members here, so the route cannot demand the permission for it. */
 static bool take_node(struct exchange *x, char name[MEMBER_NAME_MAX])
 {
-    struct view value = {0};
+    struct view value = {};
 
     if (!access_may(x, PERMISSION_ADMIN, NO_KEY))
         return false;

@@ -261,7 +261,7 @@ int as_etcd_prepare(struct as_etcd *e, struct options *o, struct why *why)
 
 struct path as_etcd_find_datadir(const char *path)
 {
-    struct why warning = {""};
+    struct why warning = {};
     const struct path found = member_dir_find_data(path, &warning);
 
     if (warning.text[0] != '\0')

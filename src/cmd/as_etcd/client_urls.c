@@ -89,10 +89,10 @@ static int choose_client_url(struct as_etcd *e, struct options *o, struct why *w
     const char *flag =
         flags_get(&e->flags, "advertise-client-urls") != NULL ? "advertise-client-urls" : "listen-client-urls";
     struct view list = urls_of(e, flag, DEFAULT_CLIENT_URL);
-    struct address http = {.port = 0}, https = {.port = 0};
+    struct address http = {}, https = {};
 
     do {
-        struct address next = {.port = 0};
+        struct address next = {};
 
         if (urls_take(&list, flag, &next, why) != 0)
             return ERR_INVALID;

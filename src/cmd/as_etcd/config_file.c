@@ -60,7 +60,7 @@ static const yaml_node_t *node_at(struct config *c, int index)
 /* Works like flags_collect, and adds the position in the file to a reported error. */
 static int collect(const struct config *c, int err, const struct why *cause)
 {
-    struct why why = {""};
+    struct why why = {};
 
     why_set(&why, err, "%s:%zu: %s", c->path, c->line, cause->text);
     return flags_collect(c->flags, err, &why);
@@ -419,7 +419,7 @@ static int load_file(const char *path, uint8_t *text, size_t *size, struct why *
 int flags_read_file(struct flags *f, const char *path, struct why *why)
 {
     struct config c = {.flags = f, .path = path, .line = 1};
-    struct why cause = {""};
+    struct why cause = {};
     uint8_t *text = xmalloc(ETCD_CONFIG_MAX_BYTES + 1);
     size_t size = 0;
     int err = load_file(path, text, &size, why);

@@ -147,5 +147,5 @@ const struct flag flags_table[] = {
     {FLAG_IGNORED, .name = "warning-apply-duration"},
     {FLAG_IGNORED, .name = "warning-unary-request-duration"},
 
-    {.name = NULL},
+    {},
 };

@@ -178,7 +178,7 @@ int member_dir_refuse(const struct member_dir *m, enum start_action refusal, str
     const char *top = m->top.text;
     const char *to_reset = m->facts.has_etcd_database ? MEMBER_DIR_MARKER " to import etcd's files"
                                                       : "/member to start with an empty store";
-    struct why cause = {""};
+    struct why cause = {};
 
     if (refusal == START_REFUSE_MISSING_DATA)
         why_set(&cause, 0,
@@ -399,7 +399,7 @@ static bool is_unused(const struct datadir *d)
 {
     const struct identity *identity = datadir_identity(d);
     struct log_store *log = NULL;
-    struct log_state state = {.last = 0};
+    struct log_state state = {};
     struct why ignored;
 
     if (identity->joined == 0)
@@ -464,7 +464,7 @@ static int write_markers(const struct member_dir *m, struct datadir *d, uint64_t
 static void update_markers(const struct member_dir *m)
 {
     struct datadir *d = NULL;
-    struct why cause = {""};
+    struct why cause = {};
 
     if (datadir_open_read_only(m->datadir.text, &d, NULL) != 0)
         return;
@@ -480,7 +480,7 @@ static void update_markers(const struct member_dir *m)
 static int tie_to_marker(const struct member_dir *m, struct why *why)
 {
     struct datadir *d = NULL;
-    struct why cause = {""};
+    struct why cause = {};
     int err = datadir_open(m->datadir.text, "raftd etcd", &d, why);
 
     if (err != 0)
@@ -510,7 +510,7 @@ int member_dir_guard(const char *top, struct why *why)
 
 int member_dir_mark(const struct member_dir *m, struct why *why)
 {
-    struct why cause = {""};
+    struct why cause = {};
     int err = 0;
 
     if (dir_contains(m->datadir.text, ID_FILE))
@@ -546,7 +546,7 @@ void member_dir_forget_reset(const char *datadir)
 
 struct path member_dir_required_marker(const char *top, const char *datadir)
 {
-    struct marker data = {.id = 0};
+    struct marker data = {};
 
     (void)marker_load(path_add(datadir, ID_FILE).text, &data, NULL);
     if (!marker_is_at(data.data_fingerprint, top, datadir))
@@ -590,7 +590,7 @@ struct why member_dir_describe_old(const char *top)
     const struct path prefix = path_add(top, "/");
     struct dirent **names = NULL;
     const int count = scandir(top, &names, is_old, NULL);
-    struct why message = {""};
+    struct why message = {};
     uint64_t bytes = 0;
 
     for (int i = 0; i < count; i++) {

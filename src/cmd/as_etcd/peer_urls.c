@@ -75,7 +75,7 @@ static int read_listen_urls(struct as_etcd *e, struct options *o, struct why *wh
     unsigned count = 0;
 
     do {
-        struct address next = {.port = 0};
+        struct address next = {};
 
         if (urls_take(&list, "listen-peer-urls", &next, why) != 0 || add_listener(e, &count, next, why) != 0)
             return ERR_INVALID;
@@ -89,7 +89,7 @@ static int read_listen_urls(struct as_etcd *e, struct options *o, struct why *wh
 static int read_advertised_urls(struct as_etcd *e, struct options *o, struct why *why)
 {
     for (struct view list = urls_of(e, "initial-advertise-peer-urls", ""); urls_has_more(list);) {
-        struct address next = {.port = 0};
+        struct address next = {};
 
         if (urls_take(&list, "initial-advertise-peer-urls", &next, why) != 0)
             return ERR_INVALID;
@@ -114,7 +114,7 @@ static int take_listed(struct view *list, struct listing *out, struct why *why)
 {
     struct view url = text_word(list, URLS_SEPARATORS);
     const struct view name = text_cut(&url, '=');
-    struct address peer = {.port = 0};
+    struct address peer = {};
     unsigned i = 0;
 
     while (i < out->count && !view_equal(out->names[i], name))
@@ -146,7 +146,7 @@ static bool resolve_alike(const struct address *a, const struct address *b)
 /* Collects the other members in e->members. This member's entry is the default for e->peer. */
 static int read_initial_cluster(struct as_etcd *e, struct options *o, struct why *why)
 {
-    struct listing all = {.count = 0};
+    struct listing all = {};
 
     for (struct view list = urls_of(e, "initial-cluster", ""); urls_has_more(list);)
         if (take_listed(&list, &all, why) != 0)
@@ -199,7 +199,7 @@ static int translate_cluster(struct as_etcd *e, struct options *o, struct why *w
 static void list_seeds(struct as_etcd *e, struct options *o)
 {
     const bool is_restored = e->survey.identity.is_restored && !e->survey.is_imported;
-    struct listing all = {.count = 0};
+    struct listing all = {};
 
     for (struct view list = urls_of(e, "initial-cluster", ""); urls_has_more(list);)
         (void)take_listed(&list, &all, NULL);
@@ -240,7 +240,7 @@ static bool has_dropped_flag(const struct as_etcd *e, const struct options *o, c
 static void follow_member_update(struct as_etcd *e, struct options *o)
 {
     struct peer_file file;
-    struct address recorded = {.tls = false};
+    struct address recorded = {};
 
     o->flag_peer = address_format(&e->peer, e->flag_peer, sizeof e->flag_peer);
     o->is_flag_peer_new = e->survey.expects_data;

@@ -150,7 +150,7 @@ static void log_result(const struct import_info *f)
 
 int takeover_draft_import(const struct options *o, const struct etcd_dir *etcd, struct why *why)
 {
-    struct import_info facts = {0};
+    struct import_info facts = {};
     struct datadir *datadir = NULL;
     int err = etcd_dir_check_complete(etcd, why);
 

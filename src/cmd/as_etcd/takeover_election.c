@@ -85,7 +85,7 @@ static void add_peers(struct peer_list *list, const struct options *o, const str
 
 void takeover_election_set_join(struct options *o, const struct etcd_dir *etcd, const char *first)
 {
-    struct peer_list list = {.count = 0};
+    struct peer_list list = {};
     size_t used = 0;
 
     add_peer(&list, o, view_of_text(first));
@@ -219,7 +219,7 @@ static bool has_linked_back(const struct election *e, const struct takeover_repo
 static void check_link(struct election *e, struct peer_state *state, struct address to, struct takeover_report *r)
 {
     struct takeover_report *self = &e->view.self;
-    struct why cause = {""};
+    struct why cause = {};
 
     if (!state->is_linked)
         state->is_linked = takeover_report_try_link(e->node, to, &cause) == 0;
@@ -255,7 +255,7 @@ static void poll_peer(struct election *e, unsigned i)
     struct takeover_report *report = &e->reports[e->view.report_count];
     struct peer_state *state = &e->states[i];
     const raft_time began = clock_now_ms();
-    struct why cause = {""};
+    struct why cause = {};
     struct address to;
     int err = address_parse(e->peers.addresses[i], &to);
 
@@ -356,7 +356,7 @@ static struct why describe_wait(const struct election *e, struct takeover_decisi
     const char *way_back = e->view.self.vote.member == 0 ? "this member can still be changed back to etcd"
                                                          : "etcd is fenced on this member";
     const unsigned voters = e->view.voters.count;
-    struct why wait = {""};
+    struct why wait = {};
 
     for (unsigned i = 0; i < e->view.report_count; i++) {
         if (is_excluded_by(e, &e->reports[i])) {
@@ -396,7 +396,7 @@ static void list_peers(const struct election *e, enum peer_rank rank, struct byt
 static void report_wait(struct election *e, struct takeover_decision d)
 {
     struct bytes peers = {.limit = BYTES_NO_LIMIT};
-    struct why status = {""};
+    struct why status = {};
 
     for (enum peer_rank rank = PEER_HAS_PROBLEM; rank < PEER_RANKS; rank++)
         list_peers(e, rank, &peers);
@@ -504,7 +504,7 @@ static int act(struct election *e, struct takeover_decision d, struct why *why)
 static void check_own_link(struct election *e)
 {
     struct takeover_report report;
-    struct why cause = {""};
+    struct why cause = {};
     struct address own;
 
     if (address_parse(e->o->peer, &own) != 0)

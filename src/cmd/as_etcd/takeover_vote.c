@@ -59,7 +59,7 @@ static int save_use(const char *top, const struct takeover_vote *vote, struct wh
 int takeover_vote_load(const char *top, struct takeover_vote *out, struct why *why)
 {
     const struct path path = path_add(top, VOTE_FILE);
-    struct takeover_vote vote = {.checksum = 0};
+    struct takeover_vote vote = {};
     char text[VOTE_SIZE] = "";
     const int size = file_load(path.text, text, sizeof text - 1);
 
@@ -92,7 +92,7 @@ int takeover_vote_save(const char *top, const struct takeover_vote *vote, struct
 
 int takeover_vote_mark_used(const char *top, const struct etcd_dir *etcd, struct why *why)
 {
-    struct takeover_vote vote = {.checksum = 0};
+    struct takeover_vote vote = {};
 
     if (takeover_vote_load(top, &vote, NULL) != 0) /* such a vote also stops an election */
         return 0;

@@ -128,7 +128,7 @@ static void drop_peer_files(struct as_etcd *e, struct options *o, const char *re
     as_etcd_ignore(e, "peer-client-cert-file");
     as_etcd_ignore(e, "peer-client-key-file");
     warn_of_no_effect(e, peer_restrictions, reason);
-    o->peer_tls = (struct peer_tls_options){.cert = NULL};
+    o->peer_tls = (struct peer_tls_options){};
 }
 
 static int use_peer_files(struct as_etcd *e, struct peer_tls_options *p, struct why *why)

@@ -268,7 +268,7 @@ static int translate_directory(struct as_etcd *e, struct options *o, struct why 
 static int complete_options(const struct as_etcd *e, struct options *o, struct why *why)
 {
     const bool has_addresses = e->client.port != 0 && e->peer.port != 0;
-    struct why cause = {""};
+    struct why cause = {};
 
     if (options_complete(o, &cause) == 0 || !has_addresses)
         return 0;

@@ -310,7 +310,7 @@ static void conversion_clear(struct conversion *c)
 
 static int convert(struct conversion *c, struct why *why)
 {
-    struct why cause = {""};
+    struct why cause = {};
     int err = check_target(c, why);
 
     if (err == 0 && c->users_file != NULL)
@@ -341,7 +341,7 @@ int convert_main(int argc, char **argv)
         .operands = {"BACKUP or DATADIR", "FILE"},
     };
     const int status = subcommand_parse(&command, argc, argv, arguments);
-    struct why why = {""};
+    struct why why = {};
 
     if (status != SUBCOMMAND_RUNS)
         return status;

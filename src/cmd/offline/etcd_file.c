@@ -65,7 +65,7 @@ struct etcd_file *etcd_file_open(const struct etcd_file_source *source)
                                .on_progress = show_progress,
                                .on_over_limit = show_excess,
                                .context = f};
-    struct why why = {""};
+    struct why why = {};
     int err = 0;
 
     f->name = source->name;

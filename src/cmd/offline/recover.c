@@ -157,7 +157,7 @@ static int is_store_ahead(struct recovery *r, bool *out, struct why *why)
 
 static int open_corrupt_store(struct recovery *r, struct why *why)
 {
-    struct why cause = {""};
+    struct why cause = {};
     bool needs_store = !log_has_everything(r);
     int err = needs_store ? 0 : is_store_ahead(r, &needs_store, why);
 
@@ -373,7 +373,7 @@ static int replace_log(struct recovery *r, const char *scratch_dir, struct why *
         return err;
     log_store_close(r->log);
     r->log = NULL;
-    r->state = (struct log_state){0}; /* the log owned its arrays */
+    r->state = (struct log_state){}; /* the log owned its arrays */
     err = exchange(fresh.text, path, why);
     if (err != 0)
         return err;
@@ -554,7 +554,7 @@ static int force_new_cluster(struct recovery *r, raft_index above, struct why *w
 
 static void close_all(struct recovery *r)
 {
-    struct why why = {""};
+    struct why why = {};
 
     kv_salvage_close(r->corrupt);
     kv_store_close(r->kv);
@@ -568,7 +568,7 @@ static void close_all(struct recovery *r)
 int recover_force_new_cluster(const char *datadir, struct why *why)
 {
     struct recovery *r = xcalloc(1, sizeof *r);
-    struct why cause = {""};
+    struct why cause = {};
     int err = open_all(datadir, r, &cause);
 
     if (err == 0)
@@ -645,7 +645,7 @@ int recover_main(int argc, char **argv)
     raft_index above = 0, before = 0;
     const char *operand = NULL;
     struct path datadir;
-    struct why why = {""};
+    struct why why = {};
     int status = subcommand_parse(&command, argc, argv, &operand);
     int err = 0;
 

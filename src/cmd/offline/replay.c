@@ -41,7 +41,7 @@ static int run_files(const char *path, struct why *why)
 
 static void summarize(const struct replay *p, const char *path)
 {
-    struct raft_status status = {.term = 0};
+    struct raft_status status = {};
 
     if (p->raft != NULL)
         status = raft_status(p->raft);
@@ -67,7 +67,7 @@ int replay_main(int argc, char **argv)
         .operands = {"FILE"},
     };
     const char *path = NULL;
-    struct why why = {""};
+    struct why why = {};
     int err, status = subcommand_parse(&command, argc, argv, &path);
 
     if (status != SUBCOMMAND_RUNS)

@@ -182,7 +182,7 @@ static int restore(struct restoration *r, FILE *file, const char *from, struct w
 /* A failure here leaves a complete DATADIR, so it is only a warning. */
 static void settle_owner(const struct restoration *r)
 {
-    struct why why = {""};
+    struct why why = {};
 
     if (datadir_give_to_owner(r->datadir, &why) != 0)
         fprintf(stderr, "raftd: %s\n", why.text);
@@ -257,7 +257,7 @@ static int restore_from(FILE *file, const char *from, const struct order *order)
 {
     struct reader *in = dump_stream_reader(file);
     struct restoration r = {.order = order, .backup = in};
-    struct why why = {""};
+    struct why why = {};
     const int err = restore(&r, file, from, &why);
     const struct import_info *etcd = r.of_etcd != NULL ? etcd_file_finish(r.of_etcd) : NULL;
 
@@ -283,7 +283,7 @@ static int restore_from(FILE *file, const char *from, const struct order *order)
 
 int restore_main(int argc, char **argv)
 {
-    struct order order = {0};
+    struct order order = {};
     const char *above = NULL, *arguments[2] = {NULL, NULL};
     const struct subcommand command = {
         .name = "restore",

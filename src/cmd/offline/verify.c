@@ -83,7 +83,7 @@ static bool verify_snapshot_of_etcd(const char *name, FILE *file, struct reader 
 
 static bool verify_own_backup(const char *name, struct reader *r)
 {
-    struct progress_line progress = {.step = NULL};
+    struct progress_line progress = {};
 
     progress_line_follow(&progress, "verifying the backup", r);
     const bool whole = reader_begin_backup(r) && read_to_end(r);
@@ -124,7 +124,7 @@ static bool verify_file(const char *path)
 
 static bool has_backups(const char *path)
 {
-    struct backup_files files = {.count = 0};
+    struct backup_files files = {};
 
     if (access(path_add(path, "/raftd").text, F_OK) == 0) /* it is a DATADIR */
         return false;
@@ -135,7 +135,7 @@ static bool has_backups(const char *path)
 
 static bool verify_directory(const char *path)
 {
-    struct backup_files files = {.count = 0};
+    struct backup_files files = {};
     bool are_whole = backup_directory_list(path, &files, NULL) == 0;
 
     for (size_t i = 0; i < files.count; i++)
@@ -248,7 +248,7 @@ static bool verify_datadir(const char *path)
 {
     struct findings *f = mmap(NULL, sizeof *f, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     struct datadir *d = NULL;
-    struct why why = {""};
+    struct why why = {};
     bool sound = false;
     int err;
 

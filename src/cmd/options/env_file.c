@@ -163,7 +163,7 @@ static int take_mark(const char **at, struct why *why)
 static int take_lines(const char *path, const char *text, struct why *why)
 {
     const char *at = text, *line = text;
-    struct why fault = {""};
+    struct why fault = {};
     int err = take_mark(&at, &fault);
 
     while (err == 0) {

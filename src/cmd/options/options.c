@@ -424,7 +424,7 @@ static int read_environment(struct words line, struct options *out, struct why *
 
 int options_from_environment(struct options *out, struct why *why)
 {
-    struct why used = {""};
+    struct why used = {};
     char *no_words[] = {NULL};
 
     set_defaults(PROFILE_RAFTD, out);
@@ -469,7 +469,7 @@ static enum profile choose_profile(const char *program, struct words line)
 
 int options_parse(int argc, char **argv, struct options *out, struct why *why)
 {
-    struct why used = {""}, wrong = {""};
+    struct why used = {}, wrong = {};
     const struct words line = {.next = argv + 1, .end = argv + argc};
     int err;
 

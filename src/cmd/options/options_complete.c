@@ -95,7 +95,7 @@ static bool append(char list[OPTIONS_JOIN_MAX], const char *scheme, const char *
 static int take_targets(struct options *o, const char *option, const char *targets, uint16_t default_port,
                         struct why *why)
 {
-    struct address a = {.port = 0}, elsewhere = {.host = "localhost"};
+    struct address a = {}, elsewhere = {.host = "localhost"};
     char one[ADDRESS_MAX];
 
     o->join = o->targets;
@@ -133,7 +133,7 @@ static int take_list(struct options *o, struct why *why)
 {
     char all[RAFT_MEMBERS_MAX][ADDRESS_MAX], ours[ADDRESS_MAX];
     const char *scheme = "";
-    struct address a = {.port = 0};
+    struct address a = {};
     const char *at = o->cluster;
 
     if (o->etcd.uses_only_peer_urls)
@@ -399,7 +399,7 @@ static int complete_raftd(struct options *o, struct why *why)
 static int complete_raftexample(struct options *o, struct why *why)
 {
     char others[OPTIONS_JOIN_MAX] = "", one[ADDRESS_MAX];
-    struct address a = {.port = 0};
+    struct address a = {};
     const char *at = o->cluster;
 
     while (has_address(at)) {

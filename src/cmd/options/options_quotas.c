@@ -72,7 +72,7 @@ static int compare_prefixes(const void *a, const void *b)
 int options_parse_quotas(const char *text, struct quota_list *out, struct why *why)
 {
     struct view rest = view_of_text(text);
-    struct quota_list list = {.count = 0};
+    struct quota_list list = {};
 
     do {
         if (list.count == QUOTAS_MAX)

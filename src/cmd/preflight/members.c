@@ -51,7 +51,7 @@ static void check_member(struct preflight *p, const struct etcd_dir *d, const st
 
 static void check_cluster(struct preflight *p, const struct etcd_dir *d)
 {
-    struct why why = {""};
+    struct why why = {};
 
     p->rehearsal.members = d->members.count;
     if (etcd_membership_find(&d->members, d->wal.member) == NULL)
@@ -79,7 +79,7 @@ static void check_cluster(struct preflight *p, const struct etcd_dir *d)
 void preflight_check_members(struct preflight *p)
 {
     struct etcd_dir *d = xmalloc(sizeof *d);
-    struct why why = {""};
+    struct why why = {};
 
     if (etcd_dir_read_running(d, p->etcd->etcd_dir, flags_get(&p->etcd->flags, "wal-dir"), &p->rehearsal.snapshot,
                               &why) != 0)

@@ -73,7 +73,7 @@ static struct why check_files(struct preflight *p, struct verify *refusals)
 {
     struct options *o = &p->options;
     struct address peer;
-    struct why why = {""};
+    struct why why = {};
 
     if (start_check_outside_datadir(o, p->etcd->etcd_dir, &why) != 0)
         report_refusal(p, why.text);
@@ -141,7 +141,7 @@ static int open_snapshot(struct preflight *p, int fd, struct why *why)
 static void check_snapshot(struct preflight *p)
 {
     const int fd = open(p->rehearsal.snapshot_path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    struct why why = {""};
+    struct why why = {};
 
     if (open_snapshot(p, fd, &why) != 0) {
         rehearsal_report(&p->rehearsal, FINDING_REFUSED, "cannot read the snapshot %s: %s", p->rehearsal.snapshot_path,
@@ -159,7 +159,7 @@ static void check_snapshot(struct preflight *p)
 static void check_all(struct preflight *p, char *const *words)
 {
     struct verify refusals = {.on_error = report_refusal, .context = p};
-    struct why why = {""};
+    struct why why = {};
 
     p->etcd->flags.errors = &refusals;
     const int err = as_etcd_parse(p->etcd, words, &p->options, &why);

@@ -147,7 +147,7 @@ bool rehearsal_check_data(struct rehearsal *r)
                                                                 .on_over_limit = report_over_limit,
                                                                 .context = r});
     struct reader *dump = import_reader(import);
-    struct totals current = {0}, changes = {0};
+    struct totals current = {}, changes = {};
 
     bbolt_walk_named(&r->snapshot, "alarm", report_alarm, r);
     bbolt_walk_named(&r->snapshot, "key", add_change, &changes);

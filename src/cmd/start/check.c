@@ -139,7 +139,7 @@ static void warn_of_audit_log(const char *path)
 static void check_new(const char *path, struct verify *v)
 {
     const struct path nearest = nearest_existing(path);
-    struct why why = {""};
+    struct why why = {};
     const int error = has_overlong_name(path) ? ENAMETOOLONG : try_directory(nearest.text);
 
     if (error == ENOENT)
@@ -168,9 +168,9 @@ static void check_permissions(const char *path, struct verify *v)
 
 static void check_log(const struct datadir *d, struct verify *v)
 {
-    const struct verify_store no_map = {.is_valid = false};
+    const struct verify_store no_map = {};
     struct verify_log log;
-    struct why why = {""};
+    struct why why = {};
 
     if (datadir_check_log(d, &why) != 0)
         verify_error(v, "%s", why.text);
@@ -281,7 +281,7 @@ static bool finds_program(const char *name)
 
 static void check_backups(const struct options *o, struct verify *v)
 {
-    struct why why = {""};
+    struct why why = {};
 
     if (o->backup_dir == NULL)
         return;
@@ -311,7 +311,7 @@ void start_check_backups(const struct options *o)
 
 static void check_port(const char *bind, uint64_t port, struct verify *v)
 {
-    struct why why = {""};
+    struct why why = {};
     int fd = -1;
 
     if (port != 0 && socket_listen(bind, (uint16_t)port, &fd, &why) != 0)
@@ -324,7 +324,7 @@ static int check_datadir(const struct member_dir *m, struct start_plan plan, str
 {
     const char *path = m->source.text[0] != '\0' ? m->source.text : m->datadir.text;
     struct datadir *d = NULL;
-    struct why why = {""};
+    struct why why = {};
 
     if (plan.sets_aside) {
         const int error = try_directory(m->top.text);

@@ -23,7 +23,7 @@ static bool is_noop(struct log_store *log, raft_index index)
 /* Returns whether only elections have followed the bootstrap. Any error counts as a write. */
 static bool has_no_writes(struct log_store *log)
 {
-    struct log_state state = {.last = 0};
+    struct log_state state = {};
 
     if (log_store_state(log, &state) != 0)
         return false;
@@ -40,7 +40,7 @@ static bool has_no_writes(struct log_store *log)
 static bool is_fenced_without_writes(const struct datadir *d)
 {
     struct log_store *log = NULL;
-    struct why ignored = {""};
+    struct why ignored = {};
 
     if (identity_state(datadir_identity(d)) != IDENTITY_FENCED)
         return false;

@@ -206,7 +206,7 @@ static void remove_expired(struct archiver *a, uint64_t newest_ms)
 static void note_lost_file(struct archiver *a)
 {
     a->bases.saved_users_state = 0;
-    a->bases.pause = (struct backoff){.due_ms = 0};
+    a->bases.pause = (struct backoff){};
     a->rescan_ms = 0;
 }
 

@@ -104,8 +104,8 @@ void change_writer_open(struct change_writer *w, const struct archive_name *name
         return;
     w->name = *name;
     w->closed_ms = find_closed_ms(w);
-    w->flushed = (struct checkpoint){.end = 0};
-    w->before_idle = (struct checkpoint){.end = 0};
+    w->flushed = (struct checkpoint){};
+    w->before_idle = (struct checkpoint){};
     w->fd = open(path_of(w).text, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     note_result(w, file_result(w->fd), "write changes to");
     if (w->err != 0)
@@ -208,7 +208,7 @@ static void write_changes(struct change_writer *w)
     if (w->err != 0)
         return;
     w->flushed = next;
-    w->before_idle = (struct checkpoint){.end = 0};
+    w->before_idle = (struct checkpoint){};
     w->spilled = 0;
 }
 

@@ -45,7 +45,7 @@ static struct archive_point read_last_change(struct change_file *file)
 {
     struct change_line *change = xmalloc(sizeof *change);
     struct bytes last = {.limit = BYTES_NO_LIMIT};
-    struct archive_point point = {.revision = 0};
+    struct archive_point point = {};
     enum change_file_item item = ITEM_CHECKPOINT;
 
     while (item != ITEM_NONE) {
@@ -72,11 +72,11 @@ static struct archive_point find_last_change(const struct change_writer *w)
     struct change_file file;
 
     if (name == NULL)
-        return (struct archive_point){.revision = 0};
+        return (struct archive_point){};
 
     const int fd = open(archive_name_path(w->catalogue->directory, name).text, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
-        return (struct archive_point){.revision = 0};
+        return (struct archive_point){};
     change_file_init(&file, fd, name);
 
     const struct archive_point last = read_last_change(&file);
@@ -257,7 +257,7 @@ static enum continuity check_base(const struct expectation *e, struct archive_po
 enum continuity continuity_check(const struct change_writer *w, struct client *client)
 {
     const struct expectation e = find_expectation(w);
-    struct archive_point last = {.revision = 0};
+    struct archive_point last = {};
 
     if (e.base == NULL && e.change.time_ms == 0)
         return CONTINUITY_PRESUMED;

@@ -327,7 +327,7 @@ static void note_checked(struct proofs *p)
     p->results.checked_ms = clock_wall_ms();
     p->results.modified_ns = p->modified_ns;
     p->awaited_revision = 0;
-    p->retry = (struct backoff){.due_ms = 0};
+    p->retry = (struct backoff){};
     p->problem.text[0] = '\0';
 }
 
@@ -338,7 +338,7 @@ static void note_compared(struct proofs *p)
     p->results.proof_ms = clock_wall_ms();
     p->results.is_disproof_superseded = true;
     proof_results_remove_range(&p->results, &p->base);
-    p->pause = (struct backoff){.due_ms = 0};
+    p->pause = (struct backoff){};
     warnx("proved the base of revision %" PRIu64 ": the previous base and the changes lead to it", p->base.first);
 }
 
@@ -487,7 +487,7 @@ static void end_disproof_if_due(struct proofs *p)
 
     if (r->disproved.series_ms == 0 || !r->is_disproof_superseded || clock_now_ms() < p->hold_ms)
         return;
-    r->disproved = (struct archive_name){.series_ms = 0};
+    r->disproved = (struct archive_name){};
     save_results(p);
 }
 

@@ -82,7 +82,7 @@ bool upload_queue_update(struct upload_queue *q, const struct catalogue *c)
 void upload_queue_clear(struct upload_queue *q)
 {
     free(q->all);
-    *q = (struct upload_queue){.all = NULL};
+    *q = (struct upload_queue){};
 }
 
 static int compare_with_upload(const void *name, const void *upload)
@@ -138,8 +138,8 @@ void upload_queue_succeeded(struct upload_queue *q, struct upload *file)
 
     CHECK(file->state == UPLOAD_WAITING);
     if (file->refused_ms != 0)
-        q->rotation[kind] = (struct backoff){.due_ms = 0};
-    q->pause[kind] = (struct backoff){.due_ms = 0};
+        q->rotation[kind] = (struct backoff){};
+    q->pause[kind] = (struct backoff){};
     q->has_just_succeeded = true;
     *file = (struct upload){.name = file->name, .state = UPLOAD_DONE};
 }
@@ -211,8 +211,8 @@ bool upload_queue_needs_base(const struct upload_queue *q, uint64_t now_ms)
 /* The destination has the periods that the uploaded files form on their own. */
 struct archive_point upload_queue_reach(const struct upload_queue *q, uint64_t cluster)
 {
-    struct catalogue uploaded = {.directory = NULL};
-    struct archive_point reach = {.revision = 0};
+    struct catalogue uploaded = {};
+    struct archive_point reach = {};
 
     for (size_t i = 0; i < q->count; i++) {
         if (q->all[i].name.cluster == cluster && q->all[i].state == UPLOAD_DONE)

@@ -250,7 +250,7 @@ void uploads_describe(const struct uploads *u, struct archive_metrics *m)
 
 struct upload_progress uploads_progress(const struct uploads *u, uint64_t cluster)
 {
-    struct upload_progress progress = {.is_failing = false};
+    struct upload_progress progress = {};
 
     CHECK(u->program != NULL);
     if (u->redirect_ms == 0)

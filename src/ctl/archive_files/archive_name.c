@@ -97,7 +97,7 @@ static bool parse_rest(struct view rest, struct archive_name *name)
 bool archive_name_parse(const char *text, struct archive_name *out)
 {
     struct view rest = view_of_text(text);
-    struct archive_name name = {.count = 0};
+    struct archive_name name = {};
 
     if (!parse_time(text_cut(&rest, '-'), &name.series_ms))
         return false;

@@ -107,7 +107,7 @@ bool change_line_parse(struct change_line *c, struct view line)
     c->user = fields[USER].text;
     c->client = fields[CLIENT].text;
     c->record = (struct record){.revision = number_of(&fields[ETAG])};
-    c->grant = (struct lease_grant){.revision = 0};
+    c->grant = (struct lease_grant){};
     if (timestamp_parse(fields[TIME].text, &c->time_ms, NULL) != 0)
         c->time_ms = 0;
     if (!record_exists(&c->record) || !take_key(c, fields[KEY].text))

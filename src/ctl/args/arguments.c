@@ -232,5 +232,5 @@ void arguments_clear(struct arguments *args)
     free(args->prefixes);
     free(args->invocation);
     free(args->operands);
-    *args = (struct arguments){.name = NULL};
+    *args = (struct arguments){};
 }

@@ -86,5 +86,5 @@ void operand_clear(struct operand *operand)
 {
     free(operand->decoded);
     free(operand->encoded);
-    *operand = (struct operand){.decoded_size = 0};
+    *operand = (struct operand){};
 }

@@ -208,7 +208,7 @@ static struct tm shown_time_of(uint64_t utc_ms)
 {
     static bool has_warned = false;
     const time_t seconds = (time_t)(utc_ms / 1000);
-    struct tm shown = {0};
+    struct tm shown = {};
 
     if (!has_warned && !zone_is_found()) {
         warnx("the time zone in TZ is not installed, so times are shown in UTC");

@@ -285,7 +285,7 @@ static void print_result(const struct member_request *m, const struct arguments 
 
 static int conclude(const struct round *r)
 {
-    size_t having[RESULTS] = {0};
+    size_t having[RESULTS] = {};
 
     for (size_t i = 0; i < r->count; i++)
         having[r->members[i].result]++;

@@ -153,7 +153,7 @@ static enum attempt try_to_save(const struct arguments *args, struct catalogue *
 {
     const char *target = args->operands[0];
     const struct moment_choice choice = moment_choose(c, periods, wanted);
-    struct rebuilt result = {.keys = 0};
+    struct rebuilt result = {};
 
     if (choice.period == NULL) {
         moment_report_absence(c, wanted, &choice);

@@ -140,7 +140,7 @@ static struct content try_for_present(struct client *client)
 
     if (outcome == OUTCOME_NOT_APPLIED)
         client_exit(client, outcome);
-    return outcome == OUTCOME_DONE ? content_of_status(client) : (struct content){.cluster = 0};
+    return outcome == OUTCOME_DONE ? content_of_status(client) : (struct content){};
 }
 
 static void describe_backup(struct ctl *ctl, const struct backup_file *file, const struct operand *prefix)

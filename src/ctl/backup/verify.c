@@ -223,7 +223,7 @@ static struct findings prove_all(struct catalogue *c)
 {
     for (;;) {
         const struct periods periods = catalogue_periods(c);
-        struct findings f = {.spans = NULL};
+        struct findings f = {};
         size_t done = 0;
 
         while (done < periods.count && prove_period(c, &periods.all[done], &f))

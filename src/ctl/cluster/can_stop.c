@@ -322,7 +322,7 @@ static unsigned count_voters(const struct check *c)
 /* The cluster does not depend on this member now, so it only has to be serving. */
 static enum verdict judge_idle(struct check *c, const json_t *target, const char *reason)
 {
-    struct voters serving = {.count = 0};
+    struct voters serving = {};
 
     if (!check_others(c, target, check_serving, &serving) || serving.count <= count_voters(c) / 2)
         return VERDICT_NOT_YET;
@@ -340,7 +340,7 @@ static enum verdict judge_voter(struct check *c, const json_t *target)
     const bool pauses = voters - 1 < majority;
     const unsigned needed = pauses ? voters - 1 : majority;
     const char *too_few = voters == 1 ? "it is the only voter" : "a majority needs both voters";
-    struct voters able = {.count = 0};
+    struct voters able = {};
 
     if (pauses && !c->args->with_pause) {
         say(c, "%s; add voters, or specify -with-pause to accept that the cluster pauses", too_few);
@@ -405,7 +405,7 @@ int run_can_stop(struct ctl *ctl)
 {
     const uint64_t deadline_ms = clock_now_ms() + ctl->client.options.timeout_ms;
     struct check c = {.client = &ctl->client, .args = &ctl->args, .message.limit = BYTES_NO_LIMIT};
-    struct progress line = {.label = NULL};
+    struct progress line = {};
     enum verdict verdict = judge(&c);
 
     while (verdict == VERDICT_NOT_YET && clock_now_ms() < deadline_ms) {

@@ -48,7 +48,7 @@ static void await_server(struct client *client, const char *server, uint64_t dea
     const struct http_request readyz = {.path = CLIENT_READY_PATH, .limit_ms = client_probe_ms(client)};
     const struct http_response *response = &client->response;
     const uint64_t quiet_until_ms = clock_now_ms() + PROGRESS_POLL_MS;
-    struct progress line = {.label = NULL};
+    struct progress line = {};
 
     do {
         client_request_member(client, (struct member_address){.address = server}, &readyz);
@@ -67,7 +67,7 @@ static void await_server(struct client *client, const char *server, uint64_t dea
 static void warn_of_different_clusters(struct client *client)
 {
     const struct http_request get = {.path = "/cluster/identity", .limit_ms = client_probe_ms(client)};
-    struct cluster_census census = {.first = NULL};
+    struct cluster_census census = {};
     struct bytes text = {.limit = BYTES_NO_LIMIT};
 
     for (unsigned i = 0; i < client->options.server_count; i++) {

@@ -105,7 +105,7 @@ static void keep_dns_report(const json_t *members, json_t *status)
 static void ask_listed_servers(struct status_poll *poll, struct client *client)
 {
     const json_t *members = members_of(poll->first);
-    struct cluster_census census = {.first = NULL};
+    struct cluster_census census = {};
 
     for (unsigned i = 0; i < client->options.server_count; i++) {
         const char *address = client->options.servers[i];

@@ -438,7 +438,7 @@ static void export_once(struct ctl *ctl, const struct follow *follow)
 
     if (mkdir(args->operands[0], S_IRWXU) != 0 && errno != EEXIST)
         err(EXIT_LOCAL_ERROR, "%s", args->operands[0]);
-    directory_open(&e.directory, args->operands[0], (struct directory_filter){0});
+    directory_open(&e.directory, args->operands[0], (struct directory_filter){});
     if (args->prune)
         manifest_open(&e.manifest, &e.directory, &e.prefix);
     check_spellings(&e);

@@ -79,7 +79,7 @@ enum claims { CLAIM_UNCHANGED_PATHS, CLAIM_ALL_PATHS };
 static const char *claim_paths(const struct spellings *s, const struct spelling *item, json_t *owners,
                                enum claims claims)
 {
-    struct view own = {0}, listed = {0};
+    struct view own = {}, listed = {};
 
     while (item->name[own.size] != '\0') {
         own = extend(item->name, own);

@@ -75,7 +75,7 @@ static struct search_row *find_successor(const struct pending *p, uint64_t key_h
 
 static struct search_row *find_first(const struct pending *p, uint64_t key_hash)
 {
-    return find_successor(p, key_hash, 0, (struct line_place){.size = 0});
+    return find_successor(p, key_hash, 0, (struct line_place){});
 }
 
 /* ---- in changes ---- */

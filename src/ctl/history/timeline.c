@@ -235,7 +235,7 @@ bool timeline_continues(struct timeline *t, size_t segment)
 static struct why end_time_of(const struct timeline *t, const struct segment *s)
 {
     const struct catalogue *c = &t->scan.catalogue;
-    struct why words = {""};
+    struct why words = {};
     uint64_t time_ms = 0;
 
     for (const struct catalogue_entry *e = c->entries; e < c->entries + c->count; e++) {

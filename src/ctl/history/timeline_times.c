@@ -47,7 +47,7 @@ static struct revision_pair walk_from(struct timeline *t, size_t segment, uint64
 {
     struct walk w = {.timeline = t, .next_segment = segment, .points.limit = BYTES_NO_LIMIT};
     const struct revision_times times = {find_before, &w};
-    struct revision_pair n = {.earlier.revision = 0};
+    struct revision_pair n = {};
 
     CHECK(find_before(&w, UINT64_MAX, &n.earlier) == 0);
     CHECK(revision_times_go_back_to(&times, time_ms, &n) == 0);

@@ -61,7 +61,7 @@ static void print_group(const json_t *response, const struct group *group)
 /* The revision's row of the history lets the user notice a mistyped number. */
 static void print_revision(struct client *client, uint64_t revision)
 {
-    struct request r = {.at_most_once = false};
+    struct request r = {};
     struct history_table table = {.rows = HISTORY_SUMMARIES};
 
     http_set_path(&r.http, "/history/?revision=%" PRIu64 "&summary", revision);

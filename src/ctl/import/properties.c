@@ -94,7 +94,7 @@ static bool parse_unit(struct cursor *c, uint32_t *unit)
 
 static void parse_unicode(struct parser *p, struct cursor *c, struct bytes *out)
 {
-    uint32_t units[2] = {0};
+    uint32_t units[2] = {};
 
     if (!parse_unit(c, &units[0]))
         source_error(&p->tree->source, c->line,

@@ -8,7 +8,7 @@
 
 void tree_open(struct tree *t, const char *path, enum source_encodings encodings)
 {
-    *t = (struct tree){0};
+    *t = (struct tree){};
     source_open(&t->source, path, encodings);
 }
 

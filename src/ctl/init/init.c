@@ -35,7 +35,7 @@ struct common {
 /* Returns the new ones. */
 static struct machines take_machines(struct setup *s, const struct arguments *args)
 {
-    struct machines added = {.count = 0};
+    struct machines added = {};
 
     for (int i = 0; i < args->operand_count; i++) {
         struct view list = view_of_text(args->operands[i]);
@@ -160,7 +160,7 @@ static struct bytes read_common_file(const struct setup *s, const char *name)
 static struct bytes read_added_options(const struct setup *s, const struct machines *present)
 {
     struct bytes buffers[RAFT_MEMBERS_MAX] = {}, added = {.limit = BYTES_NO_LIMIT};
-    struct view files[RAFT_MEMBERS_MAX] = {{0}};
+    struct view files[RAFT_MEMBERS_MAX] = {};
 
     for (unsigned i = 0; i < present->count; i++)
         files[i] = setup_read_text(s, path_of(present->all[i].directory, LAYOUT_OPTIONS).text, &buffers[i]);
@@ -351,7 +351,7 @@ static void check_directory(const struct setup *s, const char *name)
 
 static void renew_machines(struct setup *s, const struct arguments *args)
 {
-    struct machines renewed = {.count = 0};
+    struct machines renewed = {};
 
     for (const struct machine *m = s->machines.all; m < s->machines.all + s->machines.count; m++) {
         if (is_chosen(args, m->directory)) {

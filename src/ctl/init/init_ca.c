@@ -67,7 +67,7 @@ static X509 *new_certificate(const char *name, EVP_PKEY *key)
 /* `value` is in the language of x509v3_config(5). */
 static void extend(X509 *x, const struct ca *issuer, int nid, const char *value)
 {
-    X509V3_CTX context = {0};
+    X509V3_CTX context = {};
     X509_EXTENSION *extension = NULL;
 
     X509V3_set_ctx(&context, issuer->certificate, x, NULL, NULL, 0);
@@ -194,7 +194,7 @@ void ca_clear(struct ca *a)
 {
     X509_free(a->certificate);
     EVP_PKEY_free(a->key);
-    *a = (struct ca){.key = NULL};
+    *a = (struct ca){};
 }
 
 void ca_write_key(const struct ca *a, struct bytes *out)

@@ -112,7 +112,7 @@ static struct setting take_setting(struct view *rest)
         *rest = from_line;
         return (struct setting){.name = name, .value = take_value(rest)};
     }
-    return (struct setting){.name = {.size = 0}};
+    return (struct setting){};
 }
 
 /* The last line with a name takes effect. */
@@ -180,7 +180,7 @@ void layout_inherit_options(const struct machines *current, const struct view *f
 /* The last line with a name takes effect. */
 static struct setting find_setting(struct view file, const char *name)
 {
-    struct setting found = {.name = {.size = 0}};
+    struct setting found = {};
 
     for (struct setting s = take_setting(&file); s.name.size > 0; s = take_setting(&file))
         if (view_equal(s.name, view_of_text(name)))

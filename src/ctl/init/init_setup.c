@@ -251,7 +251,7 @@ struct bytes *setup_replace_certificate(struct setup *s, const char *directory)
 
 void setup_certify_machine(const struct setup *s, const struct machine *m, struct bytes *out)
 {
-    struct server_hosts hosts = {.count = 0};
+    struct server_hosts hosts = {};
 
     setup_add_host(&hosts, m->address.host);
     for (unsigned i = 0; i < s->aliases.count; i++)

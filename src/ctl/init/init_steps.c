@@ -83,7 +83,7 @@ static struct bytes begin_loop(const struct machines *list)
 
 static bool is_found(const char *pattern)
 {
-    glob_t found = {0};
+    glob_t found = {};
     const bool has_match = glob(pattern, GLOB_NOSORT, NULL, &found) == 0;
 
     globfree(&found);

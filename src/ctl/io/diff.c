@@ -43,7 +43,7 @@ static struct view take_line(struct view *rest)
 
 static struct lines lines_new(struct view text, struct view shown)
 {
-    struct lines lines = {0};
+    struct lines lines = {};
     struct view rest = text;
 
     while (rest.size > 0) {

@@ -19,7 +19,7 @@
 static unsigned width_of_character(struct view character)
 {
     static locale_t utf8;
-    mbstate_t state = {0};
+    mbstate_t state = {};
     wchar_t wide = 0;
     int width = -1;
 
@@ -121,7 +121,7 @@ void grid_append(struct bytes *out, const struct grid *grid, unsigned width)
 {
     struct view cells = bytes_view(&grid->cells);
     struct bytes line = {.limit = BYTES_NO_LIMIT};
-    unsigned widths[GRID_COLUMNS_MAX] = {0};
+    unsigned widths[GRID_COLUMNS_MAX] = {};
 
     CHECK(grid->column_count > 0);
     measure(grid, widths);

@@ -149,7 +149,7 @@ static void clear_variables(struct variables *all)
     for (size_t i = 0; i < all->count; i++)
         clear_variable(&all->items[i]);
     free(all->items);
-    *all = (struct variables){0};
+    *all = (struct variables){};
 }
 
 static enum outcome add_prefix(struct variables *all, struct ctl *ctl, int source, const struct when *at)
@@ -276,7 +276,7 @@ static void check_size(size_t size, char *const *command)
 struct bytes environment_read(struct ctl *ctl)
 {
     struct bytes environment = {.limit = BYTES_NO_LIMIT};
-    struct variables all = {0};
+    struct variables all = {};
 
     read_prefixes(&all, ctl);
     for (char **inherited = environ; *inherited != NULL; inherited++)

@@ -171,7 +171,7 @@ static enum outcome contend(struct lock *lock, uint64_t deadline_ms, struct why 
 /* Returns when the key has our value, and ends the process if that is not so within -timeout. */
 static void acquire(struct lock *lock)
 {
-    struct why holder = {""};
+    struct why holder = {};
 
     if (lock->is_fair)
         lock_ticket_open(&lock->ticket);

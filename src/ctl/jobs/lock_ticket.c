@@ -96,7 +96,7 @@ static enum outcome renew(struct lock_ticket *t, uint64_t deadline_ms)
 
 static enum outcome await_predecessor(struct lock_ticket *t, uint64_t deadline_ms)
 {
-    struct http_request get = {.method = NULL};
+    struct http_request get = {};
 
     set_ticket_path(&get, t, t->predecessor.id);
     http_add_to_path(&get, "?wait=%" PRIu64 "ms", wait_until_ms(MIN(renewal_due_ms(t), deadline_ms)));
@@ -204,7 +204,7 @@ static bool find_own_place(const struct lock_ticket *t, const json_t *lines, str
 /* The result has the ETag 0 if `own` is first. */
 static struct lock_place find_predecessor(const struct lock_ticket *t, const json_t *lines, struct lock_place own)
 {
-    struct lock_place nearest = {.etag = 0};
+    struct lock_place nearest = {};
 
     for (size_t i = 0; i < json_array_size(lines); i++) {
         struct lock_place other;

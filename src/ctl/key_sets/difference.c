@@ -33,7 +33,7 @@ struct difference {
     struct bytes sibling; /* encoded */
 };
 
-static const struct record absent = {.revision = 0};
+static const struct record absent = {};
 
 static void compare_wanted_key(struct difference *d, const struct record *wanted, const struct record *present)
 {

@@ -66,7 +66,7 @@ static void end_part(struct large_txn *t)
 {
     lines_flush(&t->changes);
     bytes_append(&t->part_ends, &t->changes.spool.appended, sizeof(uint64_t));
-    t->changes.size = (struct txn_size){0};
+    t->changes.size = (struct txn_size){};
 }
 
 static struct view part_at(const struct large_txn *t, size_t number)

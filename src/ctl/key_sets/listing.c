@@ -30,7 +30,7 @@ enum outcome listing_open_at(struct listing *l, struct ctl *ctl, const struct op
         .reads_past = at->text[0] != '\0',
     };
 
-    *l = (struct listing){0};
+    *l = (struct listing){};
     spool_open(&l->lines);
     r.http.limit_ms = MAX(ctl->client.options.timeout_ms, LISTING_SILENCE_MS);
     http_set_path(&r.http, "/db/?prefix=%s&stale=%d", prefix->encoded, ctl->args.stale);
@@ -53,7 +53,7 @@ enum outcome listing_open_at(struct listing *l, struct ctl *ctl, const struct op
 /* Returns false if there is no such key. */
 static bool ask_about_key(struct client *client, const char *route, const struct operand *key)
 {
-    struct request r = {.at_most_once = false};
+    struct request r = {};
 
     http_set_path(&r.http, "%s%s", route, key->encoded);
     const enum outcome outcome = client_request(client, &r);
@@ -83,7 +83,7 @@ void listing_open_key(struct listing *l, struct ctl *ctl, const struct operand *
 {
     struct bytes line = {.limit = BYTES_NO_LIMIT};
 
-    *l = (struct listing){0};
+    *l = (struct listing){};
     read_key(&ctl->client, key, &line);
     spool_open(&l->lines);
     spool_append(&l->lines, bytes_view(&line));
@@ -125,7 +125,7 @@ static void sort_changes(struct listing *l)
 
 void listing_open_mirrored(struct listing *l, struct ctl *ctl, const struct operand *prefix, struct mirror *mirror)
 {
-    *l = (struct listing){0};
+    *l = (struct listing){};
     if (!mirror_snapshot_open(&l->snapshot, mirror)) {
         listing_open(l, ctl, prefix);
         mirror_require(mirror, ctl->client.response.index);

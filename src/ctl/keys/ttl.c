@@ -26,7 +26,7 @@ int run_ttl(struct ctl *ctl)
 {
     struct client *client = &ctl->client;
     struct operand key = operand_parse(ctl->args.operands[0]);
-    struct request r = {.at_most_once = false};
+    struct request r = {};
 
     http_set_path(&r.http, "/ttl/%s", key.encoded);
     operand_clear(&key);

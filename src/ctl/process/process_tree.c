@@ -97,7 +97,7 @@ static void list_all(struct bytes *all)
     if (proc == NULL)
         return;
     for (const struct dirent *entry = readdir(proc); entry != NULL; entry = readdir(proc)) {
-        struct process p = {0};
+        struct process p = {};
 
         if (read_process(entry->d_name, &p))
             bytes_append(all, &p, sizeof p);
@@ -108,7 +108,7 @@ static void list_all(struct bytes *all)
 /* A child of this process can be found without /proc. */
 static void list_child(struct bytes *all, pid_t child)
 {
-    siginfo_t info = {0};
+    siginfo_t info = {};
 
     if (waitid(P_PID, (id_t)child, &info, WEXITED | WNOHANG | WNOWAIT) != 0)
         return;

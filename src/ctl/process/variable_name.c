@@ -113,7 +113,7 @@ char *variable_name_new(struct view path)
 {
     struct bytes name = {.limit = BYTES_NO_LIMIT};
 
-    variable_name_append(&name, path, (struct variable_spelling){.separator = NULL});
+    variable_name_append(&name, path, (struct variable_spelling){});
     bytes_append_char(&name, '\0');
     return (char *)name.data;
 }

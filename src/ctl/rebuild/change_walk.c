@@ -71,7 +71,7 @@ static void note_unreadable(struct change_walk *w)
     if (errno == EACCES)
         err(EXIT_LOCAL_ERROR, "%s", archive_name_path(c->directory, &c->entries[w->open_entry].name).text);
     why_set(&why, 0, "it cannot be read: %s", strerror(errno));
-    note_corruption(w, (struct checkpoint){.end = 0}, why.text);
+    note_corruption(w, (struct checkpoint){}, why.text);
 }
 
 /* ---- the walk ---- */
@@ -203,7 +203,7 @@ bool change_walk_read_again(struct change_walk *w, const struct change_location 
     }
     if (file_read(w->fd, location->offset, text, location->size) != 0 ||
         checksum(text, location->size, 0) != location->sum) {
-        note_corruption(w, (struct checkpoint){.end = 0}, "it has changed while it was read");
+        note_corruption(w, (struct checkpoint){}, "it has changed while it was read");
         return false;
     }
     CHECK(change_line_parse(&w->change, view_of(text, location->size)));
@@ -216,7 +216,7 @@ struct checkpoint change_walk_read_end(struct change_walk *w, size_t entry)
 
     open_file(w, entry);
     if (w->fd < 0)
-        return (struct checkpoint){.end = 0};
+        return (struct checkpoint){};
     change_file_init(&file, w->fd, &w->catalogue->entries[entry].name);
     change_file_verify(&file);
 

@@ -12,7 +12,7 @@ enum { REVISION_AT = 0, TTL_AT = 8, OWNER_AT = 16 };
 
 int lease_index_open(struct lease_index *x, const char *scratch)
 {
-    *x = (struct lease_index){.notes = NULL};
+    *x = (struct lease_index){};
     return sorter_new(scratch, REBUILD_SORT_BYTES, &x->notes);
 }
 

@@ -123,7 +123,7 @@ static void choose_given(const struct catalogue *c, const struct periods *period
 
 struct cluster_span moment_span_of(const struct periods *periods, uint64_t cluster)
 {
-    struct cluster_span span = {.first = NULL};
+    struct cluster_span span = {};
 
     for (const struct period *p = periods->all; p < periods->all + periods->count; p++) {
         if (p->cluster != cluster)
@@ -221,7 +221,7 @@ bool moment_needs_file(const struct catalogue *c, const struct moment_choice *ch
 
 struct moment_choice moment_choose(const struct catalogue *c, const struct periods *periods, struct moment wanted)
 {
-    struct moment_choice choice = {.period = NULL};
+    struct moment_choice choice = {};
 
     if (periods->count == 0)
         return choice;

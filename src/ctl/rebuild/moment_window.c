@@ -67,7 +67,7 @@ static void survey_end(struct survey *s)
  * time. */
 static void survey_start(struct survey *s)
 {
-    struct archive_point previous = {.revision = 0};
+    struct archive_point previous = {};
 
     s->passed_revision = s->period->end.revision;
     for (size_t i = 0; i < s->catalogue->count; i++) {

@@ -231,7 +231,7 @@ static enum proof_outcome judge(struct comparison *x, const struct period *p, si
 struct proof proof_compare(struct catalogue *c, const struct period *p, size_t base)
 {
     struct comparison x = {.catalogue = c, .scratch = path_add(dir_temporary(), "/raftctl")};
-    struct proof proof = {.ended_leases = 0};
+    struct proof proof = {};
 
     CHECK(base > p->first_base);
     CHECK(base <= p->last_base);

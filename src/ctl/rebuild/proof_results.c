@@ -129,7 +129,7 @@ void proof_results_load(struct proof_results *r, const char *directory)
     FILE *file = fopen(path.text, "re");
     char text[2 * sizeof(struct archive_file_name)];
 
-    *r = (struct proof_results){.ranges = NULL};
+    *r = (struct proof_results){};
     if (file == NULL) {
         if (errno != ENOENT)
             warn("warning: cannot read the results of the proofs in %s", path.text);
@@ -171,5 +171,5 @@ int proof_results_save(const struct proof_results *r, const struct catalogue *c)
 void proof_results_clear(struct proof_results *r)
 {
     free(r->ranges);
-    *r = (struct proof_results){.ranges = NULL};
+    *r = (struct proof_results){};
 }

@@ -193,7 +193,7 @@ static bool parse_peer_url(struct view url, struct address *out)
 /* A configuration has one address for each member. False: the rpc has failed. */
 static bool take_peer_url(struct rpc *r, struct view urls, char out[ADDRESS_MAX])
 {
-    struct address chosen = {.port = 0}, next;
+    struct address chosen = {}, next;
     struct view url;
     bool is_valid = true;
 

@@ -49,7 +49,7 @@ static int64_t newer_field(const struct rpc *r, uint64_t value)
 
 static void respond_with_status(struct rpc *r)
 {
-    struct why not_ready = {""};
+    struct why not_ready = {};
     struct service_status s;
 
     service_status(r->api->node, &s);
@@ -310,7 +310,7 @@ static void close_backup(struct rpc *r)
 
 static void respond_with_seal(struct rpc *r, struct backup_stream *s)
 {
-    uint8_t seal[DUMP_SEAL_BLOCK + DUMP_SEAL_SIZE] = {0};
+    uint8_t seal[DUMP_SEAL_BLOCK + DUMP_SEAL_SIZE] = {};
     const size_t padding = (size_t)s->unsent_bytes;
 
     CHECK(padding < DUMP_SEAL_BLOCK);

@@ -76,7 +76,7 @@ static struct user decode_user(const struct etcd_envelope *request)
 {
     static const uint8_t no_token[USERS_HASH_SIZE];
     const struct view in = request->user;
-    struct user user = {.has_token = false};
+    struct user user = {};
 
     if (in.size < sizeof user.token || in.size - sizeof user.token >= sizeof user.name)
         return user;

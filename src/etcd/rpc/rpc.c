@@ -459,7 +459,7 @@ static void handle_taken(struct rpc *r)
     stopwatch_switch(&r->stats.stopwatch, TIME_STORE, r->execution.began_us);
     r->stats.bytes_in += r->request_bytes.size;
     r->input.since_ms = now_ms(r);
-    r->forwarding = (struct rpc_forwarding){.allowed_ms = 0};
+    r->forwarding = (struct rpc_forwarding){};
     if (is_counted(r))
         rpc_stats_record_request(r);
     if (r->method->pipeline != NULL && rpc_has_client(r)) {

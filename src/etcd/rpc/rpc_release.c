@@ -71,7 +71,7 @@ static bool parse_release(const struct rpc *r, struct release *out)
 {
     union rpc_request q;
 
-    *out = (struct release){.lease = 0};
+    *out = (struct release){};
     if (decodes_as(r, "kv/deleterange", &q))
         return parse_delete(&q.erase, out);
     if (decodes_as(r, "kv/txn", &q))

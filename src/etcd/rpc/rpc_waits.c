@@ -129,7 +129,7 @@ void rpc_write_txn(struct rpc *r, rpc_callback *next)
 }
 
 /* The handler has its hooks for the ticks and the end. */
-static const struct rpc_wait for_handler = {.tick = NULL};
+static const struct rpc_wait for_handler = {};
 
 void rpc_suspend(struct rpc *r)
 {

@@ -446,7 +446,7 @@ static void respond_with_version(struct http_request *request)
 static void respond_with_health(struct http_request *request)
 {
     const struct etcd *e = request->context;
-    struct why why = {""};
+    struct why why = {};
     const bool passes = health_passes(e->api, request->head.query, &why);
     json_t *body = json_pack("{s:s, s:o*}", "health", passes ? "true" : "false", "reason", json_string(why.text));
 

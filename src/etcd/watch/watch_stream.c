@@ -45,7 +45,7 @@ bool watch_stream_event(const struct range_watch *w, const struct key_change *ch
         return false;
     *out = watch_event_of(change);
     if (!w->in_feed.wants_previous)
-        out->previous = (struct record){.revision = 0};
+        out->previous = (struct record){};
     return true;
 }
 

@@ -176,7 +176,7 @@ static json_t *claim_at_peer_port(const struct join_request *j, const struct htt
     struct http_call c = {"POST", "/cluster/claim", .secret = &j->secret, .until_ms = refused->until_ms};
     json_auto_t *response = NULL;
     struct join_self member;
-    struct why reason = {""};
+    struct why reason = {};
     int result = 0;
 
     join_identify(refused->to, JOIN_ANY_PORT, c.until_ms, NULL, &member, NULL);
@@ -304,8 +304,8 @@ int join_run(const struct join_request *j, struct identity *out, struct why *why
     const raft_time backoff_max = max_backoff_ms(j);
     raft_time backoff = JOIN_BACKOFF_FIRST_MS;
     raft_time until = clock_now_ms() + j->options->join_timeout_ms;
-    struct why last = {""}; /* the error to report at the timeout */
-    struct why told = {""}; /* why the server waits; if set, attempts are logged at DEBUG */
+    struct why last = {}; /* the error to report at the timeout */
+    struct why told = {}; /* why the server waits; if set, attempts are logged at DEBUG */
     struct view rest = {NULL, 0};
     struct address target;
     char at[ADDRESS_MAX];
@@ -408,7 +408,7 @@ int join_await_member(const struct join_request *j, uint64_t cluster)
 
     do {
         for (struct view rest = view_of_text(j->targets); rest.size > 0;) {
-            struct join_self one = {.cluster = 0};
+            struct join_self one = {};
             struct address target;
 
             if (join_next_target(&rest, &target) == 0)
@@ -452,7 +452,7 @@ void join_reconfigure(const struct secret *secret, const struct service_reconfig
     const char *leader = r->stamp.leader_peer; /* this port does not depend on the profile */
     struct http_call h = {c->kind == RECONFIG_REMOVE ? "DELETE" : "PUT", .secret = secret, .until_ms = until};
     json_auto_t *update = json_pack("{s:s, s:s, s:s}", "role", "learner", "client", c->client, "peer", c->peer);
-    struct why why = {""};
+    struct why why = {};
     int status = 0;
 
     snprintf(h.target, sizeof h.target, "/cluster/members/%llu%s", (unsigned long long)c->id,
@@ -521,7 +521,7 @@ static void ask_one(const struct join_request *j, struct address target, struct 
         log_limited(LOG_LEVEL_WARN, "failed peer authentications", "peer authentication failed: reason=\"%s\"",
                     why->text);
     if (one->id != 0 && one->cluster_token != j->options->cluster_token) {
-        *one = (struct join_self){.free = false};
+        *one = (struct join_self){};
         why_set(why, 0, "%s has a different --initial-cluster-token", address_format(&target, at, sizeof at));
         log_limited(LOG_LEVEL_WARN, "servers with a different token", "cluster token mismatch: error=\"%s\"",
                     why->text);
@@ -550,14 +550,14 @@ static void add_absent(struct join_poll *poll, const struct address *target)
  * and describes one that is not, or else one that is absent, in *missing. */
 static bool poll_once(const struct join_request *j, struct join_poll *out, struct why *missing)
 {
-    struct roll roll = {.count = 0};
+    struct roll roll = {};
     bool all_agree = true;
 
-    *out = (struct join_poll){.is_taken = false};
+    *out = (struct join_poll){};
     roll_add(&roll, j->id, j->options->peer);
     why_set(missing, 0, "the first member of the list has not bootstrapped it");
     for (struct view rest = view_of_text(j->targets); rest.size > 0 && !out->is_taken;) {
-        struct join_self one = {.free = false};
+        struct join_self one = {};
         struct why response = *missing;
         struct address target;
 
@@ -588,7 +588,7 @@ int join_poll_others(const struct join_request *j, unsigned quorum, struct join_
 {
     const struct options *o = j->options;
     const raft_time until = clock_now_ms() + o->join_timeout_ms;
-    struct why missing = {""}, told = {""}, rule;
+    struct why missing = {}, told = {}, rule;
     raft_time due = RAFT_NEVER; /* when the wait for the absent servers ends */
 
     why_set(&rule, 0, "%u of the %u listed members must be running, including %.*s", quorum, (unsigned)o->cluster_size,

@@ -97,7 +97,7 @@ static json_t *add_member(struct node *n, bool claims, struct view body, struct 
 static json_t *take_invitation(struct node *n, struct view body, struct service_result *r)
 {
     json_auto_t *object = object_of(body);
-    struct service_invitation invitation = {.cluster = 0};
+    struct service_invitation invitation = {};
     struct why why;
 
     if (!json_is_object(object))
@@ -338,8 +338,8 @@ static void serve_request(struct node *n, const struct pending_connection *c, co
                           struct socket_wait of_request)
 {
     struct service_result result = {.code = SERVICE_OK};
-    struct response a = {.status = 0};
-    struct why why = {""};
+    struct response a = {};
+    struct why why = {};
 
     if (redirects(n, q)) {
         respond_with_client_port(&a, n, q->target);

@@ -224,7 +224,7 @@ static bool open_after_barrier(struct long_read *l, struct node *n, enum service
     service_scan_barrier(n, c, SERVICE_DEADLINE_MS, r);
     if (r->code != SERVICE_OK)
         return false;
-    return long_read_open(l, n, (struct read_need){.index = 0}, NULL, r);
+    return long_read_open(l, n, (struct read_need){}, NULL, r);
 }
 
 bool long_read_await(struct long_read *l, struct node *n, enum service_consistency c, uint64_t revision,

@@ -281,7 +281,7 @@ void service_flush(struct node *n)
 
 struct bytes service_receive(struct node *n)
 {
-    struct bytes messages = {.size = 0};
+    struct bytes messages = {};
 
     if (atomic_exchange(&n->inbox_filled, false)) {
         struct shared *s = node_lock(n);

@@ -92,8 +92,8 @@ static void count_progress(void *node, uint64_t added)
 static void write_file(struct service_backup *b, enum backup_scope scope, struct service_result *r)
 {
     struct node *n = b->node;
-    struct dump_id id = {.size = 0};
-    struct kv_stats stats = {.has_users = false};
+    struct dump_id id = {};
+    struct kv_stats stats = {};
     struct service_stamp now;
     int err = dump_file_create_nameless(b->file);
 
@@ -129,8 +129,8 @@ void service_backup_open(struct node *n, enum backup_scope scope, enum service_c
 
 void service_scheduled_list(struct node *n, struct service_scheduled *out, struct service_result *r)
 {
-    struct backup_files found = {.count = 0};
-    struct why why = {""};
+    struct backup_files found = {};
+    struct why why = {};
 
     *r = (struct service_result){.code = SERVICE_OK};
     service_stamp(n, &r->stamp);
@@ -151,7 +151,7 @@ bool service_scheduled_is_ahead(struct node *n, const struct backup_name *name)
 {
     struct shared *s = node_lock(n);
     const raft_index applied = raft_applied_index(s->raft), revision = s->store.metadata.store_revision;
-    struct dump_id id = {.size = 0};
+    struct dump_id id = {};
     bool is_ahead = name->revision > applied; /* if the file cannot be read */
 
     node_unlock_unchanged(n, &s);
@@ -167,7 +167,7 @@ bool service_scheduled_is_ahead(struct node *n, const struct backup_name *name)
 
 static void open_scheduled(struct service_backup *b, const char *path, struct service_result *r)
 {
-    struct dump_id id = {.size = 0};
+    struct dump_id id = {};
     struct stat st;
     int err = 0;
 

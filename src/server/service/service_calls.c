@@ -393,7 +393,7 @@ static void begin_try(struct shared *s, struct service_call *c, raft_time now)
     CHECK(c->phase != CALL_ASLEEP);
     c->retried = c->phase == CALL_PAUSED;
     c->phase = CALL_TRYING;
-    c->request.times = (struct request_times){.sent_us = 0};
+    c->request.times = (struct request_times){};
     if (!c->retried) {
         c->began = now;
         c->may_pause = true;
@@ -593,17 +593,17 @@ static void note_as_of(struct service_result *r, struct kv_as_of as_of)
     r->stamp.index = as_of.applied;
     r->store_revision = as_of.store_revision;
     r->compact_revision = as_of.compact_revision;
-    r->applied = (struct command_result){.deleted = 0};
+    r->applied = (struct command_result){};
 }
 
 static void read_key(struct node *n, const struct service_call *c, struct bytes *value, struct service_result *r)
 {
-    struct kv_as_of as_of = {0};
+    struct kv_as_of as_of = {};
     int err = 0;
 
     CHECK(value != NULL);
     bytes_reset(value);
-    r->found = (struct record){.revision = 0};
+    r->found = (struct record){};
     if (c->is_lease)
         err = kv_store_get_lease(n->kv, key_of(c), value, &r->found, &as_of);
     else
@@ -648,12 +648,12 @@ static void read_key_with_renewals(struct node *n, struct service_call *c, struc
 
 static void read_revision(struct node *n, struct bytes *value, struct service_result *r)
 {
-    struct kv_as_of as_of = {0};
+    struct kv_as_of as_of = {};
     int err = kv_store_as_of(n->kv, &as_of);
 
     if (value != NULL)
         bytes_reset(value);
-    r->found = (struct record){.revision = 0};
+    r->found = (struct record){};
     r->code = service_of_store(n, err, view_of(NULL, 0), r);
     note_as_of(r, as_of);
 }
@@ -923,7 +923,7 @@ static void run(struct node *n, struct service_call *c, unsigned deadline_ms, st
 
 void service_write(struct node *n, const struct service_write *w, unsigned deadline_ms, struct service_result *r)
 {
-    struct service_call c = {.owner = NULL};
+    struct service_call c = {};
 
     service_call_write(n, &c, w);
     run(n, &c, deadline_ms + time_for_size_ms(w), NULL, r);
@@ -932,7 +932,7 @@ void service_write(struct node *n, const struct service_write *w, unsigned deadl
 void service_get(struct node *n, struct view key, enum service_consistency consistency, unsigned deadline_ms,
                  struct bytes *value, struct service_result *r)
 {
-    struct service_call c = {.owner = NULL};
+    struct service_call c = {};
 
     service_call_get(&c, key, consistency);
     run(n, &c, deadline_ms, value, r);
@@ -941,7 +941,7 @@ void service_get(struct node *n, struct view key, enum service_consistency consi
 void service_get_lease(struct node *n, uint64_t id, enum service_consistency consistency, unsigned deadline_ms,
                        struct bytes *value, struct service_result *r)
 {
-    struct service_call c = {.owner = NULL};
+    struct service_call c = {};
 
     service_call_get_lease(&c, id, consistency);
     run(n, &c, deadline_ms, value, r);
@@ -950,7 +950,7 @@ void service_get_lease(struct node *n, uint64_t id, enum service_consistency con
 void service_barrier(struct node *n, enum service_consistency consistency, unsigned deadline_ms,
                      struct service_result *r)
 {
-    struct service_call c = {.owner = NULL};
+    struct service_call c = {};
 
     service_call_barrier(&c, consistency);
     run(n, &c, deadline_ms, NULL, r);
@@ -970,7 +970,7 @@ void service_await_commit_briefly(struct node *n, raft_index index)
 void service_scan_barrier(struct node *n, enum service_consistency consistency, unsigned deadline_ms,
                           struct service_result *r)
 {
-    struct service_call c = {.owner = NULL};
+    struct service_call c = {};
 
     if (consistency == SERVICE_STALE)
         service_await_commit_briefly(n, 0);

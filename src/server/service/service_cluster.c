@@ -107,7 +107,7 @@ static void fill_progress(const struct shared *s, raft_time now, raft_time elect
 /* Only a leader and its follower exchange frames all the time, and so know each other's users. */
 static void fill_users(const struct shared *s, struct service_member *out)
 {
-    static const uint8_t none[sizeof s->self.about.users] = {0};
+    static const uint8_t none[sizeof s->self.about.users] = {};
     const raft_id leader = raft_leader(s->raft);
     /* NULL: this leader. */
     const struct peer *other = peer_find(s, leader == s->self.id ? out->id : leader);

@@ -103,7 +103,7 @@ static bool lacks_secret(struct node *n)
 /* Waits until the configuration in force is committed and applied here. */
 static enum service_code await_configuration(struct attempt *a)
 {
-    struct request q = {0};
+    struct request q = {};
     enum service_code code = SERVICE_OK;
 
     a->index = a->s->membership.latest_index;
@@ -139,7 +139,7 @@ static enum service_code plan(struct attempt *a)
     const struct shared *s = a->s;
     struct reconfig *c = &a->reconfig;
     enum service_code code = service_may_propose(s, USE_PROPOSAL);
-    struct why why = {""};
+    struct why why = {};
 
     if (code == SERVICE_OK)
         code = availability_explain(s, USE_MEMBERSHIP, clock_now_ms(), &why);
@@ -295,7 +295,7 @@ static enum service_code invite(struct attempt *a, struct service_reconfig *c, s
     const struct member *old = members_by_name_or_id(&a->s->membership.latest, c->replaces);
     struct service_invitation i = {a->s->self.cluster, .learner = c->role == SERVICE_ROLE_LEARNER};
     enum service_code code = plan(a);
-    struct why why = {""};
+    struct why why = {};
 
     i.backup_auth = a->s->self.backup_auth;
     i.replaces = old != NULL ? old->id : 0;
@@ -360,7 +360,7 @@ static bool is_shared_client(const struct members *all, const char *client)
 /* Such an address identifies no server, so a member can only be replaced in place. */
 static enum service_code add_at_shared_client(struct attempt *a, struct service_reconfig *c, const struct member *old)
 {
-    if (awaits_restart(c, old, &(struct join_self){.cluster = 0}))
+    if (awaits_restart(c, old, &(struct join_self){}))
         return vacate(a, c, old);
     return reconfig_refuse(a->reconfig.r, SERVICE_CONFLICT,
                            "several members advertise %s: add the server by its peer URL, with etcdctl member add",
@@ -376,7 +376,7 @@ static enum service_code add_by_address(struct attempt *a, struct service_reconf
     const struct member *replaced = members_by_name_or_id(&a->s->membership.latest, c->replaces);
     struct join_self self;
     struct address to;
-    struct why unknown = {""};
+    struct why unknown = {};
     enum service_code code = SERVICE_OK;
 
     if (a->s->self.etcd.uses_only_peer_urls && is_shared_client(&a->s->membership.latest, c->client))

@@ -223,7 +223,7 @@ static struct entry *make_entry(const struct upload *u, enum command_op op)
 static bool put_entry(struct upload *u, enum command_op op, struct service_result *r)
 {
     const bool ends = op == COMMAND_RESTORE_END;
-    struct request q = {0};
+    struct request q = {};
 
     r->code = propose_and_await(u->node, make_entry(u, op), &q, &r->stamp);
     if (r->code == SERVICE_UNKNOWN && !ends)
@@ -254,7 +254,7 @@ static bool put_part(struct upload *u, uint64_t count, struct service_result *r)
 static bool put_bump(struct upload *u, struct service_result *r)
 {
     const struct command c = {.op = COMMAND_BUMP, .envelope.origin = u->origin, .bump = u->bump};
-    struct request q = {0};
+    struct request q = {};
 
     r->code = propose_and_await(u->node, service_make_entry(u->node, &c), &q, &r->stamp);
     if (r->code == SERVICE_UNKNOWN)

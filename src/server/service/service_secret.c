@@ -27,7 +27,7 @@ static void give_nonce(struct node *n, char challenge[SERVICE_CHALLENGE_MAX])
 /* Whether this server gave out the nonce and it was not used yet. */
 static bool take_nonce(struct node *n, const uint8_t nonce[NONCE_SIZE])
 {
-    static const uint8_t none[NONCE_SIZE] = {0};
+    static const uint8_t none[NONCE_SIZE] = {};
     struct shared *s = NULL;
     bool found = false;
 

@@ -28,7 +28,7 @@ void service_status(struct node *n, struct service_status *out)
 {
     const uint64_t available = dir_free(n->options.datadir);
     const uint64_t disk = dir_disk_size(n->options.datadir);
-    struct kv_stats stats = {0};
+    struct kv_stats stats = {};
     struct raft_status status;
     struct shared *s = NULL;
 

@@ -135,7 +135,7 @@ void service_undo_plan(struct node *n, const struct service_undo *undo, undo_vis
                        struct service_undo_plan *out, struct service_result *r)
 {
     struct service_undo_plan plan = {.runs.limit = UNDO_RUNS_MAX_BYTES};
-    struct long_read l = {.txn = NULL};
+    struct long_read l = {};
     bool is_open = false;
 
     if (!leads(n, r))
@@ -220,7 +220,7 @@ enum service_undo_space service_undo_space(struct node *n, const struct service_
 static void propose_and_await(struct node *n, const struct command *c, struct cost cost, struct service_result *r)
 {
     struct entry *e = envelopes_entry(&n->shared.envelopes, c);
-    struct request q = {0};
+    struct request q = {};
 
     e->cost = cost;
     r->code = service_propose(n, e, &q, &r->stamp);

@@ -72,7 +72,7 @@ void backup_schedule_end_request(struct backup_schedule *b, const struct why *fa
     b->ended.state = failure == NULL ? BACKUP_REQUEST_DONE : BACKUP_REQUEST_FAILED;
     if (failure != NULL)
         b->ended.why = *failure;
-    b->active = (struct backup_request){.id = 0};
+    b->active = (struct backup_request){};
 }
 
 struct backup_request backup_schedule_find_request(const struct backup_schedule *b, uint64_t id)

@@ -75,7 +75,7 @@ bool bootstrap_is_from_etcd(const struct shared *s, const struct member *m)
 
 struct why bootstrap_explain(const struct shared *s)
 {
-    struct why why = {""};
+    struct why why = {};
 
     if (s->self.is_taking_over) {
         why_set(&why, 0,

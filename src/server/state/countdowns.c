@@ -456,7 +456,7 @@ uint64_t countdowns_left_ms(struct shared *s, raft_time now, const struct record
 void countdowns_visit_slot(const struct shared *s, uint64_t tick, countdown_visitor *visit, void *context)
 {
     const struct countdown_list *slot = &s->countdowns.slots[tick % COUNTDOWNS_SLOTS];
-    struct record r = {.revision = 0};
+    struct record r = {};
 
     for (const struct countdown *k = LIST_FIRST(slot); k != NULL; k = LIST_NEXT(k, in_slot)) {
         record_set_name(&r, k->name);

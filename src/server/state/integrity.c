@@ -118,7 +118,7 @@ void integrity_quarantine(struct shared *s, const char *reason)
 struct why integrity_public_reason(const struct shared *s)
 {
     const char *reason = s->integrity.reason;
-    struct why shown = {""};
+    struct why shown = {};
 
     snprintf(shown.text, sizeof shown.text, "%.*s", (int)strcspn(reason, ":"), reason);
     return shown;
@@ -211,7 +211,7 @@ static bool is_majority(const struct shared *s, unsigned voters)
  * or the same one before and after. */
 static struct agreement count_voters(const struct shared *s, const struct reported_hash *o)
 {
-    struct agreement t = {0};
+    struct agreement t = {};
 
     for (unsigned i = 0; i < s->membership.latest.count; i++) {
         const struct member *m = &s->membership.latest.list[i];

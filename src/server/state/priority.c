@@ -144,7 +144,7 @@ void priority_review(struct shared *s, raft_time now)
     s->priority.reviewed_commit = raft_status(s->raft).commit;
     for (struct peer *p = s->peers; p < s->peers + RAFT_MEMBERS_MAX; p++) {
         if (!outranks_us(s, p)) {
-            p->priority = (struct peer_priority){.turns = 0};
+            p->priority = (struct peer_priority){};
             continue;
         }
         review_turns(s, now, p);

@@ -7,7 +7,7 @@
 
 static struct raft_progress progress_of(const struct shared *s, raft_time now, raft_id id)
 {
-    struct raft_progress progress = {.heard = 0};
+    struct raft_progress progress = {};
 
     CHECK(raft_progress(s->raft, now, id, &progress));
     return progress;

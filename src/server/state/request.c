@@ -48,7 +48,7 @@ static void join_batch(struct requests *q, struct request_batch *g, struct reque
         g->eventcount = take_eventcount(q);
     }
     r->poll_at = 0;
-    r->times = (struct request_times){.sent_us = 0};
+    r->times = (struct request_times){};
     r->state = REQUEST_WAITING;
     r->eventcount = g->eventcount;
     r->index = 0;
@@ -65,7 +65,7 @@ static void leave_batch(struct request_batch *g, struct request *r)
     take_out(&g->list, r);
     g->count--;
     if (g->count == 0)
-        g->cost = (struct cost){.logged = 0};
+        g->cost = (struct cost){};
     r->poll_at = 0;
 }
 

@@ -132,7 +132,7 @@ static void review_majority(struct shared *s, raft_time now)
     const struct members *all = &s->membership.latest;
     const unsigned majority = member_voters(all) / 2 + 1;
     struct retention *r = &s->retention;
-    struct figures capacities = {.count = 0}, growths = {.count = 0};
+    struct figures capacities = {}, growths = {};
 
     for (const struct member *m = all->list; m < all->list + all->count; m++) {
         const struct peer *p = m->role == RAFT_VOTER ? peer_find(s, m->id) : NULL;
@@ -147,7 +147,7 @@ static void review_majority(struct shared *s, raft_time now)
     r->poorest = capacity.member;
     r->with_self =
         (struct space_report){.capacity = capacity.bytes, .growth = reached_by(&growths, majority - 1).bytes};
-    r->without_self = (struct space_report){.capacity = 0};
+    r->without_self = (struct space_report){};
     if (capacities.count < majority)
         return;
     r->without_self.capacity = reached_by(&capacities, majority).bytes;
@@ -202,7 +202,7 @@ static void note_term(struct shared *s, raft_time now)
         return;
     r->led_in = led_in;
     r->led_since = now;
-    r->own_state = (struct space_state){.short_since = 0};
+    r->own_state = (struct space_state){};
     for (struct peer *p = s->peers; p < s->peers + RAFT_MEMBERS_MAX; p++)
         p->space.state = r->own_state;
 }

@@ -22,7 +22,7 @@ static bool is_foreign(const struct shared *s, const struct foreign_seed *seed)
 void seeds_record_response(struct shared *s, unsigned position, const struct foreign_seed *found)
 {
     if (position < RAFT_MEMBERS_MAX)
-        s->seeds.foreign[position] = is_foreign(s, found) ? *found : (struct foreign_seed){.cluster = 0};
+        s->seeds.foreign[position] = is_foreign(s, found) ? *found : (struct foreign_seed){};
 }
 
 void seeds_record_silence(struct shared *s, unsigned position)
@@ -33,7 +33,7 @@ void seeds_record_silence(struct shared *s, unsigned position)
     if (seeds_is_restored_alone(s))
         s->seeds.foreign[position].is_serving = false;
     else
-        s->seeds.foreign[position] = (struct foreign_seed){.cluster = 0};
+        s->seeds.foreign[position] = (struct foreign_seed){};
 }
 
 const struct foreign_seed *seeds_find_foreign(const struct shared *s)

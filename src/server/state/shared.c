@@ -111,7 +111,7 @@ void shared_installed(struct shared *s, raft_time now, const struct kv_position 
     s->timeline.applied = p->members;
     s->store.applied = p->applied.index;
     s->store.readable = p->applied.index;
-    s->snapshot.rejected = (struct snapshot_rejected){.until = 0};
+    s->snapshot.rejected = (struct snapshot_rejected){};
     integrity_installed(s, p);
     s->store.restoring = p->restoring;
     s->store.metadata = p->metadata;

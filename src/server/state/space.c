@@ -100,7 +100,7 @@ static uint64_t unapplied_bytes(const struct shared *s, const struct space_budge
 /* Each part may read those before it. */
 struct space_budget space_budget(const struct shared *s)
 {
-    struct space_budget b = {.is_full = false};
+    struct space_budget b = {};
 
     budget_member(&s->space, &b);
     budget_log(s, &b);
@@ -162,7 +162,7 @@ static struct disk_space majority_space(const struct shared *s)
 {
     const struct members *all = &s->membership.latest;
     const raft_time now = s->requests.clock.now_us / 1000;
-    struct disk_space min = own_space(s), followers[RAFT_MEMBERS_MAX] = {{0}};
+    struct disk_space min = own_space(s), followers[RAFT_MEMBERS_MAX] = {};
     unsigned count = 0;
 
     for (const struct member *m = all->list; m < all->list + all->count; m++) {

@@ -235,7 +235,7 @@ static void explain_restore(const struct shared *s, struct why *out)
 
 struct why split_brain_explain(const struct shared *s)
 {
-    struct why why = {""};
+    struct why why = {};
 
     CHECK(split_brain_check_keys(s) != SERVICE_OK);
     if (s->split_brain.is_fenced)

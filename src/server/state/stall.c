@@ -21,7 +21,7 @@ void stall_job_begins(struct shared *s, enum stall_thread thread)
 
 void stall_job_ends(struct shared *s, enum stall_thread thread)
 {
-    s->stall.threads[thread] = (struct stall_watch){.works = false};
+    s->stall.threads[thread] = (struct stall_watch){};
 }
 
 bool stall_is_noticed(const struct shared *s)

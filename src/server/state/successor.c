@@ -66,7 +66,7 @@ static bool is_better(struct successor a, struct successor b)
 
 raft_id successor_best(const struct shared *s, raft_time now)
 {
-    struct successor best = {.id = 0};
+    struct successor best = {};
 
     for (unsigned i = 0; i < s->membership.latest.count; i++) {
         const struct member *m = &s->membership.latest.list[i];

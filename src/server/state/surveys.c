@@ -150,5 +150,5 @@ void surveys_clear_slot(struct shared *s, unsigned slot)
 {
     bytes_clear(&s->surveys.slots[slot].heard);
     bytes_clear(&s->surveys.slots[slot].unsent);
-    s->surveys.slots[slot] = (struct survey_slot){.settled = 0};
+    s->surveys.slots[slot] = (struct survey_slot){};
 }

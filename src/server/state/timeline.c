@@ -43,7 +43,7 @@ struct timeline_item {
 /* A flapping link or condition must not displace the elections and membership changes. */
 static void drop_oldest_of_largest_group(struct timeline *t)
 {
-    unsigned sizes[GROUPS] = {0}, oldest = 0;
+    unsigned sizes[GROUPS] = {}, oldest = 0;
 
     for (unsigned i = 0; i < t->count; i++)
         sizes[t->items[i]->group]++;

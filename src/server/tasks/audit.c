@@ -35,7 +35,7 @@ static void log_deed(const char *event, const struct entry *e, const struct comm
 
 static struct command command_of(const struct entry *e)
 {
-    struct command c = {.has_envelope = false};
+    struct command c = {};
 
     CHECK(command_decode(entry_payload(e), &c) == 0);
     return c;
@@ -52,7 +52,7 @@ struct deletions {
 
 static struct deletions find_deletions(struct view steps)
 {
-    struct deletions found = {.count = 0};
+    struct deletions found = {};
     struct txn_step step;
 
     while (txn_take(&steps, &step)) {

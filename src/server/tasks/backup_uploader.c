@@ -103,7 +103,7 @@ static void review_destination(struct backup_uploader *u)
         log_info("the destination or the key of the uploads has changed, so a new backup is due");
     u->destination = destination;
     u->elsewhere = MAX(uploaded, backup_uploader_running(u));
-    u->newest = (struct backup_name){.serial = 0};
+    u->newest = (struct backup_name){};
     u->needs_new_file = true;
 }
 

@@ -199,7 +199,7 @@ static int search(struct expirer_job *j)
     int err = kv_read_txn_open(j->c.kv, &t);
 
     for (unsigned i = 0; err == 0 && i < EXPIRER_KEYS_MAX; i++) {
-        struct record r = {.revision = 0};
+        struct record r = {};
 
         err = find_next(j, t, &r);
         r.value.size = 0;

@@ -73,7 +73,7 @@ static bool is_recording(int fd)
 /* Opens f->path.text and locks it. */
 static int open_own(struct recording_file *f, struct why *why)
 {
-    struct stat st = {0};
+    struct stat st = {};
     int fd = open(f->path.text, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
     int err = 0;
 

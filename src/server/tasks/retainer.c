@@ -109,7 +109,7 @@ static void retainer_take(struct shared *s, raft_time now, void *job)
     j->capacity = retention_capacity(s);
     j->compact_revision = s->store.metadata.compact_revision;
     j->is_wanted = lacks_last_revision(&s->store.metadata);
-    j->cause = (struct history_bound){.member = 0};
+    j->cause = (struct history_bound){};
     j->wants_top_writer = now >= r->top_writer_at;
     j->has_top_writer = false;
     r->checked = s->store.published;

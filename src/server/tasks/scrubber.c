@@ -139,8 +139,8 @@ static void begin_pass(struct scrubber_job *j)
 {
     bytes_reset(&j->after);
     j->part = PART_PAGES;
-    j->pages = (struct kv_page_pass){.offset = 0};
-    j->history = (struct kv_history_pass){.last = 0};
+    j->pages = (struct kv_page_pass){};
+    j->history = (struct kv_history_pass){};
 }
 
 static void scrubber_looked(struct shared *s, raft_time now, struct scrubber_job *j)

@@ -97,7 +97,7 @@ static void sender_init(void *job)
 static void drop_long_entry(struct sender_job *j)
 {
     entry_unref(j->long_entry.entry);
-    j->long_entry = (struct long_entry){.entry = NULL};
+    j->long_entry = (struct long_entry){};
 }
 
 static void sender_clear(void *job)
@@ -599,7 +599,7 @@ static void count_sent(struct shared *s, struct peer *p, struct sender_job *j)
         return;
     histogram_count(&p->counters.round_trips, &histogram_network_scale, j->round_trip.smoothed_us);
     p->round_trip_us = j->round_trip.min_us;
-    j->round_trip = (struct round_trip){0};
+    j->round_trip = (struct round_trip){};
 }
 
 static void note_sent(struct shared *s, raft_time now, struct peer *p, struct sender_job *j)

@@ -154,7 +154,7 @@ int dir_make_with_parents(const char *path, struct why *why)
 /* Without links, "." and "..". A part that is missing is taken as it is written. */
 static struct path path_resolve(const char *path)
 {
-    struct path resolved = {""};
+    struct path resolved = {};
     struct view rest = view_of_text(path);
 
     if (realpath(path[0] == '/' ? "/" : ".", resolved.text) == NULL)

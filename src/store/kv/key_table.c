@@ -137,8 +137,7 @@ bool key_row_decode_head_link(struct view key, struct view value, struct key_row
 
     if (key.size != HEAD_SEGMENT || value.size != LINK_SIZE)
         return false;
-    *out = (struct key_row){
-        .segment = key, .link = id_of(&r), .is_intact = is_intact(&(struct key_cursor){.depth = 0}, &r)};
+    *out = (struct key_row){.segment = key, .link = id_of(&r), .is_intact = is_intact(&(struct key_cursor){}, &r)};
     return true;
 }
 

@@ -20,7 +20,7 @@ int kv_applying_find(struct kv_applying *a, struct view key, unsigned flags, str
     int err = a->tables->find(a->tables->context, key, flags, out);
 
     if (err != 0)
-        *out = (struct record){.revision = 0};
+        *out = (struct record){};
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 

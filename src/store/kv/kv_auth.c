@@ -49,7 +49,7 @@ static int find(const struct changing *c, const struct auth_key *key, unsigned f
     const int err = table->find(table->context, auth_key_view(key), flags, out);
 
     if (err != 0)
-        *out = (struct record){.revision = 0};
+        *out = (struct record){};
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 
@@ -95,7 +95,7 @@ static int write_record(struct changing *c, const struct auth_key *key, struct r
 
 static int erase(struct changing *c, struct auth_key key)
 {
-    return write_record(c, &key, (struct record){.revision = 0});
+    return write_record(c, &key, (struct record){});
 }
 
 static struct record encode(struct changing *c, const struct auth_record *r)
@@ -182,7 +182,7 @@ static int find_administrator(const struct changing *c, struct view except, bool
 {
     const struct view root = view_of_text(AUTH_ROOT);
     struct auth_key holder = auth_key_of_holder(root, view_of(NULL, 0));
-    struct held user = {.exists = false};
+    struct held user = {};
     struct view name;
     int err = 0;
 
@@ -457,7 +457,7 @@ static int take_role_from(struct changing *c, struct view name, struct held *use
 static int take_role_from_all(struct changing *c)
 {
     struct auth_key holder = auth_key_of_holder(c->change.name, view_of(NULL, 0));
-    struct held user = {.exists = false};
+    struct held user = {};
     struct view name;
     int err = 0;
 

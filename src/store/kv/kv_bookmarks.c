@@ -150,7 +150,7 @@ void kv_bookmarks_add_named(struct kv_bookmarks *all, struct view name, struct b
 struct bookmark kv_bookmarks_take_named(struct kv_bookmarks *all, struct view name, struct kv_version version)
 {
     struct items discarded = TAILQ_HEAD_INITIALIZER(discarded);
-    struct bookmark b = {.replay = NULL};
+    struct bookmark b = {};
     struct item *item = NULL;
 
     pthread_mutex_lock(&all->lock);

@@ -115,7 +115,7 @@ static bool read_old_record(struct kv_copies *c, struct record *old)
 /* For the record at the cursor, which is replaced or deleted. Returns the size of its value. */
 static size_t add_old_record(struct kv_copies *c)
 {
-    struct record old = {.revision = 0};
+    struct record old = {};
 
     if (read_old_record(c, &old) && record_expires(&old))
         add_index_place(c, old.lease);
@@ -152,7 +152,7 @@ static int seek(struct kv_copies *c, struct view key)
 
     c->is_at_deleted = false;
     c->is_at_replaced = false;
-    c->run = (struct replaced_rows){.begin_leaf = false};
+    c->run = (struct replaced_rows){};
     c->link = 0;
     if (err == 0 || err == ERR_NOT_FOUND)
         return err;
@@ -198,7 +198,7 @@ static bool continue_replacing(struct kv_copies *c, struct view key)
 static void add_replaced_row(struct kv_copies *c, const struct txn_step *put)
 {
     const uint64_t of_new = cost_in_leaf(&(struct record){.key = put->key, .value = put->value}, page_size(c));
-    struct record old = {.revision = 0};
+    struct record old = {};
     const uint64_t of_old = read_old_record(c, &old) ? cost_in_leaf(&old, page_size(c)) : 0;
 
     c->is_at_replaced = c->keys.at.has_row && of_new != 0 && of_old != 0;

@@ -70,7 +70,7 @@ static bool is_about_single_keys(enum command_op op)
 /* Sets d->metadata. False: reads do not show the store as of the entry before the first. */
 static bool begin(struct deciding *d, const struct metadata *before)
 {
-    struct kv_as_of as_of = {0};
+    struct kv_as_of as_of = {};
     int err = kv_store_as_of(d->store, &as_of);
 
     d->metadata = (struct metadata){
@@ -108,7 +108,7 @@ unsigned kv_store_decide(struct kv_store *s, struct metadata *metadata, struct e
 {
     struct deciding d = {.store = s, .entries = entries, .value.limit = ENTRY_PAYLOAD_MAX};
     size_t decided_bytes = 0; /* of the list of changes */
-    struct change_counts decided_counts = {0};
+    struct change_counts decided_counts = {};
     raft_index decided_revision = 0;
     unsigned decided = 0;
 

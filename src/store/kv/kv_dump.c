@@ -92,7 +92,7 @@ static int next_record(struct kv_read_txn *t, struct record *r)
 
 static int write_records(struct dumping *d, struct kv_read_txn *t)
 {
-    struct record record = {.revision = 0};
+    struct record record = {};
     int err = kv_read_txn_seek(t, view_of(NULL, 0), false);
 
     while (err == 0) {
@@ -119,7 +119,7 @@ static struct metadata metadata_of_backup(struct metadata m, enum dump_kind kind
     m.format = MIN(m.format, FORMAT_USERS);
     if (kind == DUMP_OF_KEYS || !auth_metadata_is_used(&m.auth)) {
         m.format = MIN(m.format, FORMAT_HISTORY);
-        m.auth = (struct auth_metadata){.is_on = false};
+        m.auth = (struct auth_metadata){};
     }
     return m;
 }
@@ -130,7 +130,7 @@ static int dump_to(struct kv_store *s, uint64_t cluster, struct dump_file *file,
 {
     struct bytes piece = {.limit = DUMP_FILE_PIECE + 2 * ENTRY_PAYLOAD_MAX};
     struct kv_read_txn *t = NULL;
-    struct kv_position p = {0};
+    struct kv_position p = {};
     struct dump_header *h = NULL;
     struct dumping d = {
         .file = file, .cancel = cancel, .piece_began = clock_now_ms(), .store = s, .steps = kv_store_steps(s)};
@@ -289,7 +289,7 @@ static int load_record(struct loading *l, struct kv_cursors *live, struct kv_cur
  * backup begins without history, so it passes over those of a snapshot. */
 static int load_rows(struct loading *l, MDB_txn *txn, uint64_t end)
 {
-    struct kv_row_writer writer = {.rows = 0};
+    struct kv_row_writer writer = {};
     const struct kv_row_sink sink = {l->fresh, txn, &writer, &l->state.stream_end, false};
     struct history_row row;
     struct record old;

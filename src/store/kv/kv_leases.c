@@ -95,7 +95,7 @@ static int confirm_absent(const struct kv_leases *l, MDB_cursor *c, struct view 
 
 static int find_from(const struct kv_leases *l, MDB_cursor *c, struct view from, struct record *out, uint64_t *hash)
 {
-    uint8_t min[RECORD_LEASE_KEY_SIZE] = {0}, buffer[OLD_LEASE_KEY_SIZE];
+    uint8_t min[RECORD_LEASE_KEY_SIZE] = {}, buffer[OLD_LEASE_KEY_SIZE];
     MDB_val stored;
     int err = 0;
 
@@ -146,7 +146,7 @@ static int delete_if_there(struct env *e, MDB_cursor *c, MDB_val key)
 /* Format 4 has each lease in the index of leases, too, as a key with a time to live. */
 static int update_index(const struct kv_leases *l, const struct record *old, const struct record *next)
 {
-    uint8_t buffer[OWN_TIME_SIZE + OLD_LEASE_KEY_SIZE] = {0};
+    uint8_t buffer[OWN_TIME_SIZE + OLD_LEASE_KEY_SIZE] = {};
     MDB_val key = {sizeof buffer, buffer}, none = {0, buffer};
     MDB_cursor *index = NULL;
     int rc = 0;
@@ -169,7 +169,7 @@ static int write_at(const struct kv_leases *l, MDB_cursor *c, const struct key_c
 {
     uint8_t buffer[OLD_LEASE_KEY_SIZE];
     const MDB_val key = stored_key(l, change->record.key, buffer);
-    struct record old = {.revision = 0};
+    struct record old = {};
     uint64_t old_hash = 0;
     const int err = move(l, c, key, MDB_SET_KEY, &old, &old_hash);
     int rc = 0;
@@ -209,7 +209,7 @@ int kv_leases_append(const struct kv_leases *l, const struct record *r, uint64_t
     rc = kv_record_put(l->env, c, stored_key(l, r->key, buffer), r, MDB_APPEND, sum);
     mdb_cursor_close(c);
     if (rc == 0)
-        rc = update_index(l, &(struct record){.revision = 0}, r);
+        rc = update_index(l, &(struct record){}, r);
     return rc == MDB_KEYEXIST ? ERR_EXISTS : env_error(l->env, rc);
 }
 

@@ -318,7 +318,7 @@ int kv_overlay_compare(struct kv_overlay *o, struct kv_read_txn *t, struct budge
     const raft_index revision = kv_read_txn_metadata(t)->store_revision;
     /* The first published key from the last lookup on. A queue's new and deleted keys are adjacent,
      * so one lookup serves them all. */
-    struct record next = {.revision = 0};
+    struct record next = {};
     bool has_ended = false;
 
     for (size_t i = 0; i < o->count; i++) {

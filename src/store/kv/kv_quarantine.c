@@ -167,7 +167,7 @@ int kv_store_scrub_pages(struct kv_store *s, struct kv_page_pass *pass, const at
 int kv_store_scrub(struct kv_store *s, struct bytes *after, unsigned max, uint64_t bytes, unsigned *checked)
 {
     struct kv_read_txn *t = NULL;
-    struct record r = {.revision = 0};
+    struct record r = {};
     uint64_t size = 0;
     int err = kv_read_txn_open(s, &t);
 
@@ -196,7 +196,7 @@ int kv_store_scrub_leases(struct kv_store *s, struct bytes *after, unsigned max,
 
     *checked = 0;
     while (err == 0 && *checked < max) {
-        struct record r = {.revision = 0};
+        struct record r = {};
 
         err = kv_read_txn_next_lease(t, bytes_view(after), &r);
         if (err == ERR_NOT_FOUND)

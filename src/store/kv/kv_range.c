@@ -142,7 +142,7 @@ int kv_range_open(struct kv_read_txn *t, struct budget *budget, const struct kv_
 {
     const struct metadata *metadata = &t->state.metadata;
     struct kv_range *r = xcalloc(1, sizeof *r);
-    struct bookmark b = {.cursor = NULL};
+    struct bookmark b = {};
     bool is_later_page = false;
     int err = 0;
 

@@ -272,7 +272,7 @@ int kv_read_txn_get_lease(struct kv_read_txn *t, struct view key, struct record 
 
 int kv_read_txn_next_lease(struct kv_read_txn *t, struct view after, struct record *out)
 {
-    uint8_t from[RECORD_LEASE_KEY_SIZE + 1] = {0};
+    uint8_t from[RECORD_LEASE_KEY_SIZE + 1] = {};
 
     CHECK(after.size < sizeof from);
     if (after.size > 0)

@@ -114,7 +114,7 @@ static int write_key(struct pass *p, MDB_txn *txn, const struct record *r)
         p->written.keys++;
         err = kv_record_set(&c, r, &p->written.sum);
         if (err == 0 && format_of(p) >= FORMAT_ATTRIBUTES)
-            err = kv_record_update_index(&c, &(struct record){.revision = 0}, r);
+            err = kv_record_update_index(&c, &(struct record){}, r);
     }
     kv_cursors_close(&c);
     return err;
@@ -277,7 +277,7 @@ struct link {
 /* A corrupt link is kept too, since the hash of each record verifies its whole key. */
 static void note_link(struct pass *p, const struct env_row *row, const struct key_row *decoded)
 {
-    struct link link = {decoded->link, decoded->parent, decoded->is_intact, decoded->segment.size, {0}};
+    struct link link = {decoded->link, decoded->parent, decoded->is_intact, decoded->segment.size, {}};
 
     if (row->may_be_foreign && !link.is_intact)
         return;
@@ -365,7 +365,7 @@ static int take_tail(void *pass, const struct env_row *row)
 {
     uint8_t buffer[COMMAND_KEY_MAX];
     struct env_row whole = {.may_be_foreign = row->may_be_foreign};
-    struct key_row decoded = {.link = 0};
+    struct key_row decoded = {};
 
     if (key_row_decode_tail(row->key, row->value, &decoded) && decoded.link == 0) {
         whole.key = assemble(pass, &decoded, buffer);
@@ -679,7 +679,7 @@ int kv_salvage_copy(struct kv_salvage *s, struct kv_store *to, kv_loss_visitor *
     struct placing p = {.to = to, .state = s->from.state, .position = &s->position};
     int err = env_write(to->env, write_format, &p);
 
-    p.state.queue = (struct queue_extent){.count = 0}; /* the copy merges it */
+    p.state.queue = (struct queue_extent){}; /* the copy merges it */
     p.state.config = content_config_hash(s->position.config_index, &s->position.members);
     if (err == 0)
         err = copy_live(pass, &p.state, counts);

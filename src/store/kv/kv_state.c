@@ -71,7 +71,7 @@ static int put_history_state(struct kv_store *s, MDB_txn *txn, struct kv_state s
 
 int kv_read_state(struct kv_store *s, MDB_txn *txn, struct kv_state *out)
 {
-    uint64_t p[POSITION_NUMBERS] = {0}, r[RESTORING_NUMBERS] = {0}, q[QUEUE_NUMBERS] = {0};
+    uint64_t p[POSITION_NUMBERS] = {}, r[RESTORING_NUMBERS] = {}, q[QUEUE_NUMBERS] = {};
     unsigned format = 0;
     int err = env_get_format(s->env, txn, &format);
 

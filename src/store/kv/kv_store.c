@@ -162,7 +162,7 @@ void kv_store_close(struct kv_store *s)
 
 int kv_store_position(struct kv_store *s, struct kv_position *out)
 {
-    struct kv_quarantine marker = {.there = false};
+    struct kv_quarantine marker = {};
     struct kv_position position;
     struct env_reader *r;
     int err = env_read_begin(s->env, &r);
@@ -469,7 +469,7 @@ static int commit_and_return_pages(struct kv_store *s)
     env_work_begin(s->env);
     plan_flush(s);
     err = commit(s, kv_merge(s));
-    file_flush = (struct file_flush){.size = 0};
+    file_flush = (struct file_flush){};
     if (err == 0 && needs_freed_pages(s, before))
         (void)commit_empty(s); /* the commit is valid in any case */
     if (err == 0)

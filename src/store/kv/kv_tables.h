@@ -83,7 +83,7 @@ static inline int kv_rows_take(const struct kv_rows *rows, struct history_positi
 static inline int kv_rows_old(const struct kv_rows *rows, struct view key, struct history_old old, struct bytes *buffer,
                               struct record *out)
 {
-    *out = (struct record){.revision = 0};
+    *out = (struct record){};
     return old.revision != 0 ? rows->read_old(rows->context, key, old, buffer, out) : 0;
 }
 

@@ -38,7 +38,7 @@ static unsigned among(const struct txn_step *step)
 static int keep_within(const struct txn_step *step, int err, struct record *r)
 {
     if (err != 0 || !txn_range_has(step, r->key))
-        *r = (struct record){.revision = 0};
+        *r = (struct record){};
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 
@@ -55,7 +55,7 @@ static int find_first(struct kv_applying *a, const struct txn_step *step, unsign
 static int find_next(struct kv_applying *a, const struct txn_step *step, struct record *r)
 {
     if (is_of_one_key(step)) {
-        *r = (struct record){.revision = 0};
+        *r = (struct record){};
         return 0;
     }
     return keep_within(step, kv_tables_find_after(a->tables, r->key, KV_FIND_VERIFIED | among(step) | KV_FIND_FROM, r),

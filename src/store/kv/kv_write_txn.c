@@ -22,7 +22,7 @@ static int move_to_key(struct queue_cursor *c, struct view key, unsigned flags)
 static int read_found(struct kv_store *s)
 {
     struct key_state *k = &s->open.keys.at;
-    struct record row = {.revision = 0};
+    struct record row = {};
     MDB_val value = k->row;
     uint64_t hash = 0;
     int err = 0;

@@ -328,7 +328,7 @@ int env_step(struct env *e, struct env_reader *r, unsigned table, MDB_cursor_op 
 
 int env_count(struct env *e, MDB_txn *txn, unsigned table, uint64_t *count)
 {
-    MDB_stat st = {.ms_entries = 0};
+    MDB_stat st = {};
     int rc = mdb_stat(txn, env_table(e, table), &st);
 
     *count = st.ms_entries;
@@ -394,7 +394,7 @@ int env_numbers_get(struct env *e, MDB_txn *txn, const char *name, uint64_t *out
 
 int env_numbers_put(struct env *e, MDB_txn *txn, const char *name, const uint64_t *numbers, size_t count)
 {
-    uint8_t value[ENV_NUMBERS_MAX * sizeof *numbers] = {0};
+    uint8_t value[ENV_NUMBERS_MAX * sizeof *numbers] = {};
 
     CHECK(count <= ENV_NUMBERS_MAX);
     for (size_t i = 0; i < count; i++)

@@ -325,7 +325,7 @@ static int visit_subtree(struct visiting *v, uint64_t number, struct bounds b, u
     if (!is_usable || !is_within(s, p, b)) {
         if (v->visit->on_gap != NULL)
             v->visit->on_gap(v->visit->context, b.from, b.end);
-        b = (struct bounds){.from.size = 0}; /* the gap is reported once */
+        b = (struct bounds){}; /* the gap is reported once */
     }
     if (is_usable && !has_bit(v->visited, number)) {
         set_bit(v->visited, number);
@@ -370,7 +370,7 @@ static int visit_unlinked(struct visiting *v)
 
 static int visit_with_cursor(const struct env_salvage *s, const struct env_salvage_visit *visit)
 {
-    struct env_row row = {.may_be_foreign = false};
+    struct env_row row = {};
     uint64_t count = 0;
     int err = env_count(s->env, s->reader->txn, visit->table, &count);
 
@@ -400,7 +400,7 @@ int env_salvage_table(const struct env_salvage *s, const struct env_salvage_visi
         return visit_with_cursor(s, visit);
     v.visited = xcalloc(s->file_pages / CHAR_BIT + 1, 1);
     if (root != NO_ROOT)
-        err = visit_subtree(&v, root, (struct bounds){.from.size = 0}, 0);
+        err = visit_subtree(&v, root, (struct bounds){}, 0);
     if (err == 0 && visit->pages == ENV_PAGES_NOT_FREE)
         err = visit_unlinked(&v);
     bytes_clear(&v.value);

@@ -66,7 +66,7 @@ uint64_t env_disk_free(struct env *e)
 uint64_t env_file_size(struct env *e)
 {
     struct env_file *f = env_file_use(e);
-    MDB_envinfo info = {0};
+    MDB_envinfo info = {};
 
     mdb_env_info(f->mdb, &info);
     env_file_release(f);

@@ -91,7 +91,7 @@ static struct filler filler_of_trial(const struct env *e, uint64_t trial, uint64
     const unsigned most_bits = (unsigned)__builtin_ctzll(SPLIT_FILLER_BYTES_MAX / e->page_size) - 1;
 
     if (trial == 0)
-        return (struct filler){.rows = 0};
+        return (struct filler){};
     return (struct filler){
         .tag = checksum(&trial, sizeof trial, 0),
         .rows = of_any_size(checksum(&trial, sizeof trial, 1), MIN(scale / 2, most_bits)),

@@ -81,7 +81,7 @@ int env_write(struct env *e, env_writer *write, void *context)
  * LMDB's code. */
 static int delete_longer(struct env *e, MDB_cursor *c, MDB_val key, size_t value_size)
 {
-    MDB_val old = {.mv_size = 0};
+    MDB_val old = {};
     const int rc = e->writing.spilled_long ? mdb_cursor_get(c, &key, &old, MDB_SET) : MDB_NOTFOUND;
 
     if (rc != 0)

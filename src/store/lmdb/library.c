@@ -74,7 +74,7 @@ struct probe {
 static int open_probe(struct probe *p)
 {
     char path[sizeof "/proc/self/fd/-2147483648"];
-    MDB_stat st = {.ms_psize = 0};
+    MDB_stat st = {};
     int rc = mdb_env_create(&p->mdb);
 
     snprintf(path, sizeof path, "/proc/self/fd/%d", p->fd);
@@ -149,7 +149,7 @@ static int commit_and_begin(struct probe *p, unsigned flags)
 /* A count, and then that many page numbers in descending order. */
 static bool is_page_list(const struct probe *p, MDB_val record)
 {
-    size_t numbers[8 * PROBE_VALUES] = {0};
+    size_t numbers[8 * PROBE_VALUES] = {};
     size_t above = PROBE_MAP / p->page_size;
 
     if (record.mv_size > sizeof numbers)

@@ -112,7 +112,7 @@ static inline uint64_t number_at(const uint8_t *at)
  * to each node. */
 static inline bool has_valid_layout(const struct page *p, uint64_t page_size)
 {
-    uint8_t starts[(UINT16_MAX + 1) / CHAR_BIT] = {0};
+    uint8_t starts[(UINT16_MAX + 1) / CHAR_BIT] = {};
     uint64_t at = p->free_end;
 
     if (p->free_begin <= sizeof *p || p->free_begin % 2 != 0 || p->free_begin > at || at > page_size)

@@ -12,7 +12,7 @@ enum { AT_INDEX = 0, AT_TERM = 8, AT_PUBLISHED = 16, AT_CHECKSUM = 24 };
 
 struct log_applied_bytes log_applied_encode(uint64_t salt, struct log_applied applied)
 {
-    struct log_applied_bytes encoded = {{0}};
+    struct log_applied_bytes encoded = {};
 
     codec_put_u64(encoded.bytes + AT_INDEX, applied.pos.index);
     codec_put_u64(encoded.bytes + AT_TERM, applied.pos.term);
@@ -50,7 +50,7 @@ static raft_index index_of(struct log_applied_bytes encoded, uint64_t salt, cons
 raft_index log_applied_index(const char *path, uint64_t salt, struct log_applied_bytes journaled,
                              const struct log_state *log, raft_index published)
 {
-    struct log_applied_bytes saved = {{0}};
+    struct log_applied_bytes saved = {};
 
     (void)file_load(path_add(path, LOG_APPLIED_SUFFIX).text, saved.bytes, sizeof saved.bytes);
     return MAX(index_of(saved, salt, log, published), index_of(journaled, salt, log, published));

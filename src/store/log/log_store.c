@@ -90,7 +90,7 @@ static void generation_clear(struct generation *g)
 {
     drop_from(g, 0);
     free(g->entries);
-    *g = (struct generation){.number = 0};
+    *g = (struct generation){};
 }
 
 /* Estimates the bytes in use after a write. Needs memory_lock. */
@@ -131,7 +131,7 @@ static int checkpoint_generation(struct log_store *s, struct generation *g)
     if (err != 0)
         return err;
     pthread_mutex_lock(&s->memory_lock);
-    *g = (struct generation){.number = 0};
+    *g = (struct generation){};
     if (g == atomic_load(&s->closed))
         atomic_store(&s->closed, NULL);
     s->table_use = s->table.use;
@@ -210,7 +210,7 @@ enum log_access { LOG_READ_ONLY, LOG_READ_WRITE };
 static int open_log(const char *path, uint64_t max_size, enum log_access mode, struct log_store **out, struct why *why)
 {
     struct log_store *s = xcalloc(1, sizeof *s);
-    struct why what = {""};
+    struct why what = {};
     int err;
 
     pthread_mutex_init(&s->table_lock, NULL);

@@ -98,7 +98,7 @@ static int load_table(struct env *e, struct env_reader *r, unsigned table, struc
 {
     for (;;) {
         MDB_val key, data;
-        struct raft_pos pos = {.term = 0};
+        struct raft_pos pos = {};
         const int err = env_step(e, r, table, MDB_NEXT, &key, &data);
 
         if (err != 0)
@@ -515,7 +515,7 @@ static int decode_entry(struct view in, raft_index index, struct entry **out)
 int log_table_read(struct log_table *t, raft_index first, raft_index last, uint64_t max_bytes, unsigned max_count,
                    struct entry **out, unsigned *count)
 {
-    struct row row = {.last = 0};
+    struct row row = {};
     struct env_reader *r;
     uint64_t bytes = 0;
     unsigned n = 0;

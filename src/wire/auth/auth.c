@@ -316,7 +316,7 @@ static bool is_name_of_holder(struct view name)
 
 int auth_key_decode(struct view key, struct auth_record *out)
 {
-    struct auth_record r = {.generation = 0};
+    struct auth_record r = {};
 
     if (key.size == 0 || key.data[0] < AUTH_ROLE || key.data[0] > AUTH_HOLDER)
         return ERR_MALFORMED;

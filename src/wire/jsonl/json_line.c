@@ -273,7 +273,7 @@ static bool take_name(struct json_line *c, unsigned depth, struct json_line_fiel
 /* An object or an array, after its first mark. */
 static bool take_members(struct json_line *c, uint8_t closing, unsigned depth)
 {
-    struct json_line_field name = {0}, value;
+    struct json_line_field name = {}, value;
 
     if (take_mark(c, closing))
         return true;

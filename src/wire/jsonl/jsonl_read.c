@@ -297,7 +297,7 @@ static_assert(COMMAND_KEY_MAX == 4096, "the error of take_head names the limit")
 /* Makes *out a record with only the key and the time to live. */
 static bool take_head(const struct line *l, struct record *out)
 {
-    *out = (struct record){0};
+    *out = (struct record){};
     if (!has(l, KEY))
         return fail(l, "there is no \"key\" (in lower case): a pair is {\"key\":\"K\",\"value\":\"V\"}");
     if (!decode_key(l, out))

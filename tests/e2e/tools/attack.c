@@ -220,7 +220,7 @@ static void forge(uint64_t cluster, raft_id from, raft_id to)
                       .client = "localhost:1",
                       .peer = "localhost:1"};
     struct link *l = link_new();
-    struct refusal refusal = {0};
+    struct refusal refusal = {};
     int err = link_open(l, &at, &h, 10000, &refusal);
 
     if (err == 0)

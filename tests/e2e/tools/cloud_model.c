@@ -117,7 +117,7 @@ static uint64_t take_request(const struct dirty_pages *sorted, size_t *next)
 void cloud_flush(struct dirty_pages dirty, const char *path)
 {
     struct file_counts *file = NULL;
-    struct work work = {0};
+    struct work work = {};
 
     if (dirty.count == 0)
         return;
@@ -128,7 +128,7 @@ void cloud_flush(struct dirty_pages dirty, const char *path)
         work.pages += take_request(&dirty, &next);
         if (next == dirty.count || MAX(work.requests * REQUEST_NS, work.pages * PAGE_NS) >= TURN_NS) {
             take_turn(file, work);
-            work = (struct work){0};
+            work = (struct work){};
         }
     }
     free(dirty.numbers);

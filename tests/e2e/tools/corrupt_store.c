@@ -27,7 +27,7 @@ static int said(int rc)
 static int merge_queue(const char *path)
 {
     struct kv_store *kv = NULL;
-    struct why why = {""};
+    struct why why = {};
     int err = kv_store_open(path, KV_NO_QUOTA, 2, &kv, &why);
 
     for (unsigned i = 0; i < 10000 && err == 0 && kv_queue_can_shrink(kv); i++)

@@ -234,7 +234,7 @@ static void flush_to_cloud(struct file *f)
     for (unsigned i = 0; i < disk.now.count; i++)
         if (disk.now.list[i].file == f)
             memcpy(path, disk.now.list[i].path, sizeof path);
-    f->dirty = (struct dirty_pages){0};
+    f->dirty = (struct dirty_pages){};
     pthread_mutex_unlock(&lock);
     cloud_flush(dirty, path + 1);
     pthread_mutex_lock(&lock);

@@ -34,7 +34,7 @@ int kv_history_revision_at(struct kv_read_txn *t, struct budget *budget, uint64_
 /* All that decides which change a start means, and which rows a cursor has in its window. */
 static struct bytes name_of(const struct page_query *q, struct page_start start)
 {
-    const struct history_choice c = q->rows.filter != NULL ? q->rows.filter->choice : (struct history_choice){0};
+    const struct history_choice c = q->rows.filter != NULL ? q->rows.filter->choice : (struct history_choice){};
     const uint64_t numbers[] = {start.revision, start.passed, c.kinds, q->selects != NULL};
     const struct view parts[] = {q->rows.keys.key, q->rows.keys.end, c.prefix, c.more_prefixes, c.user, q->selects_id};
     struct bytes name = {.limit = BYTES_NO_LIMIT};

@@ -193,7 +193,7 @@ static int find_piece(const struct source *from, uint64_t number, struct view *o
 {
     const size_t piece_size = piece_size_of(from);
     uint8_t buffer[NUMBER_SIZE];
-    MDB_val key = number_key(number, buffer), data = {.mv_size = 0};
+    MDB_val key = number_key(number, buffer), data = {};
     MDB_cursor *c = NULL;
     uint64_t count = 0, later = 0;
     int rc = mdb_cursor_open(from->txn, env_table(from->env, HISTORY_RECORDS), &c);

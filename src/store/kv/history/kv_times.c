@@ -65,7 +65,7 @@ int kv_history_search_time(struct kv_read_txn *t, struct budget *budget, uint64_
 {
     const struct metadata *metadata = kv_read_txn_metadata(t);
     struct walk w = walk_of(t, budget);
-    struct revision_pair n = {.earlier.revision = 0};
+    struct revision_pair n = {};
     int err = find_before(&w, metadata->store_revision + 1, &n.earlier);
     const bool has_later_change = n.earlier.time_ms > time_ms;
     raft_index found = n.earlier.revision;

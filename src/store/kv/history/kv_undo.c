@@ -262,7 +262,7 @@ static int find_now(struct undoing *u, struct record *out)
     const int err = u->tables->find(u->tables->context, bytes_view(&u->key), KV_FIND_VERIFIED, out);
 
     if (err == ERR_NOT_FOUND)
-        *out = (struct record){.revision = 0};
+        *out = (struct record){};
     return err == ERR_NOT_FOUND ? 0 : err;
 }
 

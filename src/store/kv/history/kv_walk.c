@@ -62,7 +62,7 @@ static int pass_silent_rows(struct kv_lookup *q)
 {
     for (;;) {
         struct kv_walk w = q->evidence;
-        struct key_note note = {.hash = 0};
+        struct key_note note = {};
         struct history_row row;
         const int err = kv_walk_take(&w, &row);
 
@@ -126,7 +126,7 @@ int kv_lookup_get(struct kv_lookup *q, const struct kv_walk *from, struct histor
     if (err != 0)
         return err;
     note = key_notes_find(&q->notes, key);
-    *out = note != NULL ? *note : (struct key_note){.hash = 0};
+    *out = note != NULL ? *note : (struct key_note){};
     return 0;
 }
 
