@@ -74,9 +74,10 @@ AC_DEFUN([RAFTD_NEED_FLAGS], [
   CFLAGS=$raftd_saved_cflags LDFLAGS=$raftd_saved_ldflags
 ])
 
-# scripts/lib/lint-c.sh reads this list.
+# scripts/lib/lint-c.sh reads this list. countof belongs to the next standard; GCC accepts it, but
+# clang would warn.
 raftd_warnings="-Wall -Wextra -Wpedantic -Wshadow -Wmissing-prototypes -Wwrite-strings -Wcast-qual
-  -Wformat=2 -Wundef -Wvla -Wswitch-enum"
+  -Wformat=2 -Wundef -Wvla -Wswitch-enum -Wno-c2y-extensions"
 
 RAFTD_CPPFLAGS=
 RAFTD_CFLAGS=$(echo -std=gnu23 -pthread $raftd_warnings)

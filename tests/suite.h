@@ -6,6 +6,7 @@
 #define TESTS_SUITE_H
 
 #include <check.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -68,7 +69,7 @@ static inline int run_suite(const char *name, const TTest *const *tests, size_t 
     {                                                                                                                  \
         const TTest *const tests[] = {__VA_ARGS__};                                                                    \
                                                                                                                        \
-        return run_suite(name, tests, sizeof tests / sizeof *tests);                                                   \
+        return run_suite(name, tests, countof(tests));                                                                 \
     }
 
 #endif

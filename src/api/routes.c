@@ -1,6 +1,8 @@
 /* The routes of raftd's own profile. Unknown paths are 404, "/cluster/" among them. */
 #include "api/routes.h"
 
+#include <stdcountof.h>
+
 #include "api/api.h"
 #include "api/handlers.h"
 
@@ -153,9 +155,9 @@ static const struct route raftd_list[] = {
 };
 /* clang-format on */
 
-static const struct route_table health_routes = {health_list, sizeof health_list / sizeof health_list[0], NULL};
-const struct route_table admin_routes = {admin_list, sizeof admin_list / sizeof admin_list[0], &health_routes};
-const struct route_table raftd_routes = {raftd_list, sizeof raftd_list / sizeof raftd_list[0], &admin_routes};
+static const struct route_table health_routes = {health_list, countof(health_list), NULL};
+const struct route_table admin_routes = {admin_list, countof(admin_list), &health_routes};
+const struct route_table raftd_routes = {raftd_list, countof(raftd_list), &admin_routes};
 
 static struct api_port make_port(struct api_context *api, enum profile profile, const struct route_table *routes)
 {
@@ -184,8 +186,7 @@ struct api_port api_admin_port(struct api_context *api)
 
 struct api_port api_metrics_port(struct api_context *api)
 {
-    static const struct route_table routes = {metrics_list, sizeof metrics_list / sizeof metrics_list[0],
-                                              &health_routes};
+    static const struct route_table routes = {metrics_list, countof(metrics_list), &health_routes};
 
     return make_port(api, PROFILE_RAFTD, &routes);
 }

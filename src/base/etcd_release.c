@@ -1,5 +1,6 @@
 #include "base/etcd_release.h"
 
+#include <stdcountof.h>
 #include <string.h>
 
 /* Scanners take a version to mean that its security fixes are present. Before you raise one, add a
@@ -16,7 +17,7 @@ const struct etcd_release *etcd_release_of(enum etcd_series series)
 
 bool etcd_release_parse_series(const char *text, enum etcd_series *out)
 {
-    for (size_t i = 0; i < sizeof releases / sizeof releases[0]; i++) {
+    for (size_t i = 0; i < countof(releases); i++) {
         if (strcmp(text, releases[i].series) == 0) {
             *out = (enum etcd_series)i;
             return true;

@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
+#include <stdcountof.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
@@ -27,7 +28,7 @@ int line_file_inherited(const char *path)
     } names[] = {{"/dev/stdout", STDOUT_FILENO}, {"/dev/fd/1", STDOUT_FILENO}, {"/proc/self/fd/1", STDOUT_FILENO},
                  {"/dev/stderr", STDERR_FILENO}, {"/dev/fd/2", STDERR_FILENO}, {"/proc/self/fd/2", STDERR_FILENO}};
 
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+    for (size_t i = 0; i < countof(names); i++)
         if (strcmp(path, names[i].path) == 0)
             return names[i].fd;
     return -1;

@@ -1,5 +1,6 @@
 #include "base/log_field.h"
 
+#include <stdcountof.h>
 #include <string.h>
 
 #include "base/limits.h"
@@ -25,7 +26,7 @@ static bool is_harmless(struct view character)
 
     if (character.data[0] < ' ')
         return false;
-    for (size_t i = 0; i < sizeof harmful / sizeof harmful[0]; i++) {
+    for (size_t i = 0; i < countof(harmful); i++) {
         if (strlen(harmful[i].first) != character.size)
             continue;
         if (memcmp(character.data, harmful[i].first, character.size) >= 0 &&

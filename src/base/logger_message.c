@@ -1,6 +1,7 @@
 #include "base/logger_message.h"
 
 #include <ctype.h>
+#include <stdcountof.h>
 #include <string.h>
 
 #include "base/bytes.h"
@@ -41,7 +42,7 @@ static size_t key_length(const char *p)
         length++;
     if (p[length] != '=')
         return 0;
-    for (size_t i = 0; i < sizeof own / sizeof *own; i++) {
+    for (size_t i = 0; i < countof(own); i++) {
         if (strlen(own[i]) == length && memcmp(own[i], p, length) == 0)
             return 0;
     }

@@ -2,6 +2,7 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -225,7 +226,7 @@ static uint64_t ns_of_go_unit(struct view name)
                  {"m", 60000 * NS_PER_MS},
                  {"h", 3600000 * NS_PER_MS}};
 
-    for (size_t i = 0; i < sizeof units / sizeof units[0]; i++)
+    for (size_t i = 0; i < countof(units); i++)
         if (view_equal(name, view_of_text(units[i].name)))
             return units[i].ns;
     return 0;

@@ -2,6 +2,7 @@
 #include "base/upload_destination.h"
 
 #include <fcntl.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -74,7 +75,7 @@ static bool is_credential(struct view name)
     static const char *const words[] = {"key", "secret", "pass", "token", "credential", "cookie"};
 
     for (size_t at = 0; at < name.size; at++) {
-        for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
+        for (size_t i = 0; i < countof(words); i++) {
             struct view rest = view_of(name.data + at, name.size - at);
 
             if (text_skip(&rest, words[i]))

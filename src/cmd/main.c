@@ -4,6 +4,7 @@
 #include <malloc.h>
 #include <pthread.h>
 #include <signal.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -32,7 +33,7 @@ static void prepare_process(void)
     sigset_t set;
 
     sigemptyset(&set);
-    for (size_t i = 0; i < sizeof ours / sizeof ours[0]; i++)
+    for (size_t i = 0; i < countof(ours); i++)
         sigaddset(&set, ours[i]);
     /* This thread alone takes them. A write to a broken pipe returns an error. */
     pthread_sigmask(SIG_BLOCK, &set, NULL);

@@ -1,5 +1,6 @@
 #include "cmd/security_files.h"
 
+#include <stdcountof.h>
 #include <time.h>
 
 #include "base/advice.h"
@@ -228,7 +229,7 @@ static void report_exposed_key(const struct options *o, struct node *n)
 
     if (!o->etcd.tolerates_weak_tls)
         return;
-    for (size_t i = 0; i < sizeof keys / sizeof keys[0] && message.text[0] == '\0'; i++)
+    for (size_t i = 0; i < countof(keys) && message.text[0] == '\0'; i++)
         if (keys[i] != NULL && tls_key_is_exposed(keys[i]))
             why_set(&message, 0, "other users can read or change the key %s; set its mode to 0600 or 0640", keys[i]);
     if (node_set_condition(n, CONDITION_KEY_FILE_EXPOSED, message.text))

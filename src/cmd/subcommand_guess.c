@@ -1,6 +1,7 @@
 /* subcommand_guess.c -- recognises a command that stands where DATADIR belongs, so that "raftd
  * status" gets advice instead of a new cluster in ./status. */
 #include <limits.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -52,7 +53,7 @@ static const char *find_instead(const char *word)
     if (strlen(word) > WORD_MAX || strchr(word, ' ') != NULL)
         return NULL;
     snprintf(spaced, sizeof spaced, " %s ", word);
-    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
+    for (size_t i = 0; i < countof(others); i++)
         if (strstr(others[i].words, spaced) != NULL)
             return others[i].instead;
     return NULL;
@@ -61,7 +62,7 @@ static const char *find_instead(const char *word)
 /* The command of raftd that the word resembles, or NULL. */
 static const char *find_own(const char *word)
 {
-    for (size_t i = 0; i < sizeof own / sizeof own[0]; i++)
+    for (size_t i = 0; i < countof(own); i++)
         if (text_is_almost(view_of_text(word), view_of_text(own[i])))
             return own[i];
     return NULL;

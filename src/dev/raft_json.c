@@ -1,5 +1,6 @@
 #include "dev/raft_json.h"
 
+#include <stdcountof.h>
 #include <sys/param.h>
 
 #include "dev/limits.h"
@@ -112,7 +113,7 @@ static json_t *take_events(struct raft *r)
     struct raft_event e;
 
     while (raft_next_event(r, &e))
-        if (e.type < sizeof names / sizeof names[0] && names[e.type] != NULL)
+        if (e.type < countof(names) && names[e.type] != NULL)
             set_number(events, names[e.type], e.index);
     return events;
 }

@@ -1,5 +1,7 @@
 #include "etcd/methods.h"
 
+#include <stdcountof.h>
+
 #include "etcd/admin/auth.h"
 #include "etcd/admin/cluster.h"
 #include "etcd/admin/health.h"
@@ -317,4 +319,4 @@ static const struct rpc_method methods[] = {
      .needs_no_token = true},
 };
 
-const struct method_table etcd_methods = {methods, sizeof methods / sizeof methods[0]};
+const struct method_table etcd_methods = {methods, countof(methods)};

@@ -1,5 +1,6 @@
 #include "etcd_files/bbolt_writer.h"
 
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -129,7 +130,7 @@ static uint64_t write_page(struct bbolt_writer *w, struct node *n, unsigned coun
 static void add_element(const struct bbolt_writer *w, struct node *n, struct element e, struct view key,
                         struct view value)
 {
-    CHECK(n->count < sizeof n->elements / sizeof n->elements[0]);
+    CHECK(n->count < countof(n->elements));
     e.key_size = (uint32_t)key.size;
     e.value_size = (uint32_t)value.size;
     n->elements[n->count++] = e;

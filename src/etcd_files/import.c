@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <openssl/evp.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -300,7 +301,7 @@ static bool read_compactions(struct import *i)
     static const char *const compactions[] = {"scheduledCompactRev", "finishedCompactRev"};
     struct bbolt_extent extent;
 
-    for (size_t n = 0; n < sizeof compactions / sizeof compactions[0]; n++) {
+    for (size_t n = 0; n < countof(compactions); n++) {
         if (read_setting(i, "meta", compactions[n], &extent) && note_revision(i, bytes_view(&i->read), extent.offset))
             i->compact_revision = MAX(i->compact_revision, get_big_endian(i->read.data));
     }

@@ -1,6 +1,7 @@
 #include "etcd_files/import_auth.h"
 
 #include <endian.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -278,7 +279,7 @@ uint64_t import_auth_fingerprint(struct bbolt *file, const struct redo_auth *new
     static const char *const buckets[] = {"auth", "authRoles", "authUsers"};
     struct fingerprint f = {};
 
-    for (size_t i = 0; i < sizeof buckets / sizeof buckets[0]; i++) {
+    for (size_t i = 0; i < countof(buckets); i++) {
         f.bucket = buckets[i];
         walk_newest(file, newer, f.bucket, add_to_fingerprint, &f);
     }

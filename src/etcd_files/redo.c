@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -458,7 +459,7 @@ static enum redo_verdict change_auth(struct redo *r, struct pb_item request)
 
 static bool is_ignored(struct pb_item request)
 {
-    for (size_t i = 0; i < sizeof ignored_requests / sizeof ignored_requests[0]; i++) {
+    for (size_t i = 0; i < countof(ignored_requests); i++) {
         if (request.number == ignored_requests[i])
             return true;
     }

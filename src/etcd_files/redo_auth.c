@@ -1,6 +1,7 @@
 #include "etcd_files/redo_auth.h"
 
 #include <endian.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -379,7 +380,7 @@ static change_handler *handler_of(struct pb_item request)
                {1103, change_password}, {1104, grant_role},       {1105, revoke_role},      {1200, add_role},
                {1201, delete_role},     {1203, grant_permission}, {1204, revoke_permission}};
 
-    for (size_t i = 0; i < sizeof all / sizeof all[0]; i++) {
+    for (size_t i = 0; i < countof(all); i++) {
         if (all[i].number == request.number)
             return all[i].handler;
     }

@@ -1,6 +1,7 @@
 #include "front/http2.h"
 
 #include <nghttp2/nghttp2.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -282,7 +283,7 @@ bool http2_begin(struct client *c, struct view input)
     h->client = c;
     h->protocol = c->listener->http2.protocol;
     h->session = session_new(h);
-    if (nghttp2_submit_settings(h->session, NGHTTP2_FLAG_NONE, settings, sizeof settings / sizeof settings[0]) != 0)
+    if (nghttp2_submit_settings(h->session, NGHTTP2_FLAG_NONE, settings, countof(settings)) != 0)
         return false;
     if (nghttp2_session_set_local_window_size(h->session, NGHTTP2_FLAG_NONE, whole_connection, HTTP2_WINDOW_BYTES) != 0)
         return false;

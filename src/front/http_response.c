@@ -1,6 +1,7 @@
 #include "front/http_response.h"
 
 #include <inttypes.h>
+#include <stdcountof.h>
 #include <string.h>
 #include <time.h>
 
@@ -47,7 +48,7 @@ static const char *const reasons[] = {
 const char *http_status_reason(int status)
 {
     /* A leader of a newer release may send an unknown status (http_response_pass_on). */
-    if ((size_t)status >= sizeof reasons / sizeof reasons[0])
+    if ((size_t)status >= countof(reasons))
         return "";
     if (reasons[status] == NULL)
         return "";

@@ -1,5 +1,6 @@
 #include "front/request.h"
 
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -71,7 +72,7 @@ void http_request_encode(const struct http_request *r, struct bytes *out)
 
     bytes_printf(out, "%s %s HTTP/1.%d\r\n", method_names[r->head.method], (const char *)r->head.path.data,
                  r->head.is_http_1_0 ? 0 : 1);
-    for (size_t i = 0; i < sizeof passed / sizeof passed[0]; i++) {
+    for (size_t i = 0; i < countof(passed); i++) {
         const char *value = http_request_header(r, passed[i]);
 
         if (value != NULL)

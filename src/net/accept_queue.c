@@ -1,6 +1,7 @@
 #include "net/accept_queue.h"
 
 #include <errno.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -170,7 +171,7 @@ static bool begins_like_http(const uint8_t data[PREFIX_SIZE])
 {
     static const char *const methods[] = {"GET ", "HEAD", "POST", "PUT ", "DELE", "OPTI", "PATC"};
 
-    for (size_t i = 0; i < sizeof methods / sizeof methods[0]; i++)
+    for (size_t i = 0; i < countof(methods); i++)
         if (memcmp(data, methods[i], PREFIX_SIZE) == 0)
             return true;
     return false;

@@ -3,13 +3,13 @@
  * There is no queue: each message is built from the current state when it is sent. */
 #include "raft/core.h"
 
+#include <stdcountof.h>
+
 /* Responses come before entries, because other members wait for them. */
 static const enum raft_message_type by_priority[] = {RAFT_REQUEST_VOTE_RESPONSE, RAFT_APPEND_ENTRIES_RESPONSE,
                                                      RAFT_READ_INDEX_RESPONSE,   RAFT_TIMEOUT_NOW,
                                                      RAFT_REQUEST_VOTE,          RAFT_READ_INDEX,
                                                      RAFT_APPEND_ENTRIES};
-
-#define TYPES (sizeof by_priority / sizeof by_priority[0])
 
 static raft_time snapshot_due(const struct raft *r, const struct progress *p)
 {
@@ -54,7 +54,7 @@ raft_time raft_send_due(const struct raft *r, raft_id peer)
 
     if (p == NULL || !may_speak(r))
         return RAFT_NEVER;
-    for (unsigned i = 0; i < TYPES && due > 0; i++)
+    for (unsigned i = 0; i < countof(by_priority) && due > 0; i++)
         due = min(due, type_due(r, p, by_priority[i]));
     return due == RAFT_NEVER ? RAFT_NEVER : max(due, p->not_before);
 }
@@ -97,7 +97,7 @@ void raft_next_message(const struct raft *r, raft_time now, raft_id peer, struct
     *m = (struct raft_message){.from = r->self, .to = peer};
     if (raft_send_due(r, peer) > now)
         return;
-    for (unsigned i = 0; i < TYPES; i++) {
+    for (unsigned i = 0; i < countof(by_priority); i++) {
         if (type_due(r, p, by_priority[i]) <= now) {
             make(r, p, by_priority[i], m);
             return;

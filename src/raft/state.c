@@ -4,13 +4,15 @@
  * Each new field of struct raft or struct progress that affects behaviour must be added here;
  * tests/raft/test_input.c detects a missing one. Ring buffers are saved starting with their oldest
  * element, so that equal states give equal arrays. */
+#include <stdcountof.h>
+
 #include "raft/core.h"
 #include "raft/field.h"
 #include "raft/limits.h"
 
 #define R(f)         FIELD(raft, f)
 #define P(f)         FIELD(progress, f)
-#define COUNT(table) (sizeof(table) / sizeof *(table) - 1)
+#define COUNT(table) (countof(table) - 1)
 
 /* Fields that change rarely or never while a member runs. */
 static const struct raft_field constant_fields[] =

@@ -1,5 +1,6 @@
 #include "server/audit_changes.h"
 
+#include <stdcountof.h>
 #include <stdlib.h>
 
 #include "base/audit_log.h"
@@ -79,8 +80,7 @@ static const struct {
     [AUTH_ROLE_REVOKE] = {"role_revoke", "role"},
     [AUTH_SET_RATE_LIMITS] = {"user_limit", "name"},
 };
-static_assert(sizeof auth_events / sizeof *auth_events == AUTH_CHANGE_KIND_LAST + 1,
-              "a new kind of change has an event in the audit log");
+static_assert(countof(auth_events) == AUTH_CHANGE_KIND_LAST + 1, "a new kind of change has an event in the audit log");
 
 static void begin_auth_line(struct audit_changes *a, raft_index index, const struct command *c,
                             const struct auth_change *change)

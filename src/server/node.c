@@ -1,6 +1,7 @@
 #include "server/node.h"
 
 #include <stdatomic.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -72,9 +73,8 @@ static const struct {
     {.ops = &meter_ops, .is_wanted = has_quotas},
     {.ops = &seeker_ops, .is_wanted = has_seeds},
 };
-#define SINGLE_TASKS (sizeof single_tasks / sizeof single_tasks[0])
 
-static_assert(SINGLE_TASKS + RAFT_MEMBERS_MAX <= NODE_TASKS_MAX, "a set of tasks has a bit for each");
+static_assert(countof(single_tasks) + RAFT_MEMBERS_MAX <= NODE_TASKS_MAX, "a set of tasks has a bit for each");
 
 static struct task *add_task(struct node *n, const struct task_ops *ops, unsigned which)
 {
@@ -109,7 +109,7 @@ static int start_threads(struct node *n, struct why *why)
     event_servers(&s->membership.latest, servers, sizeof servers);
     log_info("initial configuration: index=%llu servers=\"%s\"", (unsigned long long)s->membership.latest_index,
              servers);
-    for (unsigned i = 0; i < SINGLE_TASKS && err == 0; i++)
+    for (unsigned i = 0; i < countof(single_tasks) && err == 0; i++)
         if (single_tasks[i].is_wanted == NULL || single_tasks[i].is_wanted(&n->options))
             err = task_start(add_task(n, single_tasks[i].ops, 0));
     for (unsigned i = 0; i < RAFT_MEMBERS_MAX; i++)

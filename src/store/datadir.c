@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -76,7 +77,7 @@ bool datadir_owns_name(const char *name)
     for (unsigned i = 0; i < DATADIR_PATHS; i++)
         if (strcmp(name, file_names[i]) == 0)
             return true;
-    for (unsigned i = 0; i < sizeof prefixes / sizeof prefixes[0]; i++)
+    for (unsigned i = 0; i < countof(prefixes); i++)
         if (strncmp(name, prefixes[i], strlen(prefixes[i])) == 0)
             return true;
     return false;
@@ -236,7 +237,7 @@ static int flush_inherited_files(const struct datadir *d, struct why *why)
 {
     static const char *const names[] = {("/" IDENTITY_FILE), ("/kv" ENV_DATA), "/kv.doubt", "/kv", "/log", ""};
 
-    for (unsigned i = 0; i < sizeof names / sizeof names[0]; i++) {
+    for (unsigned i = 0; i < countof(names); i++) {
         const struct path path = path_add(d->path, names[i]);
         const int err = file_sync(path.text);
 
@@ -356,7 +357,7 @@ void datadir_discard(struct datadir *d)
     if (d == NULL)
         return;
     unlink(d->paths[DATADIR_IDENTITY_FRESH]);
-    for (unsigned i = 0; i < sizeof parts / sizeof parts[0]; i++)
+    for (unsigned i = 0; i < countof(parts); i++)
         (void)env_remove(path_add(d->path, parts[i]).text);
     unlink(d->paths[DATADIR_LOCK]);
     if (d->made)

@@ -2,6 +2,7 @@
 
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
+#include <stdcountof.h>
 #include <string.h>
 
 #include "base/check.h"
@@ -43,7 +44,7 @@ uint64_t content_row_hash(const struct history_row *row, const struct record *ol
 
     if (is_first)
         hash = checksum(o->client.data, o->client.size, checksum(o->user.data, o->user.size, hash));
-    return hash_numbers(numbers, sizeof numbers / sizeof *numbers, hash);
+    return hash_numbers(numbers, countof(numbers), hash);
 }
 
 static uint64_t hash_auth(const struct auth_metadata *auth, uint64_t seed)
@@ -51,7 +52,7 @@ static uint64_t hash_auth(const struct auth_metadata *auth, uint64_t seed)
     const uint64_t numbers[] = {auth->is_on, auth->revision, auth->disabled_revision, auth->totals.bytes,
                                 auth->totals.sum};
 
-    return hash_numbers(numbers, sizeof numbers / sizeof *numbers, seed);
+    return hash_numbers(numbers, countof(numbers), seed);
 }
 
 uint64_t content_metadata_hash(const struct metadata *m)
@@ -66,7 +67,7 @@ uint64_t content_metadata_hash(const struct metadata *m)
         seed = hash_auth(&m->auth, seed);
     if (m->format >= FORMAT_PACKED)
         seed += m->auth.inactive_revision;
-    return metadata_has_history(m) ? hash_numbers(numbers, sizeof numbers / sizeof *numbers, seed) : 0;
+    return metadata_has_history(m) ? hash_numbers(numbers, countof(numbers), seed) : 0;
 }
 
 uint64_t content_config_hash(raft_index index, const struct members *members)

@@ -1,5 +1,6 @@
 #include "route_walk.h"
 
+#include <stdcountof.h>
 #include <stdio.h>
 
 #include "api/routes.h"
@@ -13,7 +14,7 @@ static void visit_route(const struct route *route, route_visitor *visit, void *c
     snprintf(path, sizeof path, "%s%s", route->path, route->match == PATH_AND_REST ? "2" : "");
     for (unsigned i = 0; i < ROUTE_ACTIONS_MAX; i++)
         served |= route->actions[i].methods;
-    for (size_t i = 0; i < sizeof methods / sizeof methods[0]; i++)
+    for (size_t i = 0; i < countof(methods); i++)
         if ((served & METHOD_BIT(methods[i])) != 0)
             visit(context, method_names[methods[i]], path);
 }

@@ -1,5 +1,6 @@
 /* GET /activity: the merging of the members' replies, and the list of watches in a response. */
 #include <jansson.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -165,12 +166,12 @@ START_TEST(a_watch_shows_as_a_prefix_a_key_or_a_range)
         {view_of_text("r/"), {view_of_text("r/a"), view_of_text("r/m")}},
         {view_of_text(""), {view_of_text("from"), TXN_END_OF_KEYS}},
     };
-    struct watch watches[sizeof keys / sizeof keys[0]];
+    struct watch watches[countof(keys)];
 
-    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
+    for (size_t i = 0; i < countof(keys); i++)
         watches[i] = (struct watch){.client = some_client, .keys = keys[i], .index = 9, .until = 5};
 
-    json_auto_t *response = response_for(watches, sizeof keys / sizeof keys[0]);
+    json_auto_t *response = response_for(watches, countof(keys));
     assert_rows(response, "watches", FIELDS("prefix", "key", "end", "lag"),
                 "plain/ - - 0 a/ - - 0  - - 0 one%20key one%20key - 0 r/ r/a r/m 0  from %00 0 ");
 }

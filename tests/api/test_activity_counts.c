@@ -1,4 +1,5 @@
 /* The counts of the last minute by client, user and prefix, on a clock of the test's own. */
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -74,7 +75,7 @@ START_TEST(a_key_counts_for_its_first_two_prefixes)
          "k/34567890123456789012345678901234567890123456789012345678901234"},
     };
 
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+    for (size_t i = 0; i < countof(cases); i++) {
         begin(1);
         send_at(0, "c", "u", cases[i].key, light);
         look_at(0);

@@ -1,5 +1,6 @@
 /* /backup: contents, headers, and interruptions; and the parser of backups in lines. */
 #include <inttypes.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -167,7 +168,7 @@ START_TEST(lines_carry_any_bytes)
         value[i] = (uint8_t)i;
     for (unsigned i = 0; i < sizeof key; i++)
         key[i] = (uint8_t)(i * 7);
-    for (unsigned size = 0; size <= 256 + sizeof texts / sizeof texts[0]; size++) {
+    for (unsigned size = 0; size <= 256 + countof(texts); size++) {
         struct view v = size <= 256 ? view_of(value, size) : view_of_text(texts[size - 257]);
         struct view k = view_of(key, 1 + size % sizeof key);
 
@@ -314,7 +315,7 @@ START_TEST(a_backup_may_have_a_bom_crlf_and_empty_lines)
     int size = snprintf(text, sizeof text, "%s\n%s\n", first, second);
 
     snprintf(last, sizeof last, "{\"count\":1,\"xxh3\":\"%016" PRIx64 "\"}", checksum(text, (size_t)size, 0));
-    for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
+    for (size_t i = 0; i < countof(forms); i++) {
         snprintf(text, sizeof text, "%s%s%s%s%s%s%s", forms[i].before, first, forms[i].between, second,
                  forms[i].between, last, forms[i].after);
         for (size_t piece = 1; piece < 400; piece += 57) {

@@ -1,6 +1,7 @@
 /* POST /db/ with lines: writes, errors, and their texts; and the JSON parser compared with
  * jansson. */
 #include <jansson.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -139,7 +140,7 @@ START_TEST(lines_may_have_a_bom_crlf_and_blanks)
     };
     struct world *w = start_world(4, &http_limits_default);
 
-    for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
+    for (size_t i = 0; i < countof(forms); i++) {
         const struct response *a = post(w, forms[i].lines);
 
         ck_assert_msg(a->status == 200, "%s: %s", forms[i].lines, a->body);
@@ -219,7 +220,7 @@ START_TEST(other_formats_are_refused_by_name)
 #undef FORM
     struct world *w = start_world(4, &http_limits_default);
 
-    for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
+    for (size_t i = 0; i < countof(forms); i++) {
         struct client *c = connect_client(w);
         const struct response *a = NULL;
 
@@ -291,7 +292,7 @@ START_TEST(a_failure_on_the_way_names_the_first_line_that_was_not_written)
     char expected[200];
 
     w->fake->bulk_breaks = 2;
-    for (size_t i = 0; i < sizeof failures / sizeof failures[0]; i++) {
+    for (size_t i = 0; i < countof(failures); i++) {
         const struct response *a = NULL;
 
         w->fake->bulk_code = failures[i].code;
@@ -466,7 +467,7 @@ static void make_line(struct bytes *out)
     bytes_reset(out);
     bytes_append_char(out, '{');
     for (unsigned i = random_below(4); i > 0; i--) {
-        bytes_append_text(out, pieces[random_below(sizeof pieces / sizeof pieces[0])]);
+        bytes_append_text(out, pieces[random_below(countof(pieces))]);
         if (i > 1 && random_below(8) != 0)
             bytes_append_char(out, ',');
     }

@@ -1,6 +1,7 @@
 /* The other paths: members, leadership, joining, the server's state, and properties of all
  * answers. */
 #include <jansson.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -115,7 +116,7 @@ START_TEST(a_misspelt_field_is_refused_with_the_right_one)
     };
     struct world *w = start_world(4, &patient);
 
-    for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++) {
+    for (size_t i = 0; i < countof(requests); i++) {
         const struct response *a = send_request(w, requests[i].method, requests[i].path, NULL, requests[i].body);
 
         ck_assert_int_eq(a->status, 400);
@@ -169,7 +170,7 @@ START_TEST(bad_bodies_are_refused)
     struct world *w = start_world(4, &patient);
     char *deep = malloc(60001);
 
-    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
+    for (size_t i = 0; i < countof(bad); i++) {
         ck_assert_msg(send_request(w, "POST", "/cluster/members", NULL, bad[i])->status == 400, "%s", bad[i]);
         ck_assert_msg(send_request(w, "POST", "/cluster/invitation", NULL, bad[i])->status == 400, "%s", bad[i]);
         ck_assert_msg(send_request(w, "POST", "/join", NULL, bad[i])->status == 400, "%s", bad[i]);
@@ -236,7 +237,7 @@ START_TEST(leadership_is_handed_over)
     };
     struct world *w = start_world(4, &patient);
 
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+    for (size_t i = 0; i < countof(cases); i++) {
         const struct response *a;
 
         w->fake->transferred = (struct fake_call){};
@@ -262,7 +263,7 @@ START_TEST(a_change_can_be_tried_and_forced)
     };
     struct world *w = start_world(4, &patient);
 
-    for (size_t i = 0; i < sizeof dry / sizeof dry[0]; i++) {
+    for (size_t i = 0; i < countof(dry); i++) {
         const struct response *a = send_request(w, dry[i].method, dry[i].path, NULL, dry[i].body);
         json_t *response;
 
@@ -339,7 +340,7 @@ START_TEST(refusals_about_members)
     struct world *w = start_world(4, &patient);
 
     snprintf(w->fake->text, sizeof w->fake->text, "a change is in flight");
-    for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++) {
+    for (size_t i = 0; i < countof(requests); i++) {
         const struct response *a;
         char location[64];
 
@@ -488,12 +489,12 @@ START_TEST(methods_that_a_path_does_not_know)
     static const char *const methods[] = {"GET", "HEAD", "POST", "PUT", "DELETE", "PATCH", "PROPFIND"};
     struct world *w = start_world(4, &patient);
 
-    for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
+    for (size_t i = 0; i < countof(paths); i++) {
         const struct response *a = send_request(w, "OPTIONS", paths[i].path, NULL, NULL);
 
         ck_assert_int_eq(a->status, 204);
         ck_assert_str_eq(field(a, "Allow"), paths[i].allow);
-        for (size_t m = 0; m < sizeof methods / sizeof methods[0]; m++) {
+        for (size_t m = 0; m < countof(methods); m++) {
             bool allowed = strstr(paths[i].allow, methods[m]) != NULL;
 
             a = send_request(w, methods[m], paths[i].path, NULL, NULL);
@@ -504,7 +505,7 @@ START_TEST(methods_that_a_path_does_not_know)
                 ck_assert_str_eq(field(a, "Allow"), paths[i].allow);
         }
     }
-    for (size_t i = 0; i < sizeof unknown / sizeof unknown[0]; i++)
+    for (size_t i = 0; i < countof(unknown); i++)
         ck_assert_msg(request_status(w, "GET", unknown[i]) == 404, "%s", unknown[i]);
     ck_assert_ptr_nonnull(strstr(send_request(w, "PUT", "/k", NULL, "v")->body, "keys are below /db/"));
     end_world(w);
@@ -534,7 +535,7 @@ START_TEST(every_response_names_its_server)
     };
     struct world *w = start_world(4, &patient);
 
-    for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++) {
+    for (size_t i = 0; i < countof(requests); i++) {
         struct client *c = connect_client(w);
         const struct response *a;
 

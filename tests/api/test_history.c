@@ -1,5 +1,6 @@
 /* at=, /history and /undo: their parameters, refusals and answers. A real store is behind
  * them in tests/e2e/api/history.sh and undo.sh; test_users.c has the permissions. */
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -10,7 +11,6 @@
 #define JSON      "Accept: application/json\r\n"
 #define MOMENT_MS UINT64_C(1795226820000) /* 2026-11-21T02:07:00Z */
 #define V(text)   {(const uint8_t *)(text), sizeof(text) - 1}
-#define COUNT(a)  (sizeof(a) / sizeof((a)[0]))
 
 static struct world *w;
 
@@ -46,7 +46,7 @@ START_TEST(a_response_for_a_revision_names_it)
     static const char *const paths[] = {"/db/k?at=42", "/db/?at=42", "/db?prefix=k&at=42&after=a&limit=1&stale"};
 
     begin();
-    for (size_t i = 0; i < COUNT(paths); i++) {
+    for (size_t i = 0; i < countof(paths); i++) {
         ck_assert_str_eq(field(ask("GET", paths[i], 200), "Raftd-At"), "42");
         ck_assert_str_eq(field(ask("HEAD", paths[i], 200), "Raftd-At"), "42");
         ck_assert_int_eq(fake_history.at.kind, AS_OF_REVISION);
@@ -70,7 +70,7 @@ START_TEST(a_time_survives_the_ways_into_a_query)
     char path[100];
 
     begin();
-    for (size_t i = 0; i < COUNT(times); i++) {
+    for (size_t i = 0; i < countof(times); i++) {
         snprintf(path, sizeof path, "/db/k?at=%s", times[i]);
         fake_history.at.time_ms = 0;
         ck_assert_str_eq(field(ask("GET", path, 200), "Raftd-At"), "77");
@@ -134,7 +134,7 @@ START_TEST(gone_names_the_compact_revision_and_its_time)
     w->fake->response = SERVICE_COMPACTED;
     snprintf(w->fake->text, sizeof w->fake->text, "too old");
     fake_history.metadata = (struct metadata){.compact_revision = 50, .compact_time_ms = MOMENT_MS};
-    for (size_t i = 0; i < COUNT(requests); i++) {
+    for (size_t i = 0; i < countof(requests); i++) {
         a = send_request(w, requests[i][0], requests[i][1], JSON, NULL);
         ck_assert_int_eq(a->status, 410);
         ck_assert_str_eq(field(a, "Raftd-At"), "");
@@ -183,7 +183,7 @@ static void begin_with_changes(void)
 {
     begin();
     fake_history.changes = changes;
-    fake_history.change_count = COUNT(changes);
+    fake_history.change_count = countof(changes);
 }
 
 START_TEST(changes_are_the_lines_of_a_watch_with_their_origin)
@@ -288,7 +288,7 @@ static void begin_with_undo(void)
 
     begin();
     fake_history.undone = keys;
-    fake_history.undone_count = COUNT(keys);
+    fake_history.undone_count = countof(keys);
 }
 
 START_TEST(an_undo_counts_its_keys_and_names_those_that_it_skips)
@@ -340,10 +340,10 @@ START_TEST(changed_keys_are_counted_and_the_first_are_named)
     const struct response *a;
 
     begin();
-    for (size_t i = 0; i < COUNT(keys); i++)
+    for (size_t i = 0; i < countof(keys); i++)
         keys[i] = (struct fake_undone_key){i == 0 ? UNDO_RESTORE : UNDO_CHANGED, view_of_text(i <= 100 ? "k" : "late")};
     fake_history.undone = keys;
-    fake_history.undone_count = COUNT(keys);
+    fake_history.undone_count = countof(keys);
     ck_assert_str_eq(
         ask("POST", "/undo?revision=42", 409)->body,
         "raftd: nothing was undone, as 149 keys have changed since revision 42: "

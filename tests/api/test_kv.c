@@ -1,4 +1,5 @@
 /* /db: values, conditions, keys, listings, and errors of the service. */
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -101,7 +102,7 @@ START_TEST(only_stale_makes_a_read_stale)
     struct world *w = start_world(4, &patient);
 
     fake_set(w->node, text("k"), text("v"));
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+    for (size_t i = 0; i < countof(cases); i++) {
         w->fake->consistency = SERVICE_LINEARIZABLE;
         ck_assert_msg(request_status(w, "GET", cases[i].path) == cases[i].status, "%s", cases[i].path);
         ck_assert_msg(w->fake->consistency == cases[i].consistency, "%s", cases[i].path);
@@ -147,7 +148,7 @@ START_TEST(unknown_parameters_are_refused_with_a_suggestion)
     };
     struct world *w = start_world(4, &patient);
 
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+    for (size_t i = 0; i < countof(cases); i++) {
         const struct response *a = send_request(w, cases[i].method, cases[i].path, NULL, NULL);
 
         ck_assert_msg(a->status == 400, "%s: %d", cases[i].path, a->status);
@@ -262,7 +263,7 @@ START_TEST(malformed_conditions_change_nothing)
     struct world *w = start_world(4, &patient);
 
     fake_set(w->node, text("k"), text("v"));
-    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
+    for (size_t i = 0; i < countof(bad); i++)
         ck_assert_msg(send_request(w, "PUT", "/db/k", bad[i], "2")->status == 400, "%s", bad[i]);
     ck_assert_uint_eq(w->fake->writes, 0);
     end_world(w);
@@ -288,7 +289,7 @@ START_TEST(a_write_takes_lists_and_tags_of_others)
         {"If-None-Match: \"1\", \"2\"\r\n", 204},
     };
 
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+    for (size_t i = 0; i < countof(cases); i++) {
         struct world *w = start_world(4, &patient);
         bool written = cases[i].status == 204;
 
@@ -326,7 +327,7 @@ START_TEST(conditional_reads)
     const struct response *a;
 
     fake_set(w->node, text("k"), text("v"));
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
+    for (size_t i = 0; i < countof(cases); i++)
         ck_assert_msg(send_request(w, "GET", "/db/k", cases[i].header, NULL)->status == cases[i].status, "%s",
                       cases[i].header);
     a = send_request(w, "GET", "/db/k", "If-None-Match: \"101\"\r\n", NULL);
@@ -349,7 +350,7 @@ START_TEST(keys_are_bytes_decoded_once)
         "%2525", "a%3Fb", "a;b", "a#b",   "~",   "%E2%82%AC", "a=b&c", "'\"<>", "a/../b",
     };
     struct world *w = start_world(4, &patient);
-    size_t count = sizeof keys / sizeof keys[0];
+    size_t count = countof(keys);
     const struct response *a;
     char path[64];
     unsigned lines = 0;
@@ -399,7 +400,7 @@ START_TEST(listed_keys_have_no_segments_of_dots)
     struct world *w = start_world(4, &patient);
     const struct response *a;
 
-    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
+    for (size_t i = 0; i < countof(keys); i++)
         fake_set(w->node, text(keys[i]), text(keys[i]));
     ck_assert_str_eq(send_request(w, "GET", "/db/", NULL, NULL)->body, listed);
     ck_assert_str_eq(send_request(w, "GET", "/db/a%2F..%2Fb", NULL, NULL)->body, "a/../b");
@@ -444,7 +445,7 @@ START_TEST(bad_percent_encoding_is_refused)
     static const char *const bad[] = {"/db/%", "/db/a%", "/db/%4", "/db/%zz", "/db/%%41", "/db/% 41", "/db/%4G"};
     struct world *w = start_world(4, &patient);
 
-    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
+    for (size_t i = 0; i < countof(bad); i++)
         ck_assert_msg(send_request(w, "PUT", bad[i], NULL, "v")->status == 400, "%s", bad[i]);
     ck_assert_uint_eq(w->fake->writes, 0);
     end_world(w);
@@ -495,7 +496,7 @@ START_TEST(each_refusal_has_its_status)
     struct world *w = start_world(4, &patient);
 
     snprintf(w->fake->text, sizeof w->fake->text, "because");
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+    for (size_t i = 0; i < countof(cases); i++) {
         const struct response *a;
 
         w->fake->response = cases[i].code;
@@ -558,7 +559,7 @@ START_TEST(listings_as_text)
     struct world *w = start_world(4, &patient);
 
     fill(w);
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+    for (size_t i = 0; i < countof(cases); i++) {
         const struct response *a = send_request(w, "GET", cases[i].path, NULL, NULL);
 
         ck_assert_int_eq(a->status, 200);
@@ -573,7 +574,7 @@ static void fill_folders(struct world *w)
 {
     static const char *const keys[] = {"a", "a/", "a//x", "a/1", "a/b/1", "a/b/2", "a0", "z/Web/1", "z/web/2"};
 
-    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
+    for (size_t i = 0; i < countof(keys); i++)
         fake_set(w->node, text(keys[i]), text("v 1"));
 }
 
@@ -592,7 +593,7 @@ START_TEST(listings_of_folders_and_searches)
     struct world *w = start_world(4, &patient);
 
     fill_folders(w);
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+    for (size_t i = 0; i < countof(cases); i++) {
         const struct response *a = send_request(w, "GET", cases[i].path, NULL, NULL);
 
         ck_assert_msg(a->status == 200 && strcmp(a->body, cases[i].body) == 0, "%s: %s", cases[i].path, a->body);
@@ -663,7 +664,7 @@ START_TEST(listings_as_json_and_pairs)
     a = send_request(w, "GET", "/db/?prefix=q",
                      "Accept: application/x-ndjson;q=0, application/json; q=0.00 , text/plain\r\n", NULL);
     ck_assert_str_eq(a->body, "q\n"); /* q=0: any type but this one */
-    for (size_t i = 0; i < sizeof ranked / sizeof ranked[0]; i++) {
+    for (size_t i = 0; i < countof(ranked); i++) {
         a = send_request(w, "GET", "/db/?prefix=x", ranked[i][0], NULL);
         ck_assert_msg(strncmp(field(a, "Content-Type"), ranked[i][1], strlen(ranked[i][1])) == 0, "%s", ranked[i][0]);
     }
@@ -693,7 +694,7 @@ START_TEST(bad_queries_of_listings)
                                       "/db/?prefix=%zz", "/db/?after=%", "/db/?stale=x"};
     struct world *w = start_world(4, &patient);
 
-    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
+    for (size_t i = 0; i < countof(bad); i++)
         ck_assert_msg(request_status(w, "GET", bad[i]) == 400, "%s", bad[i]);
     end_world(w);
 }

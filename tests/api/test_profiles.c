@@ -1,4 +1,5 @@
 /* The routes of the other profiles: what raftd-profiles(7) documents, and malformed requests. */
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -63,7 +64,7 @@ START_TEST(raftexample_adds_and_removes_by_number)
     ck_assert_str_eq(w->fake->expected.change.peer, "127.0.0.1:42379");
     ck_assert_int_eq(request_status(w, "DELETE", "/0b11"), 204);
     ck_assert_str_eq(w->fake->removed.name, "3");
-    for (unsigned i = 0; i < sizeof bad / sizeof bad[0]; i++) {
+    for (unsigned i = 0; i < countof(bad); i++) {
         ck_assert_response(send_request(w, "POST", bad[i], NULL, "http://127.0.0.1:42379"), 400, "Failed on POST\n");
         ck_assert_response(send_request(w, "DELETE", bad[i], NULL, NULL), 400, "Failed on DELETE\n");
     }
@@ -124,7 +125,7 @@ START_TEST(shaj13_refuses_malformed_pairs)
     struct world *w = start_world_of(PROFILE_SHAJ13, 4, &patient);
     char large[MAX_VALUE + 200];
 
-    for (unsigned i = 0; i < sizeof bad / sizeof bad[0]; i++)
+    for (unsigned i = 0; i < countof(bad); i++)
         ck_assert_int_eq(send_request(w, "PUT", "/", NULL, bad[i])->status, 400);
     snprintf(large, sizeof large, "{\"Key\":\"k\",\"Value\":\"%0*d\"}", MAX_VALUE + 1, 0);
     ck_assert_int_eq(send_request(w, "PUT", "/", NULL, large)->status, 413);
@@ -226,9 +227,9 @@ START_TEST(balsa_refuses_pages_of_other_sites_and_bad_queries)
                                       "/get?key=a"};
     struct world *w = start_world_of(PROFILE_BALSA, 4, &patient);
 
-    for (unsigned i = 0; i < sizeof bad / sizeof bad[0]; i++)
+    for (unsigned i = 0; i < countof(bad); i++)
         ck_assert_int_eq(request_status(w, "GET", bad[i]), 400);
-    for (unsigned i = 0; i < sizeof all / sizeof all[0]; i++)
+    for (unsigned i = 0; i < countof(all); i++)
         ck_assert_int_eq(send_request(w, "GET", all[i], "Sec-Fetch-Site: cross-site\r\n", NULL)->status, 403);
     ck_assert_uint_eq(w->fake->writes, 0);
     ck_assert_uint_eq(w->fake->added.count, 0);
@@ -251,7 +252,7 @@ START_TEST(writes_go_to_a_leader_of_the_same_profile)
                   {PROFILE_BALSA, "GET", "/set?key=k&value=v", NULL},
                   {PROFILE_BALSA, "GET", "/remove?nodeId=n9", NULL}};
 
-    for (unsigned i = 0; i < sizeof writes / sizeof writes[0]; i++) {
+    for (unsigned i = 0; i < countof(writes); i++) {
         struct world *w = start_world_of(writes[i].profile, 4, &patient);
         char location[200];
         const struct response *a;

@@ -1,4 +1,5 @@
 /* The table of users as the store fills it: ranges, roles, tokens, and the file beside it. */
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -106,11 +107,10 @@ END_TEST
 
 /* They ascend. No key lies between one and that with a ~ more; else some do. */
 static const char *const bounds[] = {"~", "a", "a~", "a~~", "aa", "b", "b~", "c"};
-#define BOUNDS (sizeof bounds / sizeof bounds[0])
 
 static struct view bound(size_t i, uint8_t buffer[4])
 {
-    if (i == BOUNDS)
+    if (i == countof(bounds))
         return V("\0");
     for (size_t k = 0; k < strlen(bounds[i]); k++)
         buffer[k] = bounds[i][k] == '~' ? 0 : (uint8_t)bounds[i][k];
@@ -119,23 +119,23 @@ static struct view bound(size_t i, uint8_t buffer[4])
 
 static bool is_one_key(size_t i)
 {
-    return i + 1 < BOUNDS && bounds[i + 1][strlen(bounds[i + 1]) - 1] == '~';
+    return i + 1 < countof(bounds) && bounds[i + 1][strlen(bounds[i + 1]) - 1] == '~';
 }
 
 /* Writes random permissions, and marks each stretch between two bounds that they cover. */
-static void choose_permissions(unsigned *seed, char text[200], bool covered[BOUNDS])
+static void choose_permissions(unsigned *seed, char text[200], bool covered[countof(bounds)])
 {
     text[0] = '\0';
-    for (size_t begin = 0; begin < BOUNDS; begin++) {
+    for (size_t begin = 0; begin < countof(bounds); begin++) {
         const size_t end = begin + (size_t)rand_r(seed) % 3;
         char *rest = text + strlen(text);
 
-        if (rand_r(seed) % 4 != 0 || end > BOUNDS)
+        if (rand_r(seed) % 4 != 0 || end > countof(bounds))
             continue;
         if (end == begin)
             snprintf(rest, 20, "r:%s ", bounds[begin]);
         else
-            snprintf(rest, 20, "r:%s..%s ", bounds[begin], end < BOUNDS ? bounds[end] : "");
+            snprintf(rest, 20, "r:%s..%s ", bounds[begin], end < countof(bounds) ? bounds[end] : "");
         covered[begin] |= end == begin && is_one_key(begin);
         for (size_t i = begin; i < end; i++)
             covered[i] = true;
@@ -148,7 +148,7 @@ START_TEST(a_range_is_allowed_if_each_of_its_keys_is)
 
     begin();
     for (unsigned round = 0; round < 1000; round++) {
-        bool covered[BOUNDS] = {false};
+        bool covered[countof(bounds)] = {false};
         char one[200], two[200];
 
         choose_permissions(&seed, one, covered);
@@ -157,10 +157,10 @@ START_TEST(a_range_is_allowed_if_each_of_its_keys_is)
         stored_put_role("two", two);
         const struct user u = user_with("@one @two");
 
-        for (size_t begin = 0; begin < BOUNDS; begin++) {
+        for (size_t begin = 0; begin < countof(bounds); begin++) {
             bool expected = true;
 
-            for (size_t end = begin + 1; end <= BOUNDS; end++) {
+            for (size_t end = begin + 1; end <= countof(bounds); end++) {
                 uint8_t first[4], last[4];
 
                 expected = expected && covered[end - 1];

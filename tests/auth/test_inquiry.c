@@ -2,6 +2,7 @@
  * (auth/inquiry.h, passwords.h). */
 #include <crypt.h>
 #include <stdatomic.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -85,11 +86,10 @@ static const struct {
     {"DELETE", "/db/?prefix=k&dry-run", NULL},
     {"POST", "/v3/kv/range", "{\"key\":\"aw==\"}"},
 };
-#define READS (sizeof reads / sizeof reads[0])
 
 static void expect_of_reads(void (*before)(void), void (*change)(void), const char *headers, int status)
 {
-    for (size_t i = 0; i < READS; i++) {
+    for (size_t i = 0; i < countof(reads); i++) {
         before();
         lag_behind(change);
         const int got = status_of(reads[i].method, reads[i].path, headers, reads[i].body);
@@ -184,7 +184,7 @@ END_TEST
 START_TEST(wrong_tokens_share_few_rounds)
 {
     struct client *clients[100];
-    const size_t count = sizeof clients / sizeof clients[0];
+    const size_t count = countof(clients);
     const uint64_t began_ms = now_ms();
 
     start();
@@ -419,7 +419,7 @@ END_TEST
 START_TEST(the_queue_is_bounded_and_holds_up_nobody_else)
 {
     struct client *clients[PASSWORDS_WAITING_OF_IP_MAX + PASSWORD_THREADS_MAX + 1];
-    const unsigned count = sizeof clients / sizeof clients[0];
+    const unsigned count = countof(clients);
     unsigned busy = 0;
 
     start_with_password();
@@ -445,7 +445,7 @@ START_TEST(a_flood_from_two_addresses_lets_a_third_log_in)
 {
     static const char login_by_token[] = "{\"name\":\"web\",\"password\":\"web\"}";
     struct client *flood[40], *other = NULL;
-    const unsigned count = sizeof flood / sizeof flood[0];
+    const unsigned count = countof(flood);
 
     start_with_password();
     for (unsigned i = 0; i < count; i++) {
@@ -479,7 +479,7 @@ static struct client *send_read_from(unsigned host, const char *name_and_passwor
 START_TEST(clients_at_many_addresses_share_one_bcrypt)
 {
     struct client *clients[200];
-    const unsigned count = sizeof clients / sizeof clients[0];
+    const unsigned count = countof(clients);
 
     start_with_password();
     bcrypt_hangs = true;

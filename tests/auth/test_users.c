@@ -1,5 +1,6 @@
 /* -users: the file, permissions, and what each route of each profile demands. */
 #include <fcntl.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -71,7 +72,7 @@ START_TEST(an_invalid_file_changes_nothing)
     struct user u;
 
     ck_assert_int_eq(load(V(USERS)), 0);
-    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
+    for (size_t i = 0; i < countof(files); i++) {
         ck_assert_int_eq(load(view_of_text(files[i][0])), ERR_INVALID);
         ck_assert_msg(strstr(why.text, files[i][1]) != NULL, "%s: %s", files[i][0], why.text);
         ck_assert_ptr_null(strstr(why.text, "the-token"));
@@ -114,11 +115,11 @@ START_TEST(a_user_has_the_present_permissions_of_its_token)
     struct user u;
 
     ck_assert_int_eq(load(V("web write" W R EMPTY)), 0);
-    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
+    for (size_t i = 0; i < countof(bad); i++)
         ck_assert_msg(!users_find(test_users(), view_of_text(bad[i]), &u) &&
                           !users_may(test_users(), &u, PERMISSION_STATUS, NO_KEY),
                       "%s", bad[i]);
-    for (size_t i = 0; i < sizeof good / sizeof good[0]; i++)
+    for (size_t i = 0; i < countof(good); i++)
         ck_assert_msg(users_find(test_users(), view_of_text(good[i]), &u) && strcmp(u.name, "web") == 0, "%s", good[i]);
     ck_assert(users_may(test_users(), &u, PERMISSION_WRITE, V("k")) &&
               !users_may(test_users(), &u, PERMISSION_ADMIN, NO_KEY));
@@ -262,7 +263,7 @@ START_TEST(only_certificates_make_a_line_without_a_token_valid)
     users_take_certificates(test_users(), hash);
     ck_assert_int_eq(load(V(USERS)), 0);
     ck_assert_mem_ne(without, hash, sizeof without);
-    for (size_t i = 0; i < sizeof files / sizeof files[0]; i++) {
+    for (size_t i = 0; i < countof(files); i++) {
         ck_assert_int_eq(load(view_of_text(files[i][0])), ERR_INVALID);
         ck_assert_msg(strstr(why.text, files[i][1]) != NULL, "%s: %s", files[i][0], why.text);
     }
@@ -336,7 +337,7 @@ START_TEST(only_the_console_gets_no_basic_challenge)
     };
     struct world *w = start_with_users(PROFILE_RAFTD);
 
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+    for (size_t i = 0; i < countof(cases); i++) {
         const char *challenge = field(send_request(w, "GET", "/user", cases[i].headers, NULL), "WWW-Authenticate");
 
         ck_assert_ptr_nonnull(strstr(challenge, "Bearer"));

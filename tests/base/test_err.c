@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <signal.h>
+#include <stdcountof.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -66,7 +67,7 @@ START_TEST(errno_becomes_an_error_of_ours)
         {99999, ERR_IO},
     };
 
-    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+    for (size_t i = 0; i < countof(cases); i++)
         ck_assert_int_eq(err_from_errno(cases[i].error), cases[i].err);
 }
 END_TEST

@@ -1,6 +1,7 @@
 #include "base/sd_notify.h"
 
 #include <errno.h>
+#include <stdcountof.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -77,7 +78,7 @@ START_TEST(nothing_is_sent_without_a_service_manager)
     too_long[sizeof too_long - 1] = '\0';
     setenv("NOTIFY_SOCKET", too_long, 1);
     ck_assert(!sd_notify_wanted());
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+    for (size_t i = 0; i < countof(names); i++) {
         setenv("NOTIFY_SOCKET", names[i], 1);
         errno = EDOM;
         sd_notify_send("READY=1");

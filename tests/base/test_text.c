@@ -1,6 +1,7 @@
 #include "base/text.h"
 
 #include <limits.h>
+#include <stdcountof.h>
 #include <string.h>
 
 #include "../suite.h"
@@ -42,7 +43,7 @@ START_TEST(anything_but_digits_is_no_number)
                                         "-0",  "0x10", "1e3",   "1.0", "1a", "a1",
                                         "1\n", "\t1",  "1,000", "١",   "1-", "99999999999999999999x"};
 
-    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
+    for (size_t i = 0; i < countof(wrong); i++) {
         uint64_t v;
 
         ck_assert_int_eq(number(wrong[i], UINT64_MAX, &v), ERR_INVALID);
@@ -88,7 +89,7 @@ START_TEST(sizes_have_units_of_1024)
         {"100 bytes", 100},
     };
 
-    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+    for (size_t i = 0; i < countof(cases); i++) {
         uint64_t v = untouched;
 
         ck_assert_int_eq(text_size(cases[i].text, UINT64_MAX, &v), 0);
@@ -102,7 +103,7 @@ START_TEST(sizes_with_other_units_are_invalid)
     static const char *const wrong[] = {"",    " ",    "K",    "1iB",  "1KBB", "1P",  "1KK", "-1K",
                                         "+1K", "1.5G", "1,5G", "1 0K", "1K B", "1KM", "KiB", "1s"};
 
-    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
+    for (size_t i = 0; i < countof(wrong); i++) {
         uint64_t v = untouched;
 
         ck_assert_int_eq(text_size(wrong[i], UINT64_MAX, &v), ERR_INVALID);
@@ -139,11 +140,11 @@ START_TEST(times_have_units)
                                         "1.s", ".", "1.2.3s", "1 2", "1e3",  "1:30",  "1mo",  "1h-1m"};
     uint64_t v = untouched;
 
-    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+    for (size_t i = 0; i < countof(cases); i++) {
         ck_assert_int_eq(text_ms(cases[i].text, UINT64_MAX, &v), 0);
         ck_assert_uint_eq(v, cases[i].ms);
     }
-    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++)
+    for (size_t i = 0; i < countof(wrong); i++)
         ck_assert_int_eq(text_ms(wrong[i], UINT64_MAX, &v), ERR_INVALID);
     ck_assert_int_eq(text_ms("2s", 1999, &v), ERR_TOO_LONG);
     ck_assert_int_eq(text_ms("1.5s", 1499, &v), ERR_TOO_LONG);
@@ -198,7 +199,7 @@ START_TEST(a_percent_sign_without_two_hex_digits_is_malformed)
 {
     static const char *const wrong[] = {"%", "a%", "%4", "%g0", "%0g", "%%41", "% 1", "%+1", "%0x41", "%4%", "%-1"};
 
-    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
+    for (size_t i = 0; i < countof(wrong); i++) {
         uint8_t out[64];
         size_t length = 99;
 
@@ -295,11 +296,11 @@ START_TEST(names_with_one_typo_are_almost_equal)
     static const char *const slips[] = {"prefix", "PREFIX", "prefx", "preffix", "prefox", "perfix", "refix", "prefixe"};
     static const char *const others[] = {"", "prfx", "fixpre", "prefix12", "xiferp", "perfxi", "suffix"};
 
-    for (size_t i = 0; i < sizeof slips / sizeof *slips; i++) {
+    for (size_t i = 0; i < countof(slips); i++) {
         ck_assert(text_is_almost(view_of_text(slips[i]), V("prefix")));
         ck_assert(text_is_almost(V("prefix"), view_of_text(slips[i])));
     }
-    for (size_t i = 0; i < sizeof others / sizeof *others; i++)
+    for (size_t i = 0; i < countof(others); i++)
         ck_assert(!text_is_almost(view_of_text(others[i]), V("prefix")));
 }
 END_TEST
@@ -343,7 +344,7 @@ START_TEST(utf8_sequences_are_measured_and_false_ones_refused)
         {"\xff", 0},
     };
 
-    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+    for (size_t i = 0; i < countof(cases); i++)
         ck_assert_uint_eq(text_utf8_length(view_of_text(cases[i].text)), cases[i].length);
 }
 END_TEST
@@ -467,7 +468,7 @@ START_TEST(what_is_no_address_is_refused)
         "[0000:0000:0000:0000:0000:0000:0000:0000:0000:0000:0000]:1",
     };
 
-    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
+    for (size_t i = 0; i < countof(wrong); i++) {
         struct address a = {.host = "untouched", .port = 9};
 
         ck_assert_msg(address_parse(wrong[i], &a) == ERR_INVALID, "\"%s\" was taken", wrong[i]);
@@ -495,14 +496,14 @@ START_TEST(a_typed_address_may_lack_its_port)
                                         "4001:", "a:0",    "::",  "::1",     "::1:4001", "a:b",
                                         "[::1",  "[::1]x", "a b", "a/b",     "https://a"};
 
-    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+    for (size_t i = 0; i < countof(cases); i++) {
         struct address a;
 
         ck_assert_msg(address_parse_input(cases[i].text, 4001, &a) == 0, "\"%s\" was refused", cases[i].text);
         ck_assert_str_eq(a.host, cases[i].host);
         ck_assert_uint_eq(a.port, cases[i].port);
     }
-    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
+    for (size_t i = 0; i < countof(wrong); i++) {
         struct address a;
 
         ck_assert_msg(address_parse_input(wrong[i], 4001, &a) == ERR_INVALID, "\"%s\" was taken", wrong[i]);
@@ -635,7 +636,7 @@ START_TEST(durations_may_be_spelt_as_in_go)
                 {"3.s", 3000},       {"1s1m.5s", 61500},   {"1d", 86400000},    {"+", ERR_INVALID},
                 {"+3", ERR_INVALID}, {"-3s", ERR_INVALID}, {".s", ERR_INVALID}, {"+25h", ERR_TOO_LONG}};
 
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+    for (size_t i = 0; i < countof(rows); i++) {
         uint64_t ms = 0;
         const int err = text_go_ms(rows[i].text, 86400000, &ms);
 

@@ -1,5 +1,6 @@
 #include "base/timestamp.h"
 
+#include <stdcountof.h>
 #include <string.h>
 
 #include "../suite.h"
@@ -44,7 +45,7 @@ START_TEST(all_spellings_of_one_moment_are_equal)
         "2026-11-21T07:52:00+05:45", "2026-11-20T22:37:00-03:30",  " 2026-11-21T02:07:00Z ",
         "2026-11-21T03:07 01:00",    "2026-11-21T02:07:00,000999Z"};
 
-    for (size_t i = 0; i < sizeof spellings / sizeof spellings[0]; i++)
+    for (size_t i = 0; i < countof(spellings); i++)
         ck_assert_msg(parsed(spellings[i]) == MOMENT_MS, "%s", spellings[i]);
 }
 END_TEST

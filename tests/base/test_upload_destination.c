@@ -1,5 +1,6 @@
 /* Which changes to the settings of raftd-offsite make a new destination. */
 #include <limits.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -80,7 +81,7 @@ START_TEST(only_the_place_and_the_keys_count)
 {
     const uint64_t original = fingerprint_of((struct row){});
 
-    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+    for (size_t i = 0; i < countof(rows); i++) {
         const uint64_t fingerprint = fingerprint_of(rows[i]);
 
         ck_assert_uint_ne(fingerprint, 0);

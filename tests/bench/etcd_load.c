@@ -5,6 +5,7 @@
  * holds, a page has the keys and the count that its place in the list demands, and the watches get
  * one event for each write. A sequence of gRPC calls counts as one call, if all are right. */
 #include <err.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -319,7 +320,7 @@ static void read_number_option(const char *word)
         {"count=", &options.count},     {"rate=", &options.rate},       {"skew=", &options.skew},
         {"locks=", &options.locks},     {"lease=", &options.lease},     {"key_watches=", &options.key_watches}};
 
-    for (size_t i = 0; i < sizeof known / sizeof known[0]; i++) {
+    for (size_t i = 0; i < countof(known); i++) {
         if (view_starts_with(view_of_text(word), view_of_text(known[i].start))) {
             *known[i].value = number_of(word + strlen(known[i].start));
             return;

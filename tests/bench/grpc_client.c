@@ -4,6 +4,7 @@
 #include <err.h>
 #include <nghttp2/nghttp2.h>
 #include <poll.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <sys/param.h>
 
@@ -192,7 +193,7 @@ void grpc_begin(struct grpc_call *call, const char *path)
         header("te", "trailers"),
         header("token", own_token), /* last, so that it can be left out */
     };
-    const size_t head_count = sizeof head / sizeof head[0] - (own_token[0] == '\0' ? 1 : 0);
+    const size_t head_count = countof(head) - (own_token[0] == '\0' ? 1 : 0);
 
     call->in.limit = BYTES_NO_LIMIT;
     bytes_reset(&call->in);

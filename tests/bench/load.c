@@ -5,6 +5,7 @@
  * each: the servers share the machine with it. A lost connection is opened again, so that a load
  * outlives its server. */
 #include <stdarg.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -253,7 +254,7 @@ static void drive(struct connection *all, uint64_t end_us)
     uint64_t round_us = clock_now_us();
 
     for (uint64_t now = round_us; now < end_us; now = clock_now_us()) {
-        int count = epoll_wait(load.epoll, ready, sizeof ready / sizeof *ready, ROUND_MS);
+        int count = epoll_wait(load.epoll, ready, countof(ready), ROUND_MS);
 
         for (int i = 0; i < count; i++)
             serve(ready[i].data.ptr, ready[i].events);
@@ -277,7 +278,7 @@ static const char usage[] =
 
 static bool parse_kind(const char *name)
 {
-    for (load.kind = kinds; load.kind < kinds + sizeof kinds / sizeof *kinds; load.kind++)
+    for (load.kind = kinds; load.kind < kinds + countof(kinds); load.kind++)
         if (strcmp(load.kind->name, name) == 0)
             return true;
     return false;

@@ -2,6 +2,7 @@
 #include "cmd/options/options.h"
 
 #include <stdarg.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -181,7 +182,7 @@ START_TEST(prefix_quotas_are_a_sorted_list)
     ck_assert_int_eq(PARSE("-max-prefix-size", "/a/=2K,b%2c%3d=1G", "dir"), 0);
     ck_assert_uint_ne(quota_list_checksum(&o.quotas), sum);
 
-    for (size_t i = 0; i < sizeof wrong / sizeof wrong[0]; i++)
+    for (size_t i = 0; i < countof(wrong); i++)
         ck_assert_wrong(wrong[i].said, "-max-prefix-size", wrong[i].value, "dir");
     for (unsigned i = 0; i < QUOTAS_MAX; i++)
         snprintf(text + strlen(text), sizeof text - strlen(text), "%u=1,", i);
@@ -493,14 +494,14 @@ START_TEST(an_empty_variable_is_not_set)
                                         "HTTP_SERVER_PORT"};
 
     clearenv(); /* RAFTD_NO_INSTALL and the like are no options */
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+    for (size_t i = 0; i < countof(names); i++)
         setenv(names[i], i % 2 == 0 ? "" : " ", 1);
     ck_assert_int_eq(PARSE("dir"), 0);
     ck_assert_uint_eq(o.port, 4001);
     ck_assert_ptr_null(o.join);
     ck_assert_str_eq(o.unknown_variables, "");
     ck_assert_wrong("Data path argument required", "-v"); /* no other profile */
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+    for (size_t i = 0; i < countof(names); i++)
         unsetenv(names[i]);
 }
 END_TEST
@@ -511,7 +512,7 @@ START_TEST(the_variables_of_a_service_are_no_options)
     static const char *const names[] = {"RAFTD_PORT",      "RAFTD_PORT_4001_TCP", "RAFTD_PORT_4001_TCP_ADDR",
                                         "RAFTD_PEER_PORT", "RAFTD_SERVICE_PORT",  "RAFTD_CLIENT_PORT"};
 
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+    for (size_t i = 0; i < countof(names); i++)
         setenv(names[i], "tcp://10.96.0.7:4001", 1);
     ck_assert_int_eq(PARSE("dir"), 0);
     ck_assert_uint_eq(o.port, 4001);
@@ -523,7 +524,7 @@ START_TEST(the_variables_of_a_service_are_no_options)
     ck_assert_ptr_null(strstr(o.unknown_variables, "CLIENT"));
     ck_assert_int_eq(PARSE("-p", "7", "dir"), 0);
     ck_assert_uint_eq(o.port, 7);
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+    for (size_t i = 0; i < countof(names); i++)
         unsetenv(names[i]);
     setenv("RAFTD_JOIN", "tcp://a:1", 1); /* of another program */
     ck_assert_wrong("RAFTD_JOIN", "dir");
@@ -707,7 +708,7 @@ START_TEST(a_file_of_variables_is_read_as_by_systemd)
         {"A=b \\", "b "},
     };
 
-    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+    for (size_t i = 0; i < countof(cases); i++) {
         ck_assert_msg(load_env_file(cases[i].text) == 0, "%s", why.text);
         ck_assert_pstr_eq(getenv("A"), cases[i].value);
     }
@@ -733,7 +734,7 @@ START_TEST(a_line_that_systemd_would_lose_is_an_error)
         {"A=\xe9\n", "not UTF-8"},
     };
 
-    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+    for (size_t i = 0; i < countof(cases); i++) {
         ck_assert_int_eq(load_env_file(cases[i].text), ERR_INVALID);
         ck_assert_msg(strstr(why.text, cases[i].said) != NULL, "%s", why.text);
     }

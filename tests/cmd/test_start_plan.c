@@ -2,6 +2,7 @@
  * are compared with the tables in raftd(8), STARTING. start/member-dir.sh covers the survey. */
 #include "cmd/start/plan.h"
 
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -100,7 +101,7 @@ static const char *name_of(enum start_action action)
 
 START_TEST(each_action_of_an_operator_has_its_result)
 {
-    for (size_t i = 0; i < sizeof choices / sizeof choices[0]; i++) {
+    for (size_t i = 0; i < countof(choices); i++) {
         const bool has_data = start_choose_data(&choices[i].directory).source != SOURCE_NONE;
         const struct start_member member = {.has_identity = has_data,
                                             .state = has_data ? IDENTITY_MEMBER : IDENTITY_BLANK};
@@ -138,12 +139,12 @@ static bool next_input(unsigned *counter)
 
     for (;;) {
         unsigned n = (*counter)++;
-        const unsigned choice = take_digit(&n, sizeof choices / sizeof choices[0]);
+        const unsigned choice = take_digit(&n, countof(choices));
 
         d = choices[choice].directory;
         m.state = take_digit(&n, IDENTITY_OLD_COPY + 1);
         r.peers = take_digit(&n, PEERS_JOIN + 1);
-        for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++)
+        for (size_t i = 0; i < countof(flags); i++)
             *flags[i] = take_digit(&n, 2);
         if (n > 0)
             return false;
@@ -227,7 +228,7 @@ START_TEST(the_manual_has_these_rows)
     ck_assert_uint_gt(fread(manual, 1, sizeof manual - 1, file), 0);
     fclose(file);
     snprintf(expected, sizeof expected, "Em The start\n");
-    for (size_t i = 0; i < sizeof choices / sizeof choices[0]; i++)
+    for (size_t i = 0; i < countof(choices); i++)
         if (choices[i].manual != NULL)
             snprintf(expected + strlen(expected), 100, ".It %s Ta %s\n", choices[i].action, choices[i].manual);
     snprintf(expected + strlen(expected), 100, ".El");

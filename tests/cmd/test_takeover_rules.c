@@ -1,5 +1,6 @@
 /* The election in a takeover of etcd (V1 to V6 in takeover_rules.h).
  * tests/e2e/etcd/migration/migration.sh runs it with real servers. */
+#include <stdcountof.h>
 #include <stdlib.h>
 
 #include "../suite.h"
@@ -157,7 +158,7 @@ START_TEST(an_estimate_disqualifies_only_if_etcd_has_served)
     };
     struct takeover_view *v = &machines[0].view;
 
-    for (unsigned i = 0; i < sizeof rows / sizeof *rows; i++) {
+    for (unsigned i = 0; i < countof(rows); i++) {
         begin(3);
         v->self.log.last.term = rows[i].own_term;
         v->self.vote.member = rows[i].vote;

@@ -2,6 +2,7 @@
  * change file after a crash. tests/e2e/archive/moments.sh runs the commands. */
 #include <fcntl.h>
 #include <inttypes.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,8 +20,7 @@
 #include "ctl/limits.h"
 #include "ctl/rebuild/moment.h"
 
-#define COUNT(array) (int)(sizeof(array) / sizeof *(array))
-#define HOUR_MS      UINT64_C(3600000)
+#define HOUR_MS UINT64_C(3600000)
 
 /* ---- names ---- */
 
@@ -38,17 +38,17 @@ START_TEST(a_name_has_one_spelling)
         "20271303T115500Z-c7-r0000000000000090-open.jsonl",
         "20270103T115500Z-c7-r0000000000000012-r0000000000000010-20270103T115601.250Z-k3.dump",
         "raftd-20261227T101300Z-c7-n1-r10-k3-alpha.dump"};
-    struct archive_name names[COUNT(valid)], ignored;
+    struct archive_name names[(int)countof(valid)], ignored;
 
-    for (int i = 0; i < COUNT(valid); i++)
+    for (int i = 0; i < (int)countof(valid); i++)
         ck_assert_msg(archive_name_parse(valid[i], &names[i]), "%s", valid[i]);
-    for (int i = 1; i < COUNT(valid); i++) {
+    for (int i = 1; i < (int)countof(valid); i++) {
         ck_assert_int_lt(strcmp(valid[i - 1], valid[i]), 0);
         ck_assert_int_lt(archive_name_compare(&names[i - 1], &names[i]), 0);
     }
     ck_assert_int_eq(names[0].kind, ARCHIVE_BASE);
     ck_assert_uint_eq(names[0].last.time_ms, names[0].series_ms + 61250);
-    for (int i = 0; i < COUNT(invalid); i++)
+    for (int i = 0; i < (int)countof(invalid); i++)
         ck_assert_msg(!archive_name_parse(invalid[i], &ignored), "%s", invalid[i]);
 }
 
@@ -533,13 +533,13 @@ int main(void)
 
     tcase_add_checked_fixture(all, open_writer, remove_directory);
     tcase_add_test(all, a_name_has_one_spelling);
-    tcase_add_loop_test(all, periods_follow_from_names, 0, COUNT(period_cases));
-    tcase_add_loop_test(all, a_moment_has_a_base_or_neighbours, 0, COUNT(moment_cases));
-    tcase_add_loop_test(all, only_files_that_no_kept_moment_needs_expire, 0, COUNT(retention_cases));
-    tcase_add_loop_test(all, a_failed_upload_holds_up_no_other, 0, COUNT(order_cases));
-    tcase_add_loop_test(all, only_files_at_the_destination_count, 0, COUNT(reach_cases));
+    tcase_add_loop_test(all, periods_follow_from_names, 0, (int)countof(period_cases));
+    tcase_add_loop_test(all, a_moment_has_a_base_or_neighbours, 0, (int)countof(moment_cases));
+    tcase_add_loop_test(all, only_files_that_no_kept_moment_needs_expire, 0, (int)countof(retention_cases));
+    tcase_add_loop_test(all, a_failed_upload_holds_up_no_other, 0, (int)countof(order_cases));
+    tcase_add_loop_test(all, only_files_at_the_destination_count, 0, (int)countof(reach_cases));
     tcase_add_test(all, a_new_destination_gets_what_follows_its_base);
-    tcase_add_loop_test(all, a_restart_forgets_no_waiting_file, 0, COUNT(record_cases));
+    tcase_add_loop_test(all, a_restart_forgets_no_waiting_file, 0, (int)countof(record_cases));
     tcase_add_test(all, the_format_is_frozen);
     tcase_add_test(all, a_file_counts_as_far_as_its_last_intact_checkpoint);
     tcase_add_test(all, an_idle_file_does_not_grow);

@@ -2,6 +2,7 @@
  * writer records a cluster whose clock is sometimes wrong, and each search reads only the files
  * that their names select. */
 #include <inttypes.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -13,10 +14,9 @@
 #include "wire/metadata.h"
 #include "wire/revision_times.h"
 
-#define COUNT(array) (int)(sizeof(array) / sizeof *(array))
-#define START_MS     UINT64_C(1800000000000)
-#define WEEK_MS      INT64_C(604800000)
-#define REVISIONS    120
+#define START_MS  UINT64_C(1800000000000)
+#define WEEK_MS   INT64_C(604800000)
+#define REVISIONS 120
 
 static char directory[PATH_MAX];
 static struct catalogue catalogue;
@@ -167,7 +167,7 @@ static const int64_t errors_ms[] = {0, 5000, -5000, 600000, -600000, WEEK_MS, -W
 
 START_TEST(a_time_selects_the_same_revision_as_in_the_history)
 {
-    const int64_t *error_ms = &errors_ms[_i % COUNT(errors_ms)];
+    const int64_t *error_ms = &errors_ms[_i % (int)countof(errors_ms)];
 
     seed = (unsigned)_i;
     for (unsigned i = 0; i < 2; i++) {
@@ -204,7 +204,7 @@ START_TEST(a_restless_clock_causes_at_most_a_refusal)
     seed = restless_seeds[_i];
     run_for(10, &errors_ms[0]);
     for (unsigned i = 0; i < 10; i++)
-        run_for(1 + random_below(8), &errors_ms[random_below(COUNT(errors_ms))]);
+        run_for(1 + random_below(8), &errors_ms[random_below((int)countof(errors_ms))]);
     change_writer_end_series(&writer);
 
     for (uint64_t i = 2; i < 2 * revision; i++) {
@@ -303,11 +303,11 @@ int main(void)
     TCase *all = new_cases("archive times");
 
     tcase_add_checked_fixture(all, begin_archive, remove_archive);
-    tcase_add_loop_test(all, a_time_selects_the_same_revision_as_in_the_history, 0, 10 * COUNT(errors_ms));
+    tcase_add_loop_test(all, a_time_selects_the_same_revision_as_in_the_history, 0, 10 * (int)countof(errors_ms));
     tcase_add_loop_test(all, a_period_that_ends_in_the_future_does_not_cover_the_skipped_time, 0, 2 * EVIDENCES);
     tcase_add_test(all, a_clock_that_was_behind_does_not_extend_the_archive_into_the_past);
     tcase_add_loop_test(all, a_period_that_begins_in_the_past_does_not_cover_the_skipped_time, 0, 2);
     tcase_add_test(all, a_cluster_that_has_been_idle_since_its_base_has_each_time);
-    tcase_add_loop_test(all, a_restless_clock_causes_at_most_a_refusal, 0, COUNT(restless_seeds));
+    tcase_add_loop_test(all, a_restless_clock_causes_at_most_a_refusal, 0, (int)countof(restless_seeds));
     return run_cases("archive times", all);
 }

@@ -1,4 +1,5 @@
 /* The secrets that a preview hides within a value. */
+#include <stdcountof.h>
 #include <stdlib.h>
 
 #include "../suite.h"
@@ -76,7 +77,7 @@ START_TEST(secrets_are_masked_and_the_rest_is_kept)
         {"$c['pwd'] => 'x';", "$c['pwd'] => '" M "';"},
     };
 
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
+    for (size_t i = 0; i < countof(rows); i++)
         assert_masked(view_of_text(rows[i][0]), rows[i][1]);
 }
 END_TEST
@@ -98,7 +99,7 @@ START_TEST(other_values_are_unchanged)
         "{\"password\": \"\", \"user\": \"u\"}",
     };
 
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++)
+    for (size_t i = 0; i < countof(rows); i++)
         assert_masked(view_of_text(rows[i]), rows[i]);
 }
 END_TEST
@@ -134,7 +135,7 @@ START_TEST(masking_keeps_the_lines)
         struct bytes value = {.limit = BYTES_NO_LIMIT};
 
         for (int count = rand_r(&seed) % 12; count >= 0; count--)
-            bytes_append_text(&value, pieces[(size_t)rand_r(&seed) % (sizeof pieces / sizeof pieces[0])]);
+            bytes_append_text(&value, pieces[(size_t)rand_r(&seed) % countof(pieces)]);
         struct bytes out = masked(bytes_view(&value));
         if (count_newlines(bytes_view(&out)) != count_newlines(bytes_view(&value)))
             ck_abort_msg("%.*s", (int)value.size, value.data);

@@ -1,4 +1,6 @@
 /* The largest group of voters that can all reach each other. */
+#include <stdcountof.h>
+
 #include "../suite.h"
 #include "ctl/cluster/mesh.h"
 
@@ -32,6 +34,6 @@ int main(void)
 {
     TCase *all = new_cases("mesh");
 
-    tcase_add_loop_test(all, every_pair_of_a_group_has_a_link, 0, (int)(sizeof rows / sizeof *rows));
+    tcase_add_loop_test(all, every_pair_of_a_group_has_a_link, 0, (int)countof(rows));
     return run_cases("mesh", all);
 }

@@ -1,4 +1,6 @@
 /* The warning for a value that lacks the format of its key's name. */
+#include <stdcountof.h>
+
 #include "../suite.h"
 #include "ctl/key_sets/syntax.h"
 
@@ -28,7 +30,7 @@ START_TEST(a_fault_has_its_line_and_never_quotes_the_value)
         {"a.yml", "a: &a 1\n---\nb: *a", "not valid YAML, at line 3: found an alias without an anchor"},
     };
 
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+    for (size_t i = 0; i < countof(rows); i++) {
         const struct why fault = fault_of(rows[i][0], view_of_text(rows[i][1]));
 
         ck_assert_str_eq(fault.text, rows[i][2]);
@@ -52,7 +54,7 @@ START_TEST(valid_values_and_other_names_have_no_fault)
         {"json", "{"},
     };
 
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+    for (size_t i = 0; i < countof(rows); i++) {
         const struct why fault = fault_of(rows[i][0], view_of_text(rows[i][1]));
 
         ck_assert_msg(fault.text[0] == '\0', "row %zu: %s", i, fault.text);
@@ -65,7 +67,7 @@ START_TEST(the_check_ends_at_its_limits)
 {
     static const char *const rows[][2] = {{"a.json", "["}, {"a.yaml", "["}, {"a.yaml", "%TAG ! !\n"}};
 
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+    for (size_t i = 0; i < countof(rows); i++) {
         struct bytes value = {.limit = BYTES_NO_LIMIT};
 
         for (int count = 0; count < 3000; count++)

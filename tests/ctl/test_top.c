@@ -1,5 +1,6 @@
 /* The tables of raftctl top, from answers of GET /activity. */
 #include <jansson.h>
+#include <stdcountof.h>
 #include <string.h>
 
 #include "../suite.h"
@@ -116,13 +117,13 @@ static json_t *awkward_activity(size_t row_count)
     json_auto_t *row = json_pack("{s:{s:i}}", "spent_us", "\033[2J", 1);
     json_auto_t *rows = json_array();
 
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+    for (size_t i = 0; i < countof(names); i++)
         json_object_set_new(row, names[i], json_string("a\033[2J\t\n\xe2\x80\xae and a long rest of the name"));
-    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
+    for (size_t i = 0; i < countof(keys); i++)
         json_object_set_new(row, keys[i], json_string("k%1B%5B2J%09%0A%00%FF%C2%9B/and/a/long/rest/of/the/key"));
     for (size_t i = 0; i < row_count; i++)
         json_array_append(rows, row);
-    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++)
+    for (size_t i = 0; i < countof(lists); i++)
         json_object_set(activity, lists[i], rows);
     return activity;
 }

@@ -1,4 +1,5 @@
 /* The check of a backup's checksum while it arrives in pieces. */
+#include <stdcountof.h>
 #include <sys/param.h>
 
 #include "../suite.h"
@@ -66,7 +67,7 @@ START_TEST(only_whole_lines_pass)
 
 int main(void)
 {
-    const int count = (int)(sizeof piece_sizes / sizeof *piece_sizes);
+    const int count = (int)countof(piece_sizes);
     TCase *all = new_cases("trailer");
 
     tcase_add_loop_test(all, only_a_whole_dump_passes, 0, count);

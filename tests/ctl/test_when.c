@@ -1,4 +1,5 @@
 /* The spellings that raftctl takes for -at and -to. */
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -52,7 +53,7 @@ START_TEST(revisions_and_times_with_a_date)
     };
 
     move_to(BERLIN);
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+    for (size_t i = 0; i < countof(cases); i++) {
         const struct when got = parse(cases[i][0]);
 
         ck_assert_msg(strcmp(got.text, cases[i][1]) == 0, "\"%s\" gives %s", cases[i][0], got.text);
@@ -78,7 +79,7 @@ START_TEST(a_number_with_a_unit_is_so_long_ago)
     static const char *const spellings[] = {"90m", "1h30m", "1.5h ago", "90 min AGO"};
     const uint64_t length_ms = UINT64_C(90) * 60 * 1000;
 
-    for (size_t i = 0; i < sizeof spellings / sizeof spellings[0]; i++) {
+    for (size_t i = 0; i < countof(spellings); i++) {
         const struct timestamp earliest = timestamp_of(clock_wall_ms() - length_ms);
         const struct when got = parse(spellings[i]);
         const struct timestamp latest = timestamp_of(clock_wall_ms() - length_ms);
@@ -150,7 +151,7 @@ START_TEST(zones_seconds_and_the_output_of_date)
     };
 
     move_to(BERLIN);
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+    for (size_t i = 0; i < countof(cases); i++) {
         const struct when got = parse(cases[i][0]);
 
         ck_assert_msg(strcmp(got.text, cases[i][1]) == 0, "\"%s\" gives %s", cases[i][0], got.text);
@@ -193,7 +194,7 @@ START_TEST(a_zone_that_is_not_found_refuses_the_times_that_need_it)
     struct when when;
     struct why why;
 
-    for (size_t i = 0; i < sizeof missing / sizeof missing[0]; i++) {
+    for (size_t i = 0; i < countof(missing); i++) {
         move_to(missing[i]);
         ck_assert_msg(when_parse("2026-12-26 14:30", &when, &why) != 0, "%s", missing[i]);
         ck_assert_ptr_nonnull(strstr(why.text, "TZ"));
@@ -201,7 +202,7 @@ START_TEST(a_zone_that_is_not_found_refuses_the_times_that_need_it)
         ck_assert_int_eq(when_parse("2026-12-26 14:30 UTC", &when, &why), 0);
         ck_assert_int_eq(when_parse("10m", &when, &why), 0);
     }
-    for (size_t i = 0; i < sizeof found / sizeof found[0]; i++) {
+    for (size_t i = 0; i < countof(found); i++) {
         move_to(found[i]);
         ck_assert_msg(when_parse("2026-12-26 14:30", &when, &why) == 0, "%s", found[i]);
         ck_assert_str_eq(when.text, "2026-12-26T14:30:00.000Z");

@@ -5,6 +5,7 @@
 #include <netinet/tcp.h>
 #include <nghttp2/nghttp2.h>
 #include <stdarg.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -607,7 +608,7 @@ static bool may_be_left_out(const char *name)
                                         "raft_term", "create_revision", "mod_revision", "version",
                                         "error",     "grpc_code",       "http_code",    "http_status"};
 
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+    for (size_t i = 0; i < countof(names); i++)
         if (strcmp(name, names[i]) == 0)
             return true;
     return false;

@@ -1,5 +1,6 @@
 /* The service Auth with users of the store (raftd-etcd(7), USERS AND ROLES). All that etcd 3.4 can
  * confirm is left to tests/e2e/etcd/api/compare_auth.py. */
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -230,7 +231,7 @@ START_TEST(maintenance_is_for_root_but_for_the_status_and_the_alarms)
     start_with_users();
     use_token(root.text);
     change("auth/role/grant", "{'name':'site', 'perm':{'permType':2, 'key':" ZERO_BYTE ", 'range_end':" ZERO_BYTE "}}");
-    for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++) {
+    for (size_t i = 0; i < countof(calls); i++) {
         use_token(web.text);
         post(calls[i][0], "%s", calls[i][1]);
         expect_error(PERMISSION_DENIED, DENIED);
@@ -268,7 +269,7 @@ START_TEST(a_user_of_the_file_shows_and_cannot_be_changed)
     expect("{'users':['boss', 'web']}");
     post("auth/user/get", "{'name':'boss'}");
     expect("{'roles':['root']}");
-    for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {
+    for (size_t i = 0; i < countof(changes); i++) {
         post(changes[i], "{'name':'boss', 'user':'boss', 'role':'root'}");
         expect_error(FAILED_PRECONDITION, OF_THE_FILE);
     }

@@ -2,6 +2,7 @@
  * real. The test stands for the leader's event loop, and so chooses when a response comes. */
 #include <inttypes.h>
 #include <stdatomic.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -103,7 +104,7 @@ START_TEST(the_leader_gets_only_the_hash_of_a_password)
     static const char *const methods[] = {"/etcdserverpb.Auth/UserAdd", "/etcdserverpb.Auth/UserChangePassword"};
 
     start_follower();
-    for (size_t i = 0; i < sizeof methods / sizeof methods[0]; i++) {
+    for (size_t i = 0; i < countof(methods); i++) {
         struct etcd_envelope request;
 
         open_stream(methods[i]);
@@ -128,7 +129,7 @@ START_TEST(the_leader_gets_no_hash_of_a_login_password)
                                          "a:0000000000000000000000000000000000000000000000000000000000000000"};
 
     start_follower();
-    for (size_t i = 0; i < sizeof logins / sizeof logins[0]; i++) {
+    for (size_t i = 0; i < countof(logins); i++) {
         struct bytes basic = {.limit = BYTES_NO_LIMIT};
         uint8_t hash[USERS_HASH_SIZE];
 
@@ -435,7 +436,7 @@ START_TEST(the_status_and_not_the_text_decides_whether_an_http_write_may_have_be
     };
 
     start_follower();
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+    for (size_t i = 0; i < countof(cases); i++) {
         const int fd = send_http("PUT /db/a");
 
         response_send_error(take_request().id, cases[i].status, cases[i].error);
@@ -481,7 +482,7 @@ START_TEST(a_large_change_outlasts_the_deadline_of_a_small_write)
 
     start_follower();
     age_ms = FORWARD_DEADLINE_MS;
-    for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {
+    for (size_t i = 0; i < countof(changes); i++) {
         const int fd = send_http(changes[i]);
         const struct etcd_envelope request = take_request();
 

@@ -1,6 +1,7 @@
 /* The services that tell about the member: Cluster, Maintenance and Health. Also the methods that
  * raftd does not serve, and what all methods answer if the member cannot serve them. */
 #include <openssl/evp.h>
+#include <stdcountof.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -167,7 +168,7 @@ START_TEST(the_only_voter_refuses_with_the_cause_and_the_next_step)
     start_member();
     post("lease/grant", "{'ID':7, 'TTL':600}");
     quarantine_store();
-    for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++) {
+    for (size_t i = 0; i < countof(requests); i++) {
         post(requests[i][0], "%s", requests[i][1]);
         expect_error(UNAVAILABLE, "the store is quarantined (a test says so); no other voter can repair it: stop raftd "
                                   "and run raftd recover -salvage DATADIR, or restore a backup");
@@ -291,7 +292,7 @@ START_TEST(a_method_that_is_not_served_names_the_way_of_raftd)
     };
 
     start_member();
-    for (size_t i = 0; i < sizeof ways / sizeof ways[0]; i++) {
+    for (size_t i = 0; i < countof(ways); i++) {
         post(ways[i][0], "{}");
         expect("{'code':%d, 'message':'etcdserver: raftd does not implement %s: %s'}", UNIMPLEMENTED, ways[i][0],
                ways[i][1]);
@@ -350,7 +351,7 @@ START_TEST(each_handler_passes_on_a_refusal_of_the_node)
 
     start_member();
     node_drain(member->node, TIMEOUT_MS);
-    for (size_t i = 0; i < sizeof calls / sizeof calls[0]; i++) {
+    for (size_t i = 0; i < countof(calls); i++) {
         post(calls[i][0], "%s", calls[i][1]);
         expect_error(UNAVAILABLE, "server stopped");
     }

@@ -1,4 +1,5 @@
 /* The JSON that the gateway takes: that of protobuf's mapping, and what etcd takes besides. */
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -7,9 +8,8 @@
 #include "etcd/message/message_json.h"
 #include "etcd/message/messages.h"
 
-#define COUNT(array) (sizeof(array) / sizeof(array)[0])
-#define REFUSED      "refused"
-#define TEXT_SIZE    200
+#define REFUSED   "refused"
+#define TEXT_SIZE 200
 
 struct example {
     const char *sent, *read;
@@ -73,7 +73,7 @@ START_TEST(an_integer_is_read_exactly_in_any_notation)
         {"", NULL},
     };
 
-    for (size_t i = 0; i < COUNT(numbers); i++) {
+    for (size_t i = 0; i < countof(numbers); i++) {
         char quoted[TEXT_SIZE / 2];
 
         snprintf(quoted, sizeof quoted, "\"%s\"", numbers[i].sent);
@@ -112,7 +112,7 @@ START_TEST(bytes_are_any_base64_or_an_array)
         {"1234", NULL},
     };
 
-    for (size_t i = 0; i < COUNT(keys); i++)
+    for (size_t i = 0; i < countof(keys); i++)
         check_field("key", keys[i].sent, keys[i].read);
 }
 END_TEST
@@ -144,7 +144,7 @@ START_TEST(only_a_list_has_several_objects)
     ck_assert_int_eq(message_list_from_json(etcd_lease_request, view_of_text(json), GATEWAY_VALUES_MIN, &list, &why),
                      0);
     rest = bytes_view(&list);
-    for (size_t i = 0; i < COUNT(ids); i++) {
+    for (size_t i = 0; i < countof(ids); i++) {
         struct etcd_lease_request q;
 
         ck_assert(pb_take(&rest, &message));

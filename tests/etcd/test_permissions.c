@@ -2,6 +2,7 @@
  * USERS). A process cannot forget its users, so these tests have a program of their own. */
 #include <openssl/evp.h>
 #include <pthread.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -202,7 +203,7 @@ static const struct {
 START_TEST(a_lease_is_renewed_and_listed_by_its_owner_and_by_writers_of_its_keys)
 {
     start_with_leases_of_web();
-    for (size_t i = 0; i < sizeof lease_users / sizeof lease_users[0]; i++) {
+    for (size_t i = 0; i < countof(lease_users); i++) {
         use_token(lease_users[i].user);
         post("lease/leases", "{}");
         expect("%s", lease_users[i].listed);
@@ -589,7 +590,7 @@ START_TEST(only_an_admin_changes_members_or_the_leader)
                                         "maintenance/transfer-leadership"};
 
     start_as("writer");
-    for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
+    for (size_t i = 0; i < countof(paths); i++) {
         post(paths[i], "{'ID':101, 'targetID':101}");
         expect_error(PERMISSION_DENIED, DENIED);
     }

@@ -1,5 +1,6 @@
 /* The method Txn of the service KV. */
 #include <stdarg.h>
+#include <stdcountof.h>
 #include <stdio.h>
 
 #include "../suite.h"
@@ -174,7 +175,7 @@ START_TEST(a_list_has_at_most_128_items_with_those_nested_in_it)
     static const char *const lists[][2] = {{"compare", IS_ABSENT("a")}, {"success", GET("a")}, {"failure", GET("a")}};
 
     start_member();
-    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
+    for (size_t i = 0; i < countof(lists); i++) {
         char *most = list_of(128, lists[i][1]), *more = list_of(129, lists[i][1]);
 
         post("kv/txn", "{'%s':%s}", lists[i][0], most);

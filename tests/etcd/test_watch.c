@@ -2,6 +2,7 @@
  *
  * A test shows that an event is not sent by the next message, which must be a later one. */
 #include <stdarg.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -76,7 +77,7 @@ START_TEST(a_watch_gets_its_range_and_nothing_else)
     };
 
     start_member();
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+    for (size_t i = 0; i < countof(cases); i++) {
         watch("%s", cases[i].range);
         put(cases[i].outside, "");
         put(cases[i].inside, "");
@@ -568,7 +569,7 @@ START_TEST(a_malformed_request_ends_the_stream)
     static const uint8_t requests[][3] = {{0x0a, 1, 0x18}, {0x12, 1, 0x08}};
 
     start_member();
-    for (size_t i = 0; i < sizeof requests / sizeof requests[0]; i++) {
+    for (size_t i = 0; i < countof(requests); i++) {
         watch("'key':<a>");
         send_protobuf(view_of(requests[i], sizeof requests[i]));
         receive_message();

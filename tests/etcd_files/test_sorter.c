@@ -1,4 +1,5 @@
 /* The sorter gives the last pair of each key in order, however many runs and merges that takes. */
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -116,8 +117,8 @@ END_TEST
 
 static void tests(TCase *tc)
 {
-    tcase_add_loop_test(tc, the_last_pair_of_each_key_comes_in_order, 0, sizeof memories / sizeof memories[0]);
-    tcase_add_loop_test(tc, older_pairs_follow_the_last_one, 0, sizeof memories / sizeof memories[0]);
+    tcase_add_loop_test(tc, the_last_pair_of_each_key_comes_in_order, 0, countof(memories));
+    tcase_add_loop_test(tc, older_pairs_follow_the_last_one, 0, countof(memories));
     tcase_add_test(tc, no_pairs_give_none);
 }
 

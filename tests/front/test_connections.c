@@ -1,6 +1,7 @@
 /* Connections with many requests, which the event loop serves beside each other. */
 #include <pthread.h>
 #include <signal.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -85,7 +86,7 @@ START_TEST(requests_of_all_kinds_share_a_connection)
         {"GET /db/k HTTP/1.1\r\n" HOST "Content-Length: 3\r\n\r\nabc", 200},
     };
 
-    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
+    for (size_t i = 0; i < countof(others); i++) {
         struct world *w = start_world(4, &patient);
         struct client *c = client_with_key(w);
 
@@ -418,7 +419,7 @@ START_TEST(a_wait_needs_a_time_and_a_tag)
     struct world *w = start_world(1, &patient);
     struct client *c = connect_client(w);
 
-    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
+    for (size_t i = 0; i < countof(bad); i++) {
         send_wait(c, "k", bad[i][0], bad[i][1]);
         ck_assert_msg(receive(c, false)->status == 400, "%s %s", bad[i][0], bad[i][1]);
     }

@@ -1,5 +1,6 @@
 /* The HTTP protocol: framing, limits, connections, start and stop. */
 #include <pthread.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -71,7 +72,7 @@ START_TEST(ambiguous_framing_is_refused)
     };
     struct world *w = start_world(1, &patient);
 
-    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++)
+    for (size_t i = 0; i < countof(bad); i++)
         expect_refusal(w, bad[i], 400);
     expect_refusal(w, "GET /db/k HTTP/2.0\r\nHost: x\r\n\r\n" SMUGGLED, 505);
     expect_refusal(w, "GET /db/k HTTP/1.x\r\nHost: x\r\n\r\n" SMUGGLED, 505);
@@ -94,7 +95,7 @@ START_TEST(malformed_chunks_are_refused)
     };
     struct world *w = start_world(1, &patient);
 
-    for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
+    for (size_t i = 0; i < countof(bad); i++) {
         struct client *c = connect_client(w);
 
         send_format(c, "PUT /db/k HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n%s" SMUGGLED, bad[i]);
@@ -325,7 +326,7 @@ START_TEST(connections_stay_or_end_as_asked)
     };
     struct world *w = start_world(4, &patient);
 
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+    for (size_t i = 0; i < countof(cases); i++) {
         struct client *c = connect_client(w);
         const struct response *a;
 
@@ -359,7 +360,7 @@ START_TEST(the_target_may_be_a_whole_uri)
     ck_assert_str_eq(send_request(w, "GET", "/db/a/", NULL, NULL)->body, "v");
     ck_assert_str_eq(send_request(w, "GET", "http://any.name/db/a/", NULL, NULL)->body, "v");
     ck_assert_int_eq(request_status(w, "GET", "http://[::1]?x"), 200);
-    for (size_t i = 0; i < sizeof elsewhere / sizeof elsewhere[0]; i++) {
+    for (size_t i = 0; i < countof(elsewhere); i++) {
         c = connect_client(w);
         send_text(c, "GET /livez HTTP/1.1\r\nHost: x\r\n\r\n");
         ck_assert_int_eq(receive(c, false)->status, 200);
@@ -395,7 +396,7 @@ START_TEST(there_are_no_files)
                                           "/x.shtml"};
     struct world *w = start_world(4, &patient);
 
-    for (size_t i = 0; i < sizeof targets / sizeof targets[0]; i++)
+    for (size_t i = 0; i < countof(targets); i++)
         ck_assert_msg(request_status(w, "GET", targets[i]) == 404, "%s", targets[i]);
     for (size_t length = 100; length < 15000; length += length / 4) {
         char *target = calloc(1, length + 2);
@@ -441,7 +442,7 @@ START_TEST(head_responses_have_no_body)
     struct client *c = connect_client(w);
 
     fake_set(w->node, view_of_text("k"), view_of_text("value"));
-    for (size_t i = 0; i < sizeof paths / sizeof paths[0]; i++) {
+    for (size_t i = 0; i < countof(paths); i++) {
         int status;
 
         send_format(c, "HEAD %s HTTP/1.1\r\nHost: x\r\n\r\nGET %s HTTP/1.1\r\nHost: x\r\n\r\n", paths[i], paths[i]);
@@ -487,10 +488,10 @@ START_TEST(no_page_of_another_site_may_write)
     struct world *w = start_world(4, &patient);
 
     for (size_t m = 0; m < 3; m++) {
-        for (size_t i = 0; i < sizeof others / sizeof others[0]; i++)
+        for (size_t i = 0; i < countof(others); i++)
             ck_assert_int_eq(send_request(w, methods[m], "/db/k", others[i], "v")->status, 403);
-        ck_assert_uint_eq(w->fake->writes, m * sizeof ours / sizeof ours[0]);
-        for (size_t i = 0; i < sizeof ours / sizeof ours[0]; i++)
+        ck_assert_uint_eq(w->fake->writes, m * countof(ours));
+        for (size_t i = 0; i < countof(ours); i++)
             ck_assert_int_ne(send_request(w, methods[m], "/db/k", ours[i], "v")->status, 403);
     }
     ck_assert_int_eq(send_request(w, "GET", "/livez", "Sec-Fetch-Site: cross-site\r\n", NULL)->status, 200);
@@ -522,9 +523,9 @@ START_TEST(a_local_server_refuses_browsers_that_use_a_public_name)
 
     for (int is_private = 0; is_private < 2; is_private++) {
         w->apis->context->options.local_only = is_private != 0;
-        for (size_t i = 0; i < sizeof ours / sizeof ours[0]; i++)
+        for (size_t i = 0; i < countof(ours); i++)
             ck_assert_int_eq(request_as_host(w, ours[i], browser), 200);
-        for (size_t i = 0; i < sizeof theirs / sizeof theirs[0]; i++) {
+        for (size_t i = 0; i < countof(theirs); i++) {
             ck_assert_msg(request_as_host(w, theirs[i], browser) == (is_private ? 403 : 200), "%s", theirs[i]);
             ck_assert_int_eq(request_as_host(w, theirs[i], ""), 200); /* not from a browser */
         }

@@ -1,5 +1,6 @@
 /* Which tenant's request gets the next worker. */
 #include <limits.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -110,7 +111,7 @@ START_TEST(each_arrival_finds_a_part_of_the_reserve)
         {1, "a", "1 "},
     };
 
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+    for (size_t i = 0; i < countof(rows); i++) {
         char shares[64] = "";
 
         begin(rows[i].workers);

@@ -3,6 +3,7 @@
  * crash could make untrue.
  *
  * The peers may send false messages, with one exception: a snapshot holds committed entries. */
+#include <stdcountof.h>
 #include <stdlib.h>
 
 #include "base/check.h"
@@ -92,7 +93,7 @@ static uint16_t choose_config(void)
     static const uint16_t usual[] = {13, 1, 4, 40, 121, 364, 14, 22, 12, 67};
     uint8_t which = choose_byte(&w.in);
 
-    return which < 0xc0 ? usual[which % (sizeof usual / sizeof *usual)] : (uint16_t)(which << 8 | choose_byte(&w.in));
+    return which < 0xc0 ? usual[which % countof(usual)] : (uint16_t)(which << 8 | choose_byte(&w.in));
 }
 
 /* ---- start and crash ---- */
@@ -237,7 +238,7 @@ static void deliver(void)
                                                    RAFT_SNAPSHOT,
                                                    RAFT_REQUEST_VOTE_RESPONSE,
                                                    RAFT_TIMEOUT_NOW};
-    struct raft_message m = {.type = types[choose(&w.in, sizeof types / sizeof *types)], .to = SELF};
+    struct raft_message m = {.type = types[choose(&w.in, countof(types))], .to = SELF};
     struct raft_head heads[BATCH_MAX] = {};
     struct raft_config configs[BATCH_MAX];
     uint16_t numbers[BATCH_MAX] = {};

@@ -1,6 +1,7 @@
 /* A whole member without threads, disks and sockets: arbitrary frames in any order between the
  * rounds of its tasks. No frame ends it, and its parts stay consistent. As in fuzz_core.c, a
  * snapshot holds committed entries. */
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -263,7 +264,7 @@ static void deliver_one_message(unsigned link)
                                                    RAFT_REQUEST_VOTE_RESPONSE,
                                                    RAFT_APPEND_ENTRIES};
     struct raft_message m = {
-        .type = types[choose(&w.in, sizeof types / sizeof *types)], .from = w.links[link].hello.from, .to = SELF};
+        .type = types[choose(&w.in, countof(types))], .from = w.links[link].hello.from, .to = SELF};
     static struct incoming *in;
     struct refusal refusal;
     struct bytes out;

@@ -9,6 +9,7 @@
 #include <nghttp2/nghttp2.h>
 #include <openssl/crypto.h>
 #include <signal.h>
+#include <stdcountof.h>
 #include <sys/param.h>
 #include <sys/socket.h>
 
@@ -27,7 +28,6 @@
 #define GRPC_FRAME_BYTES 5  /* before each message */
 #define CALLS            16 /* of one input */
 #define FRAME_HEAD       9
-#define RPC_METHODS      (sizeof methods / sizeof methods[0])
 #define PB               "/etcdserverpb."
 
 static const struct method_paths {
@@ -290,8 +290,8 @@ static void open_call(nghttp2_session *s, const struct method_paths *method)
                            {":scheme", "http"},
                            {"content-type", "application/grpc"},
                            {"hasleader", "true"}};
-    nghttp2_nv fields[sizeof lines / sizeof lines[0]];
-    const size_t count = sizeof fields / sizeof fields[0];
+    nghttp2_nv fields[countof(lines)];
+    const size_t count = countof(fields);
 
     snprintf(lines[0][1], sizeof lines[0][1], "%s", method->grpc);
     for (size_t i = 0; i < count; i++)
@@ -311,7 +311,7 @@ static void act(int fd, nghttp2_session *s, struct choices *c)
     struct client_call *call = &calls[which];
 
     if (action == OPEN && call_count < CALLS) {
-        open_call(s, &methods[choose(c, RPC_METHODS)]);
+        open_call(s, &methods[choose(c, countof(methods))]);
     } else if (action == OPEN || action == SETTLE) {
         settle(fd, s);
     } else if (action == CANCEL && !call->cancelled) {
@@ -397,7 +397,7 @@ static bool is_refusal_with_500(void)
     static const char *const texts[] = {"\"election: no leader\"", "\"election: not leader\"",
                                         " field must be provided\"", "\"bcrypt: password length exceeds 72 bytes\""};
 
-    for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
+    for (size_t i = 0; i < countof(texts); i++)
         if (memmem(received.data, received.size, texts[i], strlen(texts[i])) != NULL)
             return true;
     return false;
@@ -405,7 +405,7 @@ static bool is_refusal_with_500(void)
 
 static void post(int fd, struct choices *c)
 {
-    const struct method_paths *m = &methods[choose(c, RPC_METHODS)];
+    const struct method_paths *m = &methods[choose(c, countof(methods))];
     bool watches = m->response == etcd_watch_response;
     struct bytes request = {.limit = SIZE_MAX / 2};
 

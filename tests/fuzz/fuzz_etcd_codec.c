@@ -1,6 +1,7 @@
 /* Each message of etcd's API, from protobuf and from JSON. An accepted message must come back from
  * its own encoding, and its JSON must be valid. The first byte chooses the message. */
 #include <jansson.h>
+#include <stdcountof.h>
 #include <string.h>
 
 #include "base/check.h"
@@ -110,7 +111,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     if (size == 0)
         return 0;
-    fields = tables[data[0] % (sizeof tables / sizeof(const struct pb_field *))];
+    fields = tables[data[0] % countof(tables)];
     check_message(fields, view_of(data + 1, size - 1));
     if (message_from_json(fields, view_of(data + 1, size - 1), GATEWAY_VALUES_MIN, &message, &why) == 0) {
         CHECK(pb_decode(fields, bytes_view(&message), &m));

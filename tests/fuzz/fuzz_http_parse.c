@@ -1,6 +1,7 @@
 /* Small parsers of HTTP requests: keys, conditions, queries, media types, the depth of
  * JSON, UTF-8, permissions. */
 #include <jansson.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -82,12 +83,12 @@ static void check_conditions(const char *text)
     CHECK(etag_list_match(text, 17) != TAG_MALFORMED);
     CHECK(match != COMMAND_IF_REVISION || expected == UINT64_MAX || etag_list_match(text, expected) == TAG_MATCHES);
     tags[5] = expected != UINT64_MAX ? expected : 0;
-    for (size_t i = 0; i < sizeof tags / sizeof tags[0]; i++)
+    for (size_t i = 0; i < countof(tags); i++)
         CHECK(!lets_through(match, expected, tags[i]) || etag_conditions_hold(text, NULL, tags[i]));
     if (etag_write_condition(NULL, text, &none_match, &other) != 0)
         return;
     tags[6] = other;
-    for (size_t i = 0; i < sizeof tags / sizeof tags[0]; i++) {
+    for (size_t i = 0; i < countof(tags); i++) {
         CHECK(!lets_through(none_match, other, tags[i]) || etag_conditions_hold(NULL, text, tags[i]));
         CHECK(etag_conditions_hold(text, NULL, tags[i]) != etag_conditions_hold(NULL, text, tags[i]));
     }
@@ -107,7 +108,7 @@ static void check_parameters(const char *query)
     }
     for (const char *p = query; *p != '\0'; p += *p == '&')
         expected += (size_t)(strcspn(p, "&") > 0), p += strcspn(p, "&");
-    for (size_t i = 0; i < sizeof known / sizeof known[0]; i++)
+    for (size_t i = 0; i < countof(known); i++)
         expected -= text_query(view_of_text(query), known[i], &value);
     CHECK(expected == 0);
 }

@@ -2,6 +2,7 @@
  * valid one, the permission to a range is never more than the permissions to its keys.
  *
  * The input is the file, and also the value of an Authorization header. */
+#include <stdcountof.h>
 #include <string.h>
 
 #include "auth/users.h"
@@ -32,7 +33,7 @@ static void check_ranges(const struct user *u, enum permission_type permission)
 {
     /* They ascend; the last is the end without a bound. */
     static const char *const keys[] = {"", "a", "a\x01", "aa", "a\xff", "b", "ba", "c", "\xff", "\xff\xff", ""};
-    const size_t count = sizeof keys / sizeof keys[0];
+    const size_t count = countof(keys);
 
     for (size_t begin = 0; begin < count; begin++) {
         bool all = true;

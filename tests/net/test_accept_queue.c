@@ -1,5 +1,6 @@
 /* The accept queue, and the secret that members share. */
 #include <poll.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -163,7 +164,7 @@ START_TEST(many_idle_connections_do_not_block_a_member)
     int member = -1;
 
     /* Each greeting lets in as many as the listener's backlog takes. */
-    for (unsigned i = 0; i < sizeof idle / sizeof *idle; i++) {
+    for (unsigned i = 0; i < countof(idle); i++) {
         idle[i] = connected(&e);
         if (i % 64 != 63)
             continue;
@@ -174,7 +175,7 @@ START_TEST(many_idle_connections_do_not_block_a_member)
         socket_close(member);
     }
     ck_assert(is_shown_out(idle[0]));
-    for (unsigned i = 0; i < sizeof idle / sizeof *idle; i++)
+    for (unsigned i = 0; i < countof(idle); i++)
         socket_close(idle[i]);
     close_entrance(&e);
 }
@@ -295,7 +296,7 @@ START_TEST(one_common_secret_of_several_is_enough)
     const struct secret *const pairs[][2] = {{&old, &both},    {&both, &old},   {&both, &turned},
                                              {&turned, &both}, {&turned, &new}, {&new, &turned}};
 
-    for (size_t i = 0; i < sizeof pairs / sizeof *pairs; i++) {
+    for (size_t i = 0; i < countof(pairs); i++) {
         ck_assert_int_eq(meet(&s, pairs[i][0], l, pairs[i][1], &refusal), 0);
         ck_assert_int_eq(send_text(l, "protected", &refusal), 0);
         expect_text(s.link, "protected");
@@ -330,7 +331,7 @@ START_TEST(a_member_without_the_secret_is_refused_with_a_reason)
     const struct secret *const pairs[][2] = {{&one, &none}, {&none, &one}, {&one, &other}, {&other, &one}};
     struct link *l = link_new();
 
-    for (size_t i = 0; i < sizeof pairs / sizeof *pairs; i++) {
+    for (size_t i = 0; i < countof(pairs); i++) {
         struct refusal refusal = {};
         struct side s;
 
@@ -697,7 +698,7 @@ START_TEST(a_secret_is_the_same_in_each_text_format)
     struct why why;
 
     ck_assert_int_eq(load("0123456789abcdef\n", 0600, &clean, &why), 0);
-    for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
+    for (size_t i = 0; i < countof(forms); i++) {
         ck_assert_int_eq(load(forms[i], 0600, &found, &why), 0);
         ck_assert_msg(found.lines == 1, "form %zu has %u secrets", i, found.lines);
         ck_assert_mem_eq(found.keys[0], clean.keys[0], SECRET_KEY_SIZE);
@@ -743,7 +744,7 @@ START_TEST(a_secret_in_utf16_is_refused_with_a_reason)
     struct secret found;
     struct why why;
 
-    for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
+    for (size_t i = 0; i < countof(forms); i++) {
         ck_assert_int_eq(load_bytes(forms[i], 0600, &found, &why), ERR_INVALID);
         ck_assert_ptr_nonnull(strstr(why.text, "is UTF-16"));
     }

@@ -1,4 +1,5 @@
 /* The beginning of a connection: greetings and refusals. */
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -124,7 +125,7 @@ START_TEST(large_frames_are_refused_before_the_greeting)
 {
     static const uint32_t sizes[] = {FRAME_GREETING_MAX + 1, FRAME_PAYLOAD_MAX, INT32_MAX, UINT32_MAX - 24, UINT32_MAX};
 
-    for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++) {
+    for (size_t i = 0; i < countof(sizes); i++) {
         uint8_t header[FRAME_HEADER_SIZE];
 
         frame_header_encode(FRAME_HELLO, sizes[i], 0, header);

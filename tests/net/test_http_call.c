@@ -2,6 +2,7 @@
 
 #include <pthread.h>
 #include <signal.h>
+#include <stdcountof.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -72,7 +73,7 @@ START_TEST(responses_are_parsed_and_every_prefix_is_incomplete)
         {"HTTP/1.1 500 Oops\r\nX:\r\n\r\n", "", "", 500, true},
     };
 
-    for (size_t i = 0; i < sizeof responses / sizeof *responses; i++)
+    for (size_t i = 0; i < countof(responses); i++)
         expect_parsed(&responses[i]);
     bytes_clear(&body);
 }
@@ -107,7 +108,7 @@ START_TEST(other_protocols_are_malformed)
         "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nab\r\n",
     };
 
-    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++)
+    for (size_t i = 0; i < countof(wrong); i++)
         ck_assert_msg(parse(wrong[i], false) == ERR_MALFORMED, "%s", wrong[i]);
     bytes_clear(&body);
 }
@@ -316,7 +317,7 @@ START_TEST(responses_may_have_any_framing_and_come_in_pieces)
         "HTTP/1.1 200 OK\r\n\r\nhello",
     };
 
-    for (size_t i = 0; i < sizeof same / sizeof *same; i++) {
+    for (size_t i = 0; i < countof(same); i++) {
         for (size_t piece = 0; piece < 3; piece++) {
             struct result r = call_one(same[i], piece);
 
@@ -403,7 +404,7 @@ START_TEST(a_redirection_to_another_scheme_is_malformed)
                                         "http://h:x/", "http://a b/",  "http://u@h/x", "/a b",      "/a\x01",
                                         "?x",          "http://h:1?x", "http://[::1/"};
 
-    for (size_t i = 0; i < sizeof wrong / sizeof *wrong; i++) {
+    for (size_t i = 0; i < countof(wrong); i++) {
         char response[256];
         struct result r;
 
@@ -586,7 +587,7 @@ START_TEST(an_unusual_request_line_has_the_root_as_its_target)
     static const char *const requests[] = {"GET \r\n\r\n",    "GET /a\tb HTTP/1.1\r\n", "GET http://x/ HTTP/1.1\r\n",
                                            "GET /no-end\r\n", "POST  / HTTP/1.1\r\n",   "POSTX\r\n\r\n"};
 
-    for (size_t i = 0; i < sizeof requests / sizeof *requests; i++) {
+    for (size_t i = 0; i < countof(requests); i++) {
         ck_assert_int_ge(parse_request(requests[i]), 0);
         ck_assert_msg(view_equal(asked.target, view_of_text("/")), "%s", requests[i]);
     }

@@ -2,6 +2,7 @@
 
 #include <netinet/tcp.h>
 #include <signal.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -211,12 +212,12 @@ START_TEST(an_invalid_or_too_large_frame_ends_the_link)
 {
     static const uint32_t sizes[] = {FRAME_PAYLOAD_MAX + 1, INT32_MAX, UINT32_MAX};
 
-    for (size_t i = 0; i <= sizeof sizes / sizeof *sizes; i++) {
+    for (size_t i = 0; i <= countof(sizes); i++) {
         uint8_t header[FRAME_HEADER_SIZE] = "POST / HTTP/1.1\r\n";
         int client;
         struct link *l = a_receiver(&client);
 
-        if (i < sizeof sizes / sizeof *sizes)
+        if (i < countof(sizes))
             frame_header_encode(FRAME_MESSAGE, sizes[i], 0, header);
         loopback_send(client, header, sizeof header);
         ck_assert_int_eq(receive(l, WAIT), ERR_IN_TRANSIT);
@@ -762,10 +763,10 @@ int main(void)
                                   a_short_frame_waits_for_the_bytes_queued_before_it,
                                   each_byte_of_an_incomplete_frame_is_reported,
                                   a_frame_that_has_stalled_is_not_reported_again};
-    int failed = run_suite("link", links, sizeof links / sizeof *links);
+    int failed = run_suite("link", links, countof(links));
 
     signal(SIGPIPE, SIG_IGN); /* as main.c does */
     for (protection = UNPROTECTED; protection < PROTECTIONS; protection++)
-        failed |= run_suite(names[protection], pairs, sizeof pairs / sizeof *pairs);
+        failed |= run_suite(names[protection], pairs, countof(pairs));
     return failed;
 }

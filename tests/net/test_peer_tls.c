@@ -1,5 +1,6 @@
 /* Links with peer certificates. tests/e2e/server/peer-certificates.sh covers whole servers. */
 #include <signal.h>
+#include <stdcountof.h>
 
 #include "../suite.h"
 #include "certificates.h"
@@ -94,12 +95,12 @@ START_TEST(unfinished_handshakes_do_not_block_a_member)
 
     enable("DNS:alpha,IP:127.0.0.1", DAY_S);
     open_port(&h);
-    for (size_t i = 0; i < sizeof stalled / sizeof stalled[0]; i++) {
+    for (size_t i = 0; i < countof(stalled); i++) {
         ck_assert_int_eq(socket_connect(&h.at, socket_wait_for(WAIT, -1), &stalled[i]), 0);
         loopback_send_text(stalled[i], "\x16\x03\x01\x01\x01");
     }
     ck_assert_int_eq(greet(&h, "alpha:1", &refusal), 0);
-    for (size_t i = 0; i < sizeof stalled / sizeof stalled[0]; i++)
+    for (size_t i = 0; i < countof(stalled); i++)
         socket_close(stalled[i]);
 }
 END_TEST

@@ -7,6 +7,7 @@
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <pthread.h>
+#include <stdcountof.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -124,7 +125,7 @@ START_TEST(a_name_is_resolved_at_each_connect)
 
     moving_to = NULL;
     ck_assert_int_eq(socket_connect(&at, socket_wait_for(WAIT, -1), &fd), ERR_RESOLVE);
-    for (unsigned i = 0; i < sizeof hosts / sizeof hosts[0]; i++) {
+    for (unsigned i = 0; i < countof(hosts); i++) {
         int listener = -1, server = -1, client = -1;
 
         if (socket_listen(hosts[i], 0, &listener, &why) != 0) {

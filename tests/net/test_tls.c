@@ -4,6 +4,7 @@
 #include <openssl/pem.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -246,7 +247,7 @@ START_TEST(other_protocols_are_named)
     static const char *const greetings[] = {"HTTP/1.1 400 Bad Request\r\n\r\n", "GET / HTTP/1.1\r\n\r\n", "RFD1 0000"};
     const char *ca = certificate_make(NULL, "DNS:a", DAY_S);
 
-    for (size_t i = 0; i < sizeof greetings / sizeof *greetings; i++) {
+    for (size_t i = 0; i < countof(greetings); i++) {
         struct pair p = connect_pair(ca, ca, "a");
         char c;
 

@@ -16,6 +16,7 @@
  * When a rule is broken, the search is repeated with separate states, breadth first, and prints the
  * shortest way. */
 #include <signal.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -387,7 +388,7 @@ static void found(const struct world *from)
     __builtin_prefetch(f->place);
     for (unsigned link = 0; link < LINKS; link++)
         memcpy(f->delayed.bits[link_after(turn, link)], carried.bits[link], sizeof carried.bits[link]);
-    if (++waiting_count == sizeof waiting / sizeof *waiting)
+    if (++waiting_count == countof(waiting))
         enter_all();
 }
 

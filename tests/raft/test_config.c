@@ -1,6 +1,8 @@
 /* test_config.c -- membership: one change at a time, in force when appended [dissertation 4]. */
 #include "world.h"
 
+#include <stdcountof.h>
+
 static raft_index change(struct raft *r, struct raft_config c)
 {
     return raft_propose(r, now, RAFT_CONFIG, &c);
@@ -75,7 +77,7 @@ START_TEST(reconfigurations_are_single)
 
     cases[13].next.members[cases[13].next.count++] = (struct raft_member){.id = 3, .role = RAFT_VOTER};
     cases[14].next.members[0].id = 0;
-    for (unsigned i = 0; i < sizeof cases / sizeof cases[0]; i++)
+    for (unsigned i = 0; i < countof(cases); i++)
         ck_assert_int_eq(raft_may_reconfigure(r, &cases[i].next), cases[i].response);
     raft_free(r);
 }

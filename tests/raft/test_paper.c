@@ -3,6 +3,8 @@
  * "dissertation". */
 #include "world.h"
 
+#include <stdcountof.h>
+
 /* ---- 5.1: terms ---- */
 
 /* 5.1: a server that sees a higher term takes it over; a leader or a candidate becomes a
@@ -126,7 +128,7 @@ START_TEST(majority_of_votes_makes_a_leader)
     } cases[] = {{1, 0, true},  {2, 0, false}, {2, 1, true},  {3, 0, false}, {3, 1, true},
                  {4, 1, false}, {4, 2, true},  {5, 1, false}, {5, 2, true}};
 
-    for (unsigned i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+    for (unsigned i = 0; i < countof(cases); i++) {
         struct raft *r = a_candidate(.voters = cases[i].voters, .term = 1);
 
         for (unsigned g = 0; g < cases[i].grants; g++)
@@ -232,7 +234,7 @@ START_TEST(majority_commits)
         bool commits;
     } cases[] = {{1, 0, true}, {3, 0, false}, {3, 1, true}, {4, 1, false}, {4, 2, true}, {5, 1, false}, {5, 2, true}};
 
-    for (unsigned i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+    for (unsigned i = 0; i < countof(cases); i++) {
         struct raft *r = a_leader(.voters = cases[i].voters, .term = 1);
 
         propose(r);
@@ -274,7 +276,7 @@ START_TEST(consistency_check)
         bool ok;
     } cases[] = {{{0, 0}, true}, {{1, 1}, true}, {{2, 2}, true}, {{3, 2}, false}, {{2, 1}, false}, {{3, 3}, false}};
 
-    for (unsigned i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+    for (unsigned i = 0; i < countof(cases); i++) {
         struct raft *r = a_follower(.voters = 3, .term = 3, .log = "12");
         struct raft_message m;
 
@@ -296,7 +298,7 @@ START_TEST(logs_of_figure_7_are_repaired)
                                        "11122233333", ""};
     static const char leader_log[] = "1114455666";
 
-    for (unsigned i = 0; i < sizeof logs / sizeof logs[0]; i++) {
+    for (unsigned i = 0; i < countof(logs); i++) {
         struct raft *leader = a_leader(.voters = 3, .term = 8, .log = leader_log);
         struct raft *r = a_follower(.self = 2, .voters = 3, .term = 7, .log = logs[i]);
         unsigned trips = 0;
@@ -413,7 +415,7 @@ START_TEST(vote_needs_a_log_that_is_up_to_date)
     } cases[] = {{{0, 0}, false}, {{9, 1}, false}, {{2, 2}, false}, {{3, 2}, true}, {{4, 2}, true}, {{1, 3}, true}};
 
     for (unsigned pre = 0; pre < 2; pre++)
-        for (unsigned i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        for (unsigned i = 0; i < countof(cases); i++) {
             struct raft *r = a_follower(.voters = 3, .term = 3, .log = "122");
 
             receive(r, vote(.from = 2, .term = 4, .last = cases[i].last, .pre = pre != 0));

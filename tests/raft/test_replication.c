@@ -2,6 +2,8 @@
  * transfer. */
 #include "world.h"
 
+#include <stdcountof.h>
+
 /* Responses are sent first: a vote before an acknowledgement, both before entries. */
 START_TEST(responses_are_sent_before_entries)
 {
@@ -426,7 +428,7 @@ START_TEST(events_are_in_order)
                                                  RAFT_EVENT_PEER,         RAFT_EVENT_PEER,      RAFT_EVENT_LEADER};
     struct raft_event e;
 
-    for (unsigned i = 0; i < sizeof story / sizeof story[0]; i++) {
+    for (unsigned i = 0; i < countof(story); i++) {
         ck_assert(raft_next_event(r, &e));
         ck_assert_int_eq(e.type, story[i]);
     }

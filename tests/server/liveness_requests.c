@@ -1,6 +1,7 @@
 #include "liveness_requests.h"
 
 #include <stdatomic.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,10 +20,9 @@
 #define KEYS_MAX   60000u
 #define SOME_PRIME 1000003u
 
-#define ONE_OF(...) one_of((const unsigned[]){__VA_ARGS__}, sizeof((const unsigned[]){__VA_ARGS__}) / sizeof(unsigned))
+#define ONE_OF(...) one_of((const unsigned[]){__VA_ARGS__}, countof((const unsigned[]){__VA_ARGS__}))
 #define NTH(n, ...)                                                                                                    \
-    nth(n, (const struct request_kind[]){__VA_ARGS__},                                                                 \
-        sizeof((const struct request_kind[]){__VA_ARGS__}) / sizeof(struct request_kind))
+    nth(n, (const struct request_kind[]){__VA_ARGS__}, countof((const struct request_kind[]){__VA_ARGS__}))
 
 static struct shape shape;
 static uint8_t zeros[OPTIONS_VALUE_SIZE_MAX];

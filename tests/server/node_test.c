@@ -3,6 +3,7 @@
 #include <netinet/in.h>
 #include <pthread.h>
 #include <signal.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -71,7 +72,7 @@ void begin_test(void)
 
 void end_test(void)
 {
-    for (size_t i = 0; i < sizeof servers / sizeof servers[0]; i++)
+    for (size_t i = 0; i < countof(servers); i++)
         release_peer_port(i);
     temp_remove(temp_path(""));
 }

@@ -2,6 +2,8 @@
  * the gate consults are replaced, so that each reason can hold alone. */
 #include "server/state/availability.h"
 
+#include <stdcountof.h>
+
 #include "../suite.h"
 #include "server/state/deliver.h"
 #include "server/state/shared.h"
@@ -58,13 +60,12 @@ enum fact {
 static const enum service_use columns[] = {
     USE_PROPOSAL, USE_WRITE,  USE_MEMBERSHIP, USE_READ,       USE_LOCAL_READ,        USE_WATCH,
     USE_BACKUP,   USE_READYZ, USE_LEADER,     USE_CONNECTION, USE_DEADLINE_EXTENSION};
-#define COLUMNS (sizeof columns / sizeof columns[0])
-static_assert(COLUMNS == SERVICE_USES, "each use has a column");
+static_assert(countof(columns) == SERVICE_USES, "each use has a column");
 
 struct row {
     unsigned facts, unless;
     const char *message; /* its beginning */
-    enum service_code codes[COLUMNS];
+    enum service_code codes[countof(columns)];
 };
 
 /* The codes are in the order of `columns`. */
@@ -134,7 +135,6 @@ static const struct row rows[] = {
      {OK,       OK,       OK,       OK,       OK,       OK,       OK,       NOT_READY,OK,       OK,       OK}},
 };
 /* clang-format on */
-#define ROWS (sizeof rows / sizeof rows[0])
 
 static unsigned facts;
 
@@ -304,7 +304,7 @@ static const struct row *first_row_that_forbids(size_t column)
 {
     static const struct row none = {.message = ""};
 
-    for (const struct row *row = rows; row < rows + ROWS; row++) {
+    for (const struct row *row = rows; row < rows + countof(rows); row++) {
         const bool holds = (facts & (row->facts | row->unless)) == row->facts;
 
         if (holds && row->codes[column] != OK)
@@ -315,7 +315,7 @@ static const struct row *first_row_that_forbids(size_t column)
 
 static void check_all_uses(const struct shared *s)
 {
-    for (size_t column = 0; column < COLUMNS; column++) {
+    for (size_t column = 0; column < countof(columns); column++) {
         const struct row *row = first_row_that_forbids(column);
         struct why why = {};
         const enum service_code code = availability_explain(s, columns[column], 1, &why);
@@ -329,21 +329,21 @@ static void check_all_uses(const struct shared *s)
 
 START_TEST(a_healthy_leader_permits_every_use)
 {
-    for (size_t column = 0; column < COLUMNS; column++)
+    for (size_t column = 0; column < countof(columns); column++)
         ck_assert_int_eq(availability_explain(member_with(0), columns[column], 1, NULL), SERVICE_OK);
 }
 END_TEST
 
 START_TEST(each_reason_forbids_its_uses)
 {
-    for (size_t i = 0; i < ROWS; i++)
+    for (size_t i = 0; i < countof(rows); i++)
         check_all_uses(member_with(rows[i].facts));
 }
 END_TEST
 
 START_TEST(the_earlier_of_two_reasons_decides)
 {
-    for (size_t i = 0; i < ROWS; i++)
+    for (size_t i = 0; i < countof(rows); i++)
         for (size_t j = 0; j < i; j++)
             check_all_uses(member_with(rows[i].facts | rows[j].facts));
 }

@@ -1,5 +1,6 @@
 /* The order of uploads, the number that survives a restart, the weekly refresh, and the results of
  * requests for a backup. */
+#include <stdcountof.h>
 #include <stdlib.h>
 
 #include "../suite.h"
@@ -41,7 +42,7 @@ static const struct {
 
 START_TEST(files_are_tried_in_order_and_sent_names_an_upload)
 {
-    for (size_t row = 0; row < sizeof queues / sizeof queues[0]; row++) {
+    for (size_t row = 0; row < countof(queues); row++) {
         struct backup_queue q = {.requested = queues[row].requested, .urgent = queues[row].urgent};
         struct backup_upload *next = NULL;
 
@@ -100,7 +101,7 @@ static const struct {
 
 START_TEST(either_clock_makes_one_refresh_due)
 {
-    for (size_t row = 0; row < sizeof ages / sizeof ages[0]; row++) {
+    for (size_t row = 0; row < countof(ages); row++) {
         const struct backup_clocks later = {ages[row].at.now + DAY_MS, ages[row].at.wall_ms + DAY_MS};
         struct backup_uploader u;
 

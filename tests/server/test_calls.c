@@ -1,5 +1,6 @@
 /* Asynchronous writes and reads of keys (service_calls.c), on whole nodes. */
 #include <poll.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -496,7 +497,7 @@ START_TEST(no_key_is_served_on_an_old_store)
     ck_assert_int_eq(result.code, SERVICE_NO_LEADER);
     service_scan_barrier(n, SERVICE_STALE, deadline_ms, &result);
     ck_assert_int_eq(result.code, SERVICE_NOT_READY);
-    for (size_t i = 0; i < sizeof all / sizeof all[0]; i++) {
+    for (size_t i = 0; i < countof(all); i++) {
         service_get(n, w.key, all[i], deadline_ms, &value, &result);
         ck_assert_int_eq(result.code, SERVICE_NOT_READY);
         ck_assert_ptr_nonnull(strstr(result.text, "the store has format 4"));

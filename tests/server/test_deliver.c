@@ -2,6 +2,7 @@
  * membership. */
 #include "server/state/deliver.h"
 
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -598,7 +599,7 @@ START_TEST(absurd_terms_are_refused)
 
     member_open(&m, 1, 3, CLOSED_PORT);
     before = status_of(&m).term;
-    for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
+    for (size_t i = 0; i < countof(types); i++) {
         struct raft_message message = {.type = types[i], .from = 2, .to = 1, .term = ENTRY_POSITION_LIMIT - 1};
 
         ck_assert_int_eq(deliver(&m, &h, &message, NULL, 0), ERR_MALFORMED);

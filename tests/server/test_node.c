@@ -1,6 +1,7 @@
 /* Whole nodes: one and three members, loss of the leader and of the quorum, drains and stops. */
 #include <pthread.h>
 #include <stdatomic.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -107,7 +108,7 @@ START_TEST(a_range_seeks_past_keys)
     begin_test();
     bootstrap(new_server(0));
     set_until_accepted(s, "a/1", "x");
-    for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++)
+    for (size_t i = 0; i < countof(keys); i++)
         set_until_accepted(s, keys[i], "x");
     range = open_range(s, KEY_SPAN_ALL);
     ck_assert(service_range_next(range, &r, &result));

@@ -7,6 +7,7 @@
  * RAFTD_CRASH_STATES=N checks N states, RAFTD_FLIPS=N flips N bits, SEED=N chooses others. */
 #include <fcntl.h>
 #include <signal.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -487,7 +488,7 @@ START_TEST(flipped_bits_are_reported_or_harmless)
     snprintf(path, sizeof path, "%s.cut", m.root);
     crash_disk_record(m.root, look_at_nothing);
     for (unsigned i = 0; i < flips; i++) {
-        const char *name = files[random_below(sizeof files / sizeof files[0])];
+        const char *name = files[random_below(countof(files))];
         enum start_result result;
 
         if (i % 20 == 0)

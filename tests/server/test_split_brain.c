@@ -1,6 +1,7 @@
 /* Which calls from another cluster make a cluster of one yield. */
 #include "server/state/split_brain.h"
 
+#include <stdcountof.h>
 #include <stdio.h>
 
 #include "../suite.h"
@@ -80,7 +81,7 @@ START_TEST(a_new_cluster_yields_only_to_a_caller_that_means_it)
     snprintf(m.s.self.name, sizeof m.s.self.name, "n1");
     snprintf(m.s.self.client, ADDRESS_MAX, "own:1");
     snprintf(m.s.self.peer, ADDRESS_MAX, "localhost:2");
-    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+    for (size_t i = 0; i < countof(rows); i++) {
         for (enum listening l = LISTENING_NO; l <= LISTENING_AFTER_RESTART; l++) {
             const bool yields = rows[i].verdict >= (l == LISTENING_AFTER_BOOTSTRAP ? AT_FIRST_START : ALWAYS);
 

@@ -1,5 +1,6 @@
 /* A corrupt page number leaves all checksums valid, but hides keys or revives an obsolete value.
  * The member finds it at startup or in the scrub, and quarantines its store [CATALOGUE A12]. */
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -133,5 +134,5 @@ int main(void)
         puts("skipped: pages are checked only with LMDB 0.9");
         return SKIPPED;
     }
-    return run_suite("store_pages", tests, sizeof tests / sizeof tests[0]);
+    return run_suite("store_pages", tests, countof(tests));
 }

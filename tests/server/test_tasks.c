@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <pthread.h>
 #include <stdatomic.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -797,7 +798,7 @@ START_TEST(a_small_store_has_space_for_all_accepted_writes)
         unsigned every_ms, at_once;
     } loads[] = {{64u << 10, 2, 1}, {256u << 10, 10, 1}, {256u << 10, 1, 4}, {1u << 20, 50, 2}};
 
-    for (unsigned i = 0; i < sizeof loads / sizeof *loads; i++) {
+    for (unsigned i = 0; i < countof(loads); i++) {
         char *value = calloc(1, loads[i].size + 1), key[16];
         unsigned count = 0, refused = 0;
         struct kv_space space;

@@ -1,4 +1,5 @@
 /* fault.c -- draws the configuration of a run from its seed, and begins and ends its faults. */
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -121,9 +122,9 @@ void config_draw(struct sim_config *c, uint64_t seed)
     r->rng = sim_mix(seed, 0);
     memset(c, 0, sizeof *c);
     c->seed = seed;
-    c->voters = sizes[sim_below(r, sizeof sizes / sizeof *sizes)];
+    c->voters = sizes[sim_below(r, countof(sizes))];
     c->learners = sim_random_event(r, 200) ? 1 : 0;
-    c->election_ms = timeouts[sim_below(r, sizeof timeouts / sizeof *timeouts)];
+    c->election_ms = timeouts[sim_below(r, countof(timeouts))];
     c->heartbeat_ms = c->election_ms / sim_between(r, 3, 10);
     for (unsigned f = 0; f < FAULT_COUNT; f++)
         if (sim_random_event(r, 350))
@@ -180,7 +181,7 @@ void fault_choices_end(struct world *w)
 
 static void begin(struct world *w, enum sim_fault f, unsigned a, unsigned b, uint64_t duration)
 {
-    uint32_t number = w->next_fault++ % (sizeof w->active_faults / sizeof *w->active_faults);
+    uint32_t number = w->next_fault++ % countof(w->active_faults);
 
     fault_choices_end(w);
     w->active_faults[number] = (struct active_fault){f, a, b, w->partition};
@@ -296,7 +297,7 @@ static void fault_disk(struct world *w, enum sim_fault f)
         uint64_t *const delays[] = {&m->disk_hangs, &m->disk_hangs, &m->store_hangs, &m->long_entry};
         const uint64_t time = sim_between(w, 1000000, 60000000);
 
-        *delays[time % (sizeof delays / sizeof *delays)] = time;
+        *delays[time % countof(delays)] = time;
         begin(w, f, m->slot, 0, 0);
     } else if (f == FAULT_IO_ERROR) {
         m->disk_fails_in = (unsigned)sim_between(w, 1, 20);

@@ -7,6 +7,7 @@
  *      voters 5                a field of struct sim_config
  *      at 1204500 pause 1 0 7  a fault, its time in microseconds, and its choices
  *      faults pause crash      or: draws these faults at random times (fault_every) */
+#include <stdcountof.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
@@ -75,8 +76,7 @@ static const struct field {
 /* clang-format on */
 #undef FIELD
 };
-#define FIELDS (sizeof fields / sizeof fields[0])
-static_assert(FIELDS + 2 == sizeof(struct sim_config) / sizeof(uint64_t),
+static_assert(countof(fields) + 2 == sizeof(struct sim_config) / sizeof(uint64_t),
               "each field but seed and faults is in the table");
 
 static uint64_t *value_of(struct sim_config *c, const struct field *f)
@@ -88,13 +88,13 @@ void config_default(struct sim_config *c, uint64_t seed)
 {
     memset(c, 0, sizeof *c);
     c->seed = seed;
-    for (unsigned i = 0; i < FIELDS; i++)
+    for (unsigned i = 0; i < countof(fields); i++)
         *value_of(c, &fields[i]) = fields[i].plain;
 }
 
 unsigned config_fields(void)
 {
-    return FIELDS;
+    return countof(fields);
 }
 
 bool config_simplify(struct sim_config *c, unsigned field)
@@ -122,7 +122,7 @@ static void print_fields(const struct sim_config *c, char end, struct bytes *out
 {
     struct sim_config copy = *c;
 
-    for (unsigned i = 0; i < FIELDS; i++)
+    for (unsigned i = 0; i < countof(fields); i++)
         if (*value_of(&copy, &fields[i]) != fields[i].plain)
             bytes_printf(out, "%s %llu%c", fields[i].name, (unsigned long long)*value_of(&copy, &fields[i]), end);
 }
@@ -240,7 +240,7 @@ static bool parse_line(char *line, struct script *out)
     }
     if (strcmp(name, "runs") == 0)
         return text_u64(value, UINT64_MAX, &out->runs) == 0;
-    for (unsigned i = 0; i < FIELDS; i++)
+    for (unsigned i = 0; i < countof(fields); i++)
         if (strcmp(name, fields[i].name) == 0)
             return text_u64(value, fields[i].max, value_of(&out->config, &fields[i])) == 0;
     return false;

@@ -1,5 +1,6 @@
 /* test_checkers.c -- each checker gets a broken state, which it must report, and a correct one,
  * which it must accept. */
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -1016,7 +1017,7 @@ static void add_key_tests(TCase *tests)
     tcase_add_test(tests, a_long_ttl_that_restarts);
     tcase_add_test(tests, a_long_time_that_has_lost_a_renewal);
     tcase_add_test(tests, a_renewal_by_a_deposed_leader);
-    tcase_add_loop_test(tests, a_broken_stream, 0, sizeof streams / sizeof *streams);
+    tcase_add_loop_test(tests, a_broken_stream, 0, countof(streams));
     tcase_add_loop_test(tests, a_watch_that_lags_or_ends_without_need, 0, 3);
     tcase_add_test(tests, a_decider_that_leaves_out_changes);
     tcase_add_loop_test(tests, a_format_upgrade_too_soon, 0, 6);

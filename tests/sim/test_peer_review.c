@@ -1,5 +1,6 @@
 /* Leader priorities (server/state/priority.h) and the links between voters (voter_links.h), with
  * raftd's default timeouts and with clients. Each case runs with several seeds. */
+#include <stdcountof.h>
 #include <stdio.h>
 
 #include "../suite.h"
@@ -373,7 +374,7 @@ int main(void)
     TCase *all = new_cases("peer review");
 
     tcase_add_checked_fixture(all, NULL, end);
-    for (size_t i = 0; i < sizeof tests / sizeof tests[0]; i++)
+    for (size_t i = 0; i < countof(tests); i++)
         tcase_add_loop_test(all, tests[i], 1, SEEDS + 1);
     return run_cases("peer review", all);
 }

@@ -1,5 +1,6 @@
 /* trace.c -- keeps the last events as numbers in a ring, and formats them only when they are
  * printed. */
+#include <stdcountof.h>
 #include <stdio.h>
 
 #include "server/event.h"
@@ -14,10 +15,10 @@ static const char *const outcomes[] = {"unknown", "ok", "failed", "never"};
 
 static void task_text(uint64_t task, char *out, size_t size)
 {
-    if (task < sizeof tasks / sizeof *tasks)
+    if (task < countof(tasks))
         snprintf(out, size, "%s", tasks[task]);
     else
-        snprintf(out, size, "sender %llu", (unsigned long long)(task - sizeof tasks / sizeof *tasks));
+        snprintf(out, size, "sender %llu", (unsigned long long)(task - countof(tasks)));
 }
 
 static void record_core(const struct trace_record *r, struct bytes *out)

@@ -3,6 +3,7 @@
  *
  * There are SIM_USERS names. A user has a token, and may have the role root. */
 #include <inttypes.h>
+#include <stdcountof.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -154,7 +155,7 @@ void users_change(struct machine *leader)
                                                   AUTH_USER_GRANT,       AUTH_USER_REVOKE, AUTH_ENABLE_ANY_ADMIN,
                                                   AUTH_ENABLE_ANY_ADMIN, AUTH_DISABLE};
     struct world *w = leader->world;
-    struct auth_change change = {.kind = kinds[sim_below(w, sizeof kinds / sizeof *kinds)], .token = any_token()};
+    struct auth_change change = {.kind = kinds[sim_below(w, countof(kinds))], .token = any_token()};
     struct bytes encoded = {.limit = BYTES_NO_LIMIT};
     struct entry *e = NULL;
 

@@ -5,6 +5,7 @@
 #include <dlfcn.h>
 #include <fcntl.h>
 #include <stdarg.h>
+#include <stdcountof.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -596,7 +597,7 @@ static size_t size_of(unsigned file)
 static void make_file(const char *full, unsigned file)
 {
     static const uint32_t percents[] = {0, 10, 50, 50, 90, 100};
-    uint32_t percent = percents[random_below(sizeof percents / sizeof percents[0])];
+    uint32_t percent = percents[random_below(countof(percents))];
     size_t size = size_of(file);
     uint8_t *image = calloc(1, size + 1);
     FILE *f = fopen(full, "w");

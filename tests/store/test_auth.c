@@ -1,5 +1,6 @@
 /* test_auth.c -- users, roles, rate limits and the authentication setting in the store: the rules
  * of each change, the mirror, snapshots and backups, corruption, and the bounds. */
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -385,7 +386,7 @@ START_TEST(a_prefix_is_a_range)
     uint8_t end[COMMAND_KEY_MAX];
     struct view back;
 
-    for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++) {
+    for (size_t i = 0; i < countof(prefixes); i++) {
         const struct auth_permission p = auth_permission_of_prefix(AUTH_READ, T(prefixes[i]), end);
 
         ck_assert(auth_permission_is_valid(&p));

@@ -1,4 +1,5 @@
 /* Which scheduled backups are kept, also with wrong clocks and files that were copied back. */
+#include <stdcountof.h>
 #include <stdlib.h>
 
 #include "../suite.h"
@@ -26,7 +27,7 @@ static void add(struct backup_name name)
 
     name.serial = ++serial;
     name.revision = ++rules.revision;
-    ck_assert_uint_lt(files.count, sizeof all / sizeof all[0]);
+    ck_assert_uint_lt(files.count, countof(all));
     all[files.count++].name = name;
     backup_retention_sort(&files);
     enum backup_rank *ranks = backup_retention_rank(&files, &rules);

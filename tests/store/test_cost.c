@@ -1,4 +1,5 @@
 /* The cost of an entry (wire/cost.h) is at least the space that the store takes to apply it. */
+#include <stdcountof.h>
 #include <stdio.h>
 
 #include "store/kv/kv_cost.h"
@@ -118,18 +119,17 @@ static const struct sizes rewrites[][2] = {
     {{0, 2100}, {0, 2100}},
     {{0, 300}, {0, 300}},
 };
-#define REWRITES (sizeof rewrites / sizeof rewrites[0])
 
 /* In order, shuffled, only every third key, and in order after a shuffled load, which leaves some
  * leaves full. */
 START_TEST(a_rewrite_takes_no_more_than_its_cost)
 {
-    const struct sizes before = rewrites[_i % REWRITES][0], after = rewrites[_i % REWRITES][1];
+    const struct sizes before = rewrites[_i % countof(rewrites)][0], after = rewrites[_i % countof(rewrites)][1];
     const struct puts second = {
-        .values = after, .stride = _i / REWRITES == 2 ? 3 : 1, .is_shuffled = _i / REWRITES == 1};
+        .values = after, .stride = _i / countof(rewrites) == 2 ? 3 : 1, .is_shuffled = _i / countof(rewrites) == 1};
 
     random_seed((unsigned)_i + 1);
-    apply(entry_of_puts((struct puts){.values = before, .stride = 1, .is_shuffled = _i / REWRITES == 3}));
+    apply(entry_of_puts((struct puts){.values = before, .stride = 1, .is_shuffled = _i / countof(rewrites) == 3}));
 
     struct entry *e = entry_of_puts(second);
     const uint64_t cost = estimate(e), taken = apply(e);
@@ -230,9 +230,8 @@ END_TEST
 
 static void add(TCase *t)
 {
-    tcase_add_loop_test(t, a_rewrite_takes_no_more_than_its_cost, 0, 4 * REWRITES);
-    tcase_add_loop_test(t, a_rewrite_of_mixed_sizes_takes_no_more_than_its_cost, 0,
-                        sizeof mixed_loads / sizeof mixed_loads[0]);
+    tcase_add_loop_test(t, a_rewrite_takes_no_more_than_its_cost, 0, 4 * countof(rewrites));
+    tcase_add_loop_test(t, a_rewrite_of_mixed_sizes_takes_no_more_than_its_cost, 0, countof(mixed_loads));
     tcase_add_test(t, the_cost_of_a_rewrite_holds_for_a_follower_with_emptier_leaves);
     tcase_add_test(t, a_replaced_record_is_not_counted_twice);
     tcase_add_test(t, a_nearly_empty_leaf_costs_a_whole_page);

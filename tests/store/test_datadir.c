@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -462,7 +463,7 @@ START_TEST(a_running_member_notices_that_its_files_are_gone)
 
     make_stores(d);
     expect_no_loss(d);
-    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
+    for (size_t i = 0; i < countof(parts); i++) {
         ck_assert_int_eq(rename(temp_path(parts[i]), temp_path("elsewhere")), 0);
         expect_loss(d, temp_path(parts[i]));
         ck_assert_int_eq(rename(temp_path("elsewhere"), temp_path(parts[i])), 0);

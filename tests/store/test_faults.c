@@ -7,6 +7,7 @@
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -32,7 +33,6 @@ static struct {
 } fault;
 
 static const int ways[] = {EIO, ENOSPC, SHORT};
-#define WAYS (sizeof ways / sizeof ways[0])
 
 static void arm(unsigned calls, int how)
 {
@@ -309,11 +309,11 @@ START_TEST(the_log_reports_each_fault)
     struct why why = {};
 
     memset(&h, 0, sizeof h);
-    for (unsigned round = 0; round < 30 * WAYS; round++) {
+    for (unsigned round = 0; round < 30 * countof(ways); round++) {
         struct log_store *s = open_log();
         int err;
 
-        arm(1 + round / WAYS, ways[round % WAYS]);
+        arm(1 + round / countof(ways), ways[round % countof(ways)]);
         err = write_until_fault(s, &h, &next);
         ck_assert(disarm());
         ck_assert(err == ERR_IO || err == ERR_NO_SPACE || (err == 0 && fault.how != EIO));
@@ -390,11 +390,11 @@ START_TEST(the_store_reports_each_fault)
     raft_index applied = 0, after = 0;
     struct why why = {};
 
-    for (unsigned round = 0; round < 20 * WAYS; round++) {
+    for (unsigned round = 0; round < 20 * countof(ways); round++) {
         struct kv_store *s = open_map();
         int err = 0;
 
-        arm(1 + round / WAYS, ways[round % WAYS]);
+        arm(1 + round / countof(ways), ways[round % countof(ways)]);
         while (err == 0 && !fault.failed)
             err = apply(s, &applied);
         ck_assert(disarm());
@@ -637,7 +637,7 @@ START_TEST(a_start_reports_each_fault)
 {
     unsigned faults = 0;
 
-    for (size_t way = 0; way < WAYS; way++) {
+    for (size_t way = 0; way < countof(ways); way++) {
         for (unsigned calls = 1;; calls++) {
             int err;
 
@@ -683,13 +683,13 @@ START_TEST(the_identity_is_old_or_new)
     uint32_t step = 1;
 
     ck_assert_int_eq(start_all(step), 0);
-    for (unsigned round = 0; round < 5 * WAYS; round++) {
+    for (unsigned round = 0; round < 5 * countof(ways); round++) {
         struct identity next = identity_history(step + 1);
         struct datadir *d;
         int err;
 
         ck_assert_int_eq(datadir_open(temp_path("d"), "nobody", &d, NULL), 0);
-        arm(1 + round / WAYS, ways[round % WAYS]);
+        arm(1 + round / countof(ways), ways[round % countof(ways)]);
         err = datadir_save(d, &next, NULL);
         if (!disarm() || fault.how == SHORT)
             ck_assert(err == 0 || err == ERR_NO_SPACE);
@@ -721,7 +721,7 @@ static void add(TCase *t)
     tcase_add_test(t, a_hole_that_lacks_space_is_not_the_last);
     tcase_add_test(t, a_large_deletion_is_applied_once);
     tcase_add_test(t, a_start_reports_each_fault);
-    tcase_add_loop_test(t, a_start_flushes_each_file_that_it_trusts, 0, sizeof trusted_files / sizeof trusted_files[0]);
+    tcase_add_loop_test(t, a_start_flushes_each_file_that_it_trusts, 0, countof(trusted_files));
     tcase_add_test(t, the_identity_is_old_or_new);
 }
 

@@ -3,6 +3,7 @@
  * power cuts and corruption. */
 #include <fcntl.h>
 #include <malloc.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -199,7 +200,7 @@ static struct view value_of(uint32_t number)
 {
     static uint8_t bytes[20000];
     static const size_t sizes[] = {0, 1, 9, 40, 40, 300, 300, 4032, 4064, 4080, 9000, 20000};
-    const size_t size = sizes[number % (sizeof sizes / sizeof *sizes)];
+    const size_t size = sizes[number % countof(sizes)];
 
     for (size_t i = 0; i < size; i++)
         bytes[i] = (uint8_t)(number * 31 + (number >> 8) + i);
@@ -833,13 +834,12 @@ static const struct {
     {"deleted and created again", OTHER_CHANGES - 1, OTHER_CHANGES, 5000, 5200},
     {"deleted", OTHER_CHANGES, OTHER_CHANGES, 5000, 5200},
 };
-#define OLD_KEYS (sizeof old_keys / sizeof *old_keys)
 
 static void change_old_keys(void)
 {
     for (unsigned i = 1; i < OTHER_CHANGES; i++) {
         set("other", "");
-        for (unsigned k = 0; k < OLD_KEYS; k++) {
+        for (unsigned k = 0; k < countof(old_keys); k++) {
             if (i == old_keys[k].erased_at)
                 erase(old_keys[k].key);
             if (i >= old_keys[k].first && (i - old_keys[k].first) % old_keys[k].period == 0)
@@ -850,15 +850,15 @@ static void change_old_keys(void)
 
 START_TEST(an_old_value_is_found_by_the_shorter_way)
 {
-    raft_index revisions[OLD_KEYS], then = 0;
+    raft_index revisions[countof(old_keys)], then = 0;
     uint64_t rows = 0;
 
-    for (unsigned k = 0; k < OLD_KEYS; k++)
+    for (unsigned k = 0; k < countof(old_keys); k++)
         revisions[k] = set(old_keys[k].key, "old");
     then = last;
     change_old_keys();
     set("created later", "new");
-    for (unsigned k = 0; k < OLD_KEYS; k++) {
+    for (unsigned k = 0; k < countof(old_keys); k++) {
         ck_assert_uint_eq(key_at(old_keys[k].key, then, &rows), revisions[k]);
         ck_assert_msg(rows <= old_keys[k].rows_max, "%s: %llu rows", old_keys[k].key, (unsigned long long)rows);
     }

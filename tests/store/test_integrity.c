@@ -1,6 +1,7 @@
 /* The hashes of the store and of its records: corruption on the disk is noticed [CATALOGUE A12,
  * D8]. */
 #include <fcntl.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -142,7 +143,7 @@ START_TEST(each_entry_has_a_hash)
     struct entry *entries[40];
     struct command_result results[40];
     uint64_t at_once[40], one = 0;
-    unsigned count = sizeof entries / sizeof entries[0];
+    unsigned count = countof(entries);
 
     random_seed(5);
     for (unsigned i = 0; i < count; i++) {
@@ -177,7 +178,7 @@ START_TEST(a_flipped_bit_is_noticed_by_every_read)
     static const size_t bits[] = {0, 13, 63, 64, 127, 128, 150, 1u << 20};
 
     set("good", "value");
-    for (size_t i = 0; i < sizeof bits / sizeof bits[0]; i++) {
+    for (size_t i = 0; i < countof(bits); i++) {
         uint64_t before = 0;
 
         set("key", "a value of some bytes");

@@ -1,5 +1,6 @@
 /* test_kv_command.c -- store format 4: the format upgrade, attributes of keys, transactions,
  * leases, outputs, and the lists of changes. */
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -18,7 +19,7 @@
 #define READ(k, to, most)                                                                                              \
     ((struct txn_step){.kind = TXN_READ, .key = T(k), .end = T(to), .limit = (most), .with_values = true})
 #define DELETE(k)  ((struct txn_step){.kind = TXN_DELETE, .key = T(k)})
-#define STEPS(...) (struct txn_step[]){__VA_ARGS__}, sizeof(struct txn_step[]){__VA_ARGS__} / sizeof(struct txn_step)
+#define STEPS(...) (struct txn_step[]){__VA_ARGS__}, countof((struct txn_step[]){__VA_ARGS__})
 #define TXN(...)   txn(STEPS(__VA_ARGS__))
 
 static const char *directory;
@@ -315,7 +316,7 @@ START_TEST(each_attribute_can_be_compared)
     set("a", 0);
     set("a", 0);
     set("b", 1000);
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+    for (size_t i = 0; i < countof(cases); i++) {
         TXN({.target = cases[i].target,
              .relation = cases[i].relation,
              .operand = (uint64_t)cases[i].number,
@@ -480,7 +481,7 @@ START_TEST(entries_and_read_transactions_give_the_same_ranges)
     upgrade_format();
     TXN(PUT("a", "1"), PUT("b", "2"), PUT("c", "3"), grant(77));
     v = begin_read();
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+    for (size_t i = 0; i < countof(cases); i++) {
         txn(&cases[i].step, 1);
         ck_assert_str_eq(as_text(bytes_view(&output)), cases[i].output);
         ck_assert_str_eq(read_steps(v, &cases[i].step, 1), cases[i].output);
@@ -500,7 +501,7 @@ START_TEST(a_transaction_that_lacks_something_says_what_and_does_nothing)
 
     upgrade_format();
     set("a", 0);
-    for (size_t i = 0; i < sizeof lacks / sizeof lacks[0]; i++) {
+    for (size_t i = 0; i < countof(lacks); i++) {
         ck_assert_str_eq(TXN(PUT("b", ""), lacks[i], READ("a", "", 9)), "");
         ck_assert_int_eq(result.outcome, COMMAND_ABSENT);
         ck_assert_uint_eq(result.absent, i);

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <pthread.h>
 #include <signal.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -85,7 +86,7 @@ static void apply_entry(struct entry *e)
     ck_assert(is_same_output(bytes_view(&changes->outputs), bytes_view(&expected_changes->outputs)));
     changes_unref(changes);
     changes_unref(expected_changes);
-    ck_assert(uncommitted_count < sizeof uncommitted / sizeof uncommitted[0]);
+    ck_assert(uncommitted_count < countof(uncommitted));
     uncommitted[uncommitted_count++] = e;
 }
 
@@ -340,7 +341,7 @@ static void set_all_keys(void)
  * time, so that later records reuse their positions in the queue. */
 static void roll_back(void)
 {
-    static struct command_result results[sizeof uncommitted / sizeof uncommitted[0]];
+    static struct command_result results[countof(uncommitted)];
 
     roll_back_for_space(store, (struct raft_pos){last + 1, 1});
     compare_and_close(open_readers());
@@ -615,8 +616,6 @@ static const struct deleted_run {
     unsigned begin, end;
     bool is_one_entry; /* leaves obsolete updates; single deletions leave obsolete deletions */
 } deleted_runs[] = {{500, 1500, true}, {500, 1500, false}, {0, 1000, true}, {1000, KEYS, false}};
-
-#define DELETED_RUNS (int)(sizeof deleted_runs / sizeof deleted_runs[0])
 
 static void delete_and_restart(struct deleted_run run)
 {
@@ -1124,9 +1123,9 @@ static void add(TCase *t)
     tcase_add_test(t, a_tight_disk_drains_the_queue);
     tcase_add_test(t, a_full_queue_is_bypassed);
     tcase_add_test(t, a_few_hot_keys_keep_the_queue_short);
-    tcase_add_loop_test(t, a_reader_visits_few_deleted_keys_after_a_restart, 0, DELETED_RUNS);
-    tcase_add_loop_test(t, an_entry_visits_few_deleted_keys_after_a_restart, 0, DELETED_RUNS);
-    tcase_add_loop_test(t, scans_find_new_keys_among_obsolete_items, 0, DELETED_RUNS);
+    tcase_add_loop_test(t, a_reader_visits_few_deleted_keys_after_a_restart, 0, (int)countof(deleted_runs));
+    tcase_add_loop_test(t, an_entry_visits_few_deleted_keys_after_a_restart, 0, (int)countof(deleted_runs));
+    tcase_add_loop_test(t, scans_find_new_keys_among_obsolete_items, 0, (int)countof(deleted_runs));
     tcase_add_test(t, scattered_updates_take_few_writes);
     tcase_add_test(t, a_merge_writes_no_more_than_admission_keeps_free);
     tcase_add_test(t, no_flipped_bit_in_a_queued_record_brings_back_the_old_value);

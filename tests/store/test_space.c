@@ -1,6 +1,7 @@
 /* A set that kv_store_space had space for can be applied, whatever was stored and deleted before:
  * values of all sizes, near the limit. */
 #include <signal.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -173,7 +174,7 @@ START_TEST(promised_space_is_available)
     if (has_history)
         begin_history();
     for (unsigned round = 0; round < 12; round++) {
-        fill(some[random_below(sizeof some / sizeof some[0])]);
+        fill(some[random_below(countof(some))]);
         delete_some(4, 1 + random_below(4));
         if (has_history && random_below(2) == 0)
             drop_history();
@@ -223,7 +224,7 @@ START_TEST(a_file_size_limit_leaves_space_for_deletes)
     ck_assert_int_eq(kv_store_commit(s), 0);
     kv_store_close(s);
     ck_assert_int_eq(kv_store_open(temp_path("limited"), 1u << 30, VIEWS, &s, NULL), 0);
-    for (unsigned i = 0; i < sizeof values / sizeof values[0]; i++) {
+    for (unsigned i = 0; i < countof(values); i++) {
         uint64_t taken = 0, uncommitted = 0;
         unsigned key = 0;
 

@@ -1,5 +1,6 @@
 /* test_spill.c -- entries that change far more than fits into memory (store/lmdb/env_spill.c). */
 #include <malloc.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -309,7 +310,7 @@ static void look_after_power_cut(void)
 
 static void note_and_commit(void)
 {
-    CHECK(last < sizeof hashes / sizeof *hashes);
+    CHECK(last < countof(hashes));
     hashes[last] = hash;
     commits = true;
     commit();
@@ -335,8 +336,7 @@ END_TEST
 
 static void add(TCase *c)
 {
-    tcase_add_loop_test(c, a_large_deletion_and_its_undo_take_little_memory_and_show_at_once, 0,
-                        sizeof value_sizes / sizeof *value_sizes);
+    tcase_add_loop_test(c, a_large_deletion_and_its_undo_take_little_memory_and_show_at_once, 0, countof(value_sizes));
     tcase_add_test(c, an_undo_that_is_too_large_for_a_list_of_changes_fills_none);
     tcase_add_test(c, an_entry_that_changes_many_pages_takes_little_memory);
     tcase_add_test(c, long_values_of_the_same_transaction_are_replaced_in_little_memory);

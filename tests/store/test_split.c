@@ -2,6 +2,7 @@
  * (store/lmdb/env_split.c), with each size of pages that Linux has. The tests also require that
  * they have met such pages, where this version of LMDB has the fault. SEED chooses other mixes,
  * which may meet none. */
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -537,7 +538,7 @@ static void teardown(void)
 
 static void add(TCase *c)
 {
-    const int sizes = sizeof kernel_pages / sizeof *kernel_pages;
+    const int sizes = countof(kernel_pages);
 
     tcase_add_loop_test(c, a_table_takes_every_mix_of_sizes, 0, sizes);
     tcase_add_test(c, a_root_above_branch_pages_is_split);

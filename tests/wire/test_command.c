@@ -1,5 +1,6 @@
 #include "wire/command.h"
 
+#include <stdcountof.h>
 #include <string.h>
 
 #include "../records.h"
@@ -173,7 +174,7 @@ START_TEST(a_command_is_decided_by_the_revision_of_its_key)
         {COMMAND_DELETE, COMMAND_IF_NOT_REVISION, 4, 5, true, COMMAND_DELETED, 0},
     };
 
-    for (size_t i = 0; i < sizeof table / sizeof *table; i++) {
+    for (size_t i = 0; i < countof(table); i++) {
         const struct decision *d = &table[i];
         struct command c = {.op = d->op, .condition = d->condition, .expected = d->expected};
         struct command_result result = {};
@@ -198,7 +199,7 @@ START_TEST(a_restore_has_four_commands)
     bytes_init(&part, 1000);
     part_append(&part, view_of_text("a"), view_of_text("1"));
     part_append(&part, view_of_text("bb"), view_of_text(""));
-    for (size_t i = 0; i < sizeof commands / sizeof commands[0]; i++) {
+    for (size_t i = 0; i < countof(commands); i++) {
         struct command c = commands[i], out;
         struct entry *e = NULL;
 

@@ -1,6 +1,7 @@
 #include "wire/entry.h"
 
 #include <pthread.h>
+#include <stdcountof.h>
 #include <stdint.h>
 #include <string.h>
 
@@ -178,7 +179,7 @@ START_TEST(enormous_sizes_are_malformed)
         6, ENTRY_PAYLOAD_MAX, ENTRY_PAYLOAD_MAX + 1, INT32_MAX, UINT32_MAX - 32, UINT32_MAX - 31, UINT32_MAX};
     struct entry *e = an_entry(RAFT_COMMAND, "hello", (struct raft_pos){1, 1});
 
-    for (size_t i = 0; i < sizeof sizes / sizeof *sizes; i++) {
+    for (size_t i = 0; i < countof(sizes); i++) {
         struct view in = whole(e);
         struct entry *out = NULL;
 

@@ -1,5 +1,6 @@
 #include "wire/members.h"
 
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -239,7 +240,7 @@ START_TEST(names_and_addresses_are_what_can_be_printed)
     struct members out;
     struct bytes b;
 
-    for (size_t i = 0; i < sizeof bad / sizeof *bad; i++) {
+    for (size_t i = 0; i < countof(bad); i++) {
         encode_with(&b, bad[i][0], bad[i][1]);
         ck_assert_msg(decode(&b, &out) == ERR_MALFORMED, "%s", bad[i][1]);
         bytes_clear(&b);

@@ -1,5 +1,6 @@
 #include "wire/message.h"
 
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -365,7 +366,7 @@ START_TEST(wrong_counts_are_malformed)
     count_at = out.size - 4;
     append_entry(a_noop(), 11, 2);
     ck_assert_int_eq(decode(), 0);
-    for (size_t i = 0; i < sizeof counts / sizeof *counts; i++) {
+    for (size_t i = 0; i < countof(counts); i++) {
         codec_put_u32(out.data + count_at, counts[i]);
         ck_assert_int_eq(decode(), ERR_MALFORMED);
     }
@@ -397,7 +398,7 @@ START_TEST(ids_terms_and_indexes_have_limits)
     struct raft_message m = an_append(10, 2, 0);
 
     begin();
-    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+    for (size_t i = 0; i < countof(cases); i++) {
         bytes_reset(&out);
         message_encode(&m, &out);
         codec_put_u64(out.data + cases[i].at, cases[i].value);

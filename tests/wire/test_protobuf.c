@@ -1,5 +1,6 @@
 #include "wire/protobuf.h"
 
+#include <stdcountof.h>
 #include <string.h>
 
 #include "../suite.h"
@@ -86,7 +87,7 @@ START_TEST(malformed_messages_are_refused)
     };
     struct sample m;
 
-    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++)
+    for (size_t i = 0; i < countof(cases); i++)
         ck_assert_msg(!pb_decode(sample, cases[i], &m), "case %zu", i);
 }
 END_TEST

@@ -1,4 +1,5 @@
 /* The sizes of directories. tests/e2e/ctl/du.sh runs the command. */
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -6,8 +7,6 @@
 #include "../suite.h"
 #include "wire/limits.h"
 #include "wire/sizes.h"
-
-#define COUNT(array) (int)(sizeof(array) / sizeof *(array))
 
 /* The JSON, without its quotes and the names that all objects have. */
 static char *summary_of(struct sizes *s)
@@ -18,7 +17,7 @@ static char *summary_of(struct sizes *s)
     sizes_append_json(s, SIZES_OF_ALL_KEYS, &text);
     sizes_free(s);
     bytes_append_char(&text, '\0');
-    for (int i = 0; i < COUNT(noise); i++) {
+    for (int i = 0; i < (int)countof(noise); i++) {
         for (char *at = strstr((char *)text.data, noise[i]); at != NULL; at = strstr(at, noise[i]))
             memmove(at, at + strlen(noise[i]), strlen(at + strlen(noise[i])) + 1);
     }
@@ -83,7 +82,7 @@ int main(void)
 {
     TCase *all = new_cases("sizes");
 
-    tcase_add_loop_test(all, directories_are_summed_and_sorted, 0, COUNT(cases));
+    tcase_add_loop_test(all, directories_are_summed_and_sorted, 0, (int)countof(cases));
     tcase_add_test(all, the_largest_of_many_directories_are_kept);
     return run_cases("sizes", all);
 }

@@ -1,5 +1,7 @@
 #include "api/exchange/forwarded.h"
 
+#include <stdcountof.h>
+
 #include "api/exchange/body.h"
 #include "api/exchange/query.h"
 #include "api/exchange/refusal.h"
@@ -120,7 +122,7 @@ static bool may_be_large_change(const struct exchange *x)
 {
     static const enum request_family of_many_keys[] = {FAMILY_BULK, FAMILY_DELETE_PREFIX, FAMILY_RESTORE, FAMILY_UNDO};
 
-    for (size_t i = 0; i < sizeof of_many_keys / sizeof of_many_keys[0]; i++)
+    for (size_t i = 0; i < countof(of_many_keys); i++)
         if (x->type == of_many_keys[i])
             return true;
     if (x->type != FAMILY_TXN)

@@ -1,5 +1,6 @@
 #include "api/exchange/query.h"
 
+#include <stdcountof.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -198,7 +199,7 @@ static struct view suggestion_for(struct view name, const char *known)
         return meant;
     if (resembles(name, "rev") && is_one_of(view_of_text("revision"), known))
         return view_of_text("revision");
-    for (size_t i = 0; i < sizeof elsewhere / sizeof elsewhere[0]; i++)
+    for (size_t i = 0; i < countof(elsewhere); i++)
         if (resembles(name, elsewhere[i].name))
             return view_of_text(elsewhere[i].ours);
     return view_of_text("");

@@ -4,6 +4,7 @@
  * is the response to a dry run. If other writes have outdated it when its entry is applied, the
  * entry changes nothing, and the request begins again with a new plan. */
 #include <inttypes.h>
+#include <stdcountof.h>
 
 #include "api/exchange/access.h"
 #include "api/exchange/body.h"
@@ -109,7 +110,7 @@ static void forget_plan(struct undo_request *u)
     bytes_clear(&u->diff);
     bytes_init(&u->diff, BYTES_NO_LIMIT);
     u->diff_keys = 0;
-    for (size_t i = 0; i < sizeof u->named / sizeof u->named[0]; i++) {
+    for (size_t i = 0; i < countof(u->named); i++) {
         bytes_clear(&u->named[i].items);
         u->named[i] = (struct named_keys){.items.limit = BYTES_NO_LIMIT};
     }
@@ -263,7 +264,7 @@ static bool take_revision(struct exchange *x, struct service_undo *undo)
 {
     static const char *const of_prefix[] = {"prefix", "to", "all", "by", "seen"};
 
-    for (size_t i = 0; i < sizeof of_prefix / sizeof of_prefix[0]; i++) {
+    for (size_t i = 0; i < countof(of_prefix); i++) {
         if (query_has(x->head->query, of_prefix[i])) {
             response_send_invalid(x->request, "revision takes no %s: undo either revision=N, or prefix=P&to=AT",
                                   of_prefix[i]);

@@ -12,6 +12,7 @@
 #include "api/kv/bulk.h"
 
 #include <jansson.h>
+#include <stdcountof.h>
 #include <string.h>
 
 #include "api/exchange/access.h"
@@ -76,7 +77,7 @@ static bool is_type_of_lines(struct view content_type)
     static const char *const types[] = {TYPE_NDJSON, "application/ndjson", "application/jsonl",
                                         "application/x-jsonlines", "application/jsonlines"};
 
-    for (size_t i = 0; i < sizeof types / sizeof types[0]; i++)
+    for (size_t i = 0; i < countof(types); i++)
         if (http_list_has(content_type, types[i]))
             return true;
     return false;

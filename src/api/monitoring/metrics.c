@@ -4,6 +4,7 @@
  * was written for etcd draws the right conclusion from it. */
 #include <dirent.h>
 #include <inttypes.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -33,7 +34,7 @@ static void append_raft(struct bytes *out, const struct service_status *s)
     bytes_printf(out, "raftd_build_info{version=\"%s\"} 1\n", s->version);
     metric_family(out, "raftd_role", "gauge",
                   "The role of this member: 1 for the current role, 0 for the other roles.");
-    for (size_t i = 0; i < sizeof roles / sizeof roles[0]; i++)
+    for (size_t i = 0; i < countof(roles); i++)
         bytes_printf(out, "raftd_role{role=\"%s\"} %d\n", roles[i], strcmp(s->role, roles[i]) == 0);
     metric_gauge(out, "etcd_server_is_leader", strcmp(s->role, "leader") == 0, "Whether this member is the leader.");
     metric_gauge(out, "raftd_has_leader", s->leader != 0, "Whether a leader is known.");
@@ -274,7 +275,7 @@ static void append_members(struct bytes *out, struct node *node)
 
     service_cluster(node, c);
     metric_gauge(out, "raftd_members", c->count, "Members of the cluster.");
-    for (size_t g = 0; g < sizeof gauges / sizeof gauges[0]; g++) {
+    for (size_t g = 0; g < countof(gauges); g++) {
         metric_family(out, gauges[g].name, "gauge", gauges[g].help);
         for (const struct service_member *m = c->members; m < c->members + c->count; m++) {
             const double value = gauges[g].value_of(m);
@@ -337,7 +338,7 @@ static void append_peers(struct bytes *out, struct node *node)
     struct service_peer *peers = xcalloc(RAFT_MEMBERS_MAX, sizeof *peers);
     const unsigned count = service_peers(node, peers);
 
-    for (size_t c = 0; c < sizeof counters / sizeof counters[0]; c++) {
+    for (size_t c = 0; c < countof(counters); c++) {
         metric_family(out, counters[c].name, "counter", counters[c].help);
         for (unsigned i = 0; i < count; i++)
             metric_sample(out, counters[c].name, peer_label(counters[c].label, peers[i].id).text,

@@ -3,6 +3,7 @@
 #include "api/monitoring/metrics_requests.h"
 
 #include <inttypes.h>
+#include <stdcountof.h>
 #include <string.h>
 
 #include "api/monitoring/metrics_text.h"
@@ -102,7 +103,7 @@ static void append_by_type(struct bytes *out, const struct counts *counts)
         {"grpc_server_handling_seconds", "histogram", append_handling, "Time from a request to its response."},
     };
 
-    for (size_t f = 0; f < sizeof families / sizeof families[0]; f++) {
+    for (size_t f = 0; f < countof(families); f++) {
         metric_family(out, families[f].name, families[f].type, families[f].help);
         for (unsigned row = 0; row < counts->type_count; row++)
             families[f].append_row(out, families[f].name, &counts->by_type[row]);

@@ -4,6 +4,7 @@
  * - These paths are protected against pages of other sites even for GET (screening.c).
  * - /get?key= answers with the value, or 404. /remove?key= removes a key, /remove?nodeId= a member.
  * - Errors, which the original answers with 200, are 400, 307, 404, 409 or 503. */
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -198,4 +199,4 @@ static const struct route routes[] = {
     {"/remove", PATH_EXACTLY, .actions = {{ON_ANY, remove_either, FOR_USER, .thread = IN_WORKER, .type = FAMILY_DELETE}}},
 };
 /* clang-format on */
-const struct route_table balsa_routes = {routes, sizeof routes / sizeof routes[0], NULL};
+const struct route_table balsa_routes = {routes, countof(routes), NULL};

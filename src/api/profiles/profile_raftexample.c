@@ -9,6 +9,7 @@
  *   with --join and has caught up, it becomes a voter.
  * - DELETE always removes a member, never a key. */
 #include <inttypes.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -135,4 +136,4 @@ static const struct route routes[] = {
     {"/", PATH_EXACTLY, .actions = ACTIONS},
     {"/", PATH_AND_REST, .actions = ACTIONS},
 };
-const struct route_table raftexample_routes = {routes, sizeof routes / sizeof routes[0], NULL};
+const struct route_table raftexample_routes = {routes, countof(routes), NULL};

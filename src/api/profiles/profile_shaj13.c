@@ -11,6 +11,7 @@
  *   outcome of a write unknown. A client can set a shorter limit itself, with curl -m. */
 #include <inttypes.h>
 #include <jansson.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -229,4 +230,4 @@ static const struct route routes[] = {
         {ON_DELETE, remove_node, FOR_ADMIN, .thread = IN_WORKER, .type = FAMILY_MEMBERS}}},
 };
 /* clang-format on */
-const struct route_table shaj13_routes = {routes, sizeof routes / sizeof routes[0], NULL};
+const struct route_table shaj13_routes = {routes, countof(routes), NULL};

@@ -1,5 +1,6 @@
 /* Reads etcd's --config-file: a YAML mapping of flag names, with two nested mappings for TLS. */
 #include <errno.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -31,7 +32,6 @@ static const struct {
     {"trusted-ca-file", {"trusted-ca-file", "peer-trusted-ca-file"}},
     {NULL, {"client-crl-file", "peer-crl-file"}}, /* only on the command line */
 };
-#define TLS_KEYS (sizeof tls_keys / sizeof tls_keys[0])
 
 struct config {
     struct flags *flags;
@@ -185,7 +185,7 @@ static void ignore_tls_key(struct config *c, struct view key, const yaml_node_t 
 
 static int read_tls_setting(struct config *c, struct view key, const yaml_node_t *value, struct why *why)
 {
-    for (size_t i = 0; i < TLS_KEYS; i++) {
+    for (size_t i = 0; i < countof(tls_keys); i++) {
         const char *flag = tls_keys[i].flags[c->side];
 
         if (tls_keys[i].key != NULL && text_equals_in_any_case(key, tls_keys[i].key))
@@ -225,7 +225,7 @@ static int read_section(struct config *c, enum side side, struct why *why)
 /* Returns SIDES for a flag that does not belong to TLS. */
 static enum side side_of(const struct flag *flag)
 {
-    for (size_t i = 0; i < TLS_KEYS; i++)
+    for (size_t i = 0; i < countof(tls_keys); i++)
         for (enum side side = CLIENTS; side < SIDES; side++)
             if (tls_keys[i].flags[side] != NULL && strcmp(tls_keys[i].flags[side], flag->name) == 0)
                 return side;

@@ -1,4 +1,5 @@
 /* Finds the etcd flag, or else the RAFTD_* variable, that sets one of raftd's options. */
+#include <stdcountof.h>
 #include <string.h>
 
 #include "cmd/as_etcd/flags.h"
@@ -28,7 +29,7 @@ size_t flags_rename_option(const char *text, struct bytes *out)
 {
     const struct view name = view_of(text + 1, strspn(text + 1, NAME_CHARACTERS));
 
-    for (size_t i = 0; i < sizeof derived / sizeof derived[0]; i++) {
+    for (size_t i = 0; i < countof(derived); i++) {
         const size_t length = strlen(derived[i].option);
 
         if (strncmp(text, derived[i].option, length) == 0 && strspn(text + length, NAME_CHARACTERS) == 0) {

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -371,7 +372,7 @@ static int bring_back(const struct member_dir *m, struct why *why)
 
     if (dir_contains(m->datadir.text, "/kv")) /* another raftd has started meanwhile */
         return why_set(why, ERR_LOCKED, "%.200s is in use by another process", m->datadir.text);
-    for (size_t i = 0; i < sizeof blank_files / sizeof blank_files[0]; i++)
+    for (size_t i = 0; i < countof(blank_files); i++)
         (void)file_remove(path_add(m->datadir.text, blank_files[i]).text);
     err = move(m->source.text, m->datadir.text, why);
     if (err == 0)

@@ -1,4 +1,5 @@
 /* Translates etcd's flags, except for the URLs and TLS, into raftd's options. */
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -161,7 +162,7 @@ static int translate_log_level(const struct as_etcd *e, struct options *o, struc
 
     if (name == NULL)
         return 0;
-    for (size_t i = 0; i < sizeof levels / sizeof levels[0]; i++) {
+    for (size_t i = 0; i < countof(levels); i++) {
         if (strcasecmp(name, levels[i].name) == 0) {
             o->log_level = levels[i].level;
             return 0;

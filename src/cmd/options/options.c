@@ -1,6 +1,7 @@
 #include "cmd/options/options.h"
 
 #include <ctype.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -94,7 +95,7 @@ int options_parse_boolean(bool *out, const char *from, const char *value, struct
         const char *no, *yes;
     } words[] = {{"false", "true"}, {"f", "t"}, {"0", "1"}, {"no", "yes"}, {"off", "on"}};
 
-    for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
+    for (size_t i = 0; i < countof(words); i++) {
         const bool yes = strcasecmp(value, words[i].yes) == 0;
 
         if (yes || strcasecmp(value, words[i].no) == 0) {
@@ -235,7 +236,7 @@ static const char *advice_for_foreign(struct view name)
         {"peer-auto-tls", members},
     };
 
-    for (size_t i = 0; i < sizeof foreign / sizeof foreign[0]; i++)
+    for (size_t i = 0; i < countof(foreign); i++)
         if (text_is_almost(name, view_of_text(foreign[i].name)))
             return foreign[i].advice;
     return NULL;

@@ -1,5 +1,7 @@
 #include "cmd/options/options_table.h"
 
+#include <stdcountof.h>
+
 #include "api_common/limits.h"
 #include "base/address.h"
 #include "cmd/limits.h"
@@ -167,7 +169,7 @@ static const struct option options[] = {
 /* The option of this profile after `o`, or the first one if that is NULL. */
 const struct option *option_next(enum profile p, const struct option *o)
 {
-    const struct option *end = options + sizeof options / sizeof options[0];
+    const struct option *end = options + countof(options);
 
     for (const struct option *next = o == NULL ? options : o + 1; next < end; next++)
         if ((next->profiles & (1U << p)) != 0)

@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -158,7 +159,7 @@ static void check_permissions(const char *path, struct verify *v)
     static const char *const names[] = {"", "lock", "raftd", "log/data.mdb", "log/journal", "kv/data.mdb"};
     char file[PATH_MAX];
 
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+    for (size_t i = 0; i < countof(names); i++) {
         if (path_join(file, sizeof file, path, names[i]) == 0 && !is_writable(file) && errno != ENOENT) {
             verify_error(v, "cannot write to %s: %s", file, strerror(errno));
             return;
@@ -193,7 +194,7 @@ void start_check_admission(struct users *users, const struct options *o)
 
     if (users_need_credentials(users) || o->tls_policy.needs_certificate)
         return;
-    for (size_t i = 0; i < sizeof of_etcd / sizeof of_etcd[0]; i++) {
+    for (size_t i = 0; i < countof(of_etcd); i++) {
         const char *value = getenv(of_etcd[i]);
 
         if (!o->etcd.names_etcd_flags && value != NULL && value[0] != '\0' && strcmp(value, "false") != 0)

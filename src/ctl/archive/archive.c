@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -260,7 +261,7 @@ static int run_until_signal(struct archiver *a)
             do_chores(a);
 
         struct pollfd inputs[] = {{.fd = a->stream.pipe, .events = POLLIN}, {.fd = a->signals, .events = POLLIN}};
-        if (poll(inputs, sizeof inputs / sizeof *inputs, ARCHIVE_TICK_MS) <= 0)
+        if (poll(inputs, countof(inputs), ARCHIVE_TICK_MS) <= 0)
             continue;
         if (inputs[0].revents != 0)
             change_stream_receive(&a->stream);

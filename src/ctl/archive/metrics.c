@@ -2,6 +2,7 @@
  * ages, so an alert also fires if the archiver has stopped, or cannot write the file. */
 #include <fcntl.h>
 #include <inttypes.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -47,7 +48,7 @@ static void append_gauges(struct bytes *out, const char *directory, const struct
     struct bytes label = {.limit = BYTES_NO_LIMIT};
 
     append_label(&label, directory);
-    for (const struct gauge *g = gauges; g < gauges + sizeof gauges / sizeof *gauges; g++)
+    for (const struct gauge *g = gauges; g < gauges + countof(gauges); g++)
         bytes_printf(out, "# HELP %s %s\n# TYPE %s gauge\n%s%.*s %" PRIu64 "\n", g->name, g->help, g->name, g->name,
                      (int)label.size, (const char *)label.data, g->value);
     bytes_clear(&label);

@@ -3,6 +3,7 @@
 
 #include <ctype.h>
 #include <err.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -365,7 +366,7 @@ static char *quote_invocation(const struct user_input *typed)
                                          OPTION_CA,      OPTION_CERT,       OPTION_KEY};
     struct bytes words = {.limit = BYTES_NO_LIMIT};
 
-    for (size_t i = 0; i < sizeof ids / sizeof ids[0]; i++) {
+    for (size_t i = 0; i < countof(ids); i++) {
         if (is_overridden(typed, ids[i]))
             bytes_printf(&words, "%s= ", ctl_options[ids[i]].variable);
         if (!option_is_given(typed, ids[i]))

@@ -1,13 +1,12 @@
 /* Suggestions for the names of subcommands and options. */
 #include "ctl/args/suggest.h"
 
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/text.h"
 #include "ctl/limits.h"
-
-#define COUNT_OF(array) (sizeof(array) / sizeof((array)[0]))
 
 /* The words of other programs. */
 static const struct {
@@ -92,7 +91,7 @@ static bool resembles(struct view typed, const char *name)
 /* NULL: the words are none of other_subcommands. */
 static const char *translate(const char *words)
 {
-    for (size_t i = 0; i < COUNT_OF(other_subcommands); i++)
+    for (size_t i = 0; i < countof(other_subcommands); i++)
         if (text_equals_in_any_case(view_of_text(words), other_subcommands[i].theirs))
             return other_subcommands[i].ours;
     return NULL;
@@ -147,7 +146,7 @@ enum option_id suggest_option(struct view name, const struct subcommand *s)
 
     if (name.size < SUGGEST_LETTERS_MIN)
         return OPTION_NONE;
-    for (size_t i = 0; i < COUNT_OF(other_options); i++)
+    for (size_t i = 0; i < countof(other_options); i++)
         if (text_is_almost(name, view_of_text(other_options[i].theirs)))
             meant = other_options[i].ours;
     for (enum option_id id = 0; id < OPTION_COUNT; id++) {
@@ -172,7 +171,7 @@ enum option_id suggest_replacement(enum option_id input, const struct subcommand
         {OPTION_FORMAT, OPTION_JSON},
     };
 
-    for (size_t i = 0; i < COUNT_OF(pairs); i++)
+    for (size_t i = 0; i < countof(pairs); i++)
         if (pairs[i].input == input && subcommand_takes(s, pairs[i].meant))
             return pairs[i].meant;
     return OPTION_NONE;

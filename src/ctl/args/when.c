@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <langinfo.h>
 #include <locale.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -85,7 +86,7 @@ static bool read_date_of_users_locale(const char *text, uint64_t *local_ms)
 
 static bool read_output_of_date(const char *text, uint64_t *local_ms)
 {
-    for (size_t i = 0; i < sizeof english_formats / sizeof english_formats[0]; i++)
+    for (size_t i = 0; i < countof(english_formats); i++)
         if (read_format(text, english_formats[i], local_ms))
             return true;
     return read_date_of_users_locale(text, local_ms);

@@ -2,6 +2,7 @@
 
 #include <limits.h>
 #include <regex.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -101,7 +102,7 @@ static int two_digits(const uint8_t *digits)
 /* False: the word alone does not tell. */
 static bool find_offset(struct view word, int64_t *east_ms)
 {
-    for (size_t i = 0; i < sizeof known_zones / sizeof known_zones[0]; i++) {
+    for (size_t i = 0; i < countof(known_zones); i++) {
         if (text_equals_in_any_case(word, known_zones[i].name)) {
             *east_ms = known_zones[i].minutes_east * MINUTE_MS;
             return true;

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -147,7 +148,7 @@ static bool prompt_once(int terminal, const char *user, char password[PASSWORD_S
         err(EXIT_LOCAL_ERROR, "cannot prompt for a password");
     sigprocmask(SIG_SETMASK, NULL, &mask);
     sigemptyset(&signals);
-    for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++)
+    for (size_t i = 0; i < countof(numbers); i++)
         if (!sigismember(&mask, numbers[i])) /* otherwise it would remain pending */
             sigaddset(&signals, numbers[i]);
     sigprocmask(SIG_BLOCK, &signals, NULL);

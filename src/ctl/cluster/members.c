@@ -1,5 +1,6 @@
 /* The subcommand members: their list, and reconfigurations. */
 #include <err.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -113,7 +114,7 @@ static const struct action *find_action(const char *subcommand)
 
     while (strcmp(actions[i].name, name) != 0) {
         i++;
-        CHECK(i < sizeof actions / sizeof actions[0]);
+        CHECK(i < countof(actions));
     }
     return &actions[i];
 }

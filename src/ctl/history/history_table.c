@@ -1,6 +1,7 @@
 /* The table of the subcommand history: revision, time, user, client, and what happened. */
 #include "ctl/history/history_table.h"
 
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
@@ -20,7 +21,6 @@
 
 /* The counts of a summary, which are also the words for them. */
 static const char *const verbs[] = {"created", "changed", "deleted", "expired"};
-#define VERB_COUNT (sizeof verbs / sizeof verbs[0])
 
 /* ---- a revision ---- */
 
@@ -28,7 +28,7 @@ static long count_changes(const json_t *summary)
 {
     long count = 0;
 
-    for (size_t i = 0; i < VERB_COUNT; i++)
+    for (size_t i = 0; i < countof(verbs); i++)
         count += field_number(summary, verbs[i]);
     return count;
 }
@@ -39,7 +39,7 @@ static void print_summary(const json_t *summary)
     const bool has_many = count_changes(summary) > 1;
     const char *separator = "";
 
-    for (size_t i = 0; i < VERB_COUNT; i++) {
+    for (size_t i = 0; i < countof(verbs); i++) {
         const long count = field_number(summary, verbs[i]);
 
         if (count == 0)

@@ -4,6 +4,7 @@
 
 #include <err.h>
 #include <inttypes.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
@@ -34,7 +35,7 @@ static const struct format *find_format(const char *name)
 {
     if (name == NULL)
         errx(EXIT_USAGE, "add -format " IMPORT_FORMATS "; for JSON Lines, omit -prefix, -all and the other options");
-    for (size_t i = 0; i < sizeof formats / sizeof formats[0]; i++)
+    for (size_t i = 0; i < countof(formats); i++)
         if (strcmp(name, formats[i].name) == 0)
             return &formats[i];
     if (strcasecmp(name, "toml") == 0 || strcasecmp(name, "ini") == 0)

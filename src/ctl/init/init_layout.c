@@ -1,6 +1,7 @@
 #include "ctl/init/init_layout.h"
 
 #include <err.h>
+#include <stdcountof.h>
 #include <stddef.h>
 #include <string.h>
 
@@ -14,7 +15,7 @@ bool layout_reserves(const char *name)
         LAYOUT_CA_KEY, LAYOUT_CA, LAYOUT_ALIASES, LAYOUT_SERVERS, LAYOUT_ADMIN, DRAFT_REPLACED,
     };
 
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+    for (size_t i = 0; i < countof(names); i++)
         if (strcmp(name, names[i]) == 0)
             return true;
     return false;

@@ -1,6 +1,7 @@
 /* The subcommand init offsite: the keys, files and options for copies off site. Like the other
  * subcommands of init, it asks no server, and writes all of its files or none. */
 #include <err.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -73,7 +74,7 @@ static void check_names(const struct setup *s)
 {
     static const char *const names[] = {LAYOUT_OFFSITE_KEY, LAYOUT_REMOTE, LAYOUT_RCLONE, LAYOUT_RECIPIENTS};
 
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++)
+    for (size_t i = 0; i < countof(names); i++)
         if (draft_finds_directory(s->draft, names[i]))
             errx(EXIT_LOCAL_ERROR,
                  "%s/%s is a directory, but init offsite needs that name for a file: rename the client's directory, "

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <signal.h>
 #include <spawn.h>
+#include <stdcountof.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -132,7 +133,7 @@ static bool has_private_key(struct view text)
 {
     static const char *const marks[] = {"AGE-SECRET-KEY", "AGE-PLUGIN-", "PRIVATE KEY"};
 
-    for (size_t i = 0; i < sizeof marks / sizeof marks[0]; i++)
+    for (size_t i = 0; i < countof(marks); i++)
         if (contains(text, view_of_text(marks[i])))
             return true;
     return false;

@@ -2,6 +2,7 @@
 
 #include <err.h>
 #include <limits.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -59,7 +60,7 @@ void remote_check_for_service(const char *remote)
 {
     static const char *const hidden[] = {"/tmp", "/var/tmp", "/dev", "/home", "/root", "/run/user"};
 
-    for (size_t i = 0; i < sizeof hidden / sizeof hidden[0]; i++)
+    for (size_t i = 0; i < countof(hidden); i++)
         if (is_below(remote, hidden[i]))
             errx(EXIT_USAGE, "the service's sandbox hides %s: use a directory such as /mnt/backups", hidden[i]);
     if (remote_is_path(remote) && (strstr(remote, "/../") != NULL || strstr(remote, "//") != NULL))

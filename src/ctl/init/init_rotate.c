@@ -8,6 +8,7 @@
  * for the last. The files alone show the progress, and a phase changes only those that it has not
  * changed yet, so it can be repeated, also after a crash. */
 #include <err.h>
+#include <stdcountof.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -345,7 +346,7 @@ static const struct phase *choose_phase(const struct arguments *args)
 {
     if (args->operand_count == 0)
         return &phases[0];
-    for (size_t i = 0; i < sizeof phases / sizeof *phases; i++) {
+    for (size_t i = 0; i < countof(phases); i++) {
         if (strcmp(args->operands[0], phases[i].name) == 0)
             return &phases[i];
     }

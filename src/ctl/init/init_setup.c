@@ -2,6 +2,7 @@
 
 #include <dirent.h>
 #include <err.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,8 +17,7 @@
 
 /* Probes and health checks ask a member on its own machine. */
 static const char *const loopback_hosts[] = {"localhost", "127.0.0.1", "::1"};
-#define LOOPBACK_HOSTS (sizeof loopback_hosts / sizeof loopback_hosts[0])
-static_assert(1 + LOOPBACK_HOSTS + INIT_ALIASES_MAX <= INIT_SERVER_HOSTS_MAX,
+static_assert(1 + countof(loopback_hosts) + INIT_ALIASES_MAX <= INIT_SERVER_HOSTS_MAX,
               "a certificate has room for all its hosts");
 
 /* ---- what the user has typed ---- */
@@ -256,7 +256,7 @@ void setup_certify_machine(const struct setup *s, const struct machine *m, struc
     setup_add_host(&hosts, m->address.host);
     for (unsigned i = 0; i < s->aliases.count; i++)
         setup_add_host(&hosts, s->aliases.all[i].host);
-    for (size_t i = 0; i < LOOPBACK_HOSTS; i++)
+    for (size_t i = 0; i < countof(loopback_hosts); i++)
         setup_add_host(&hosts, loopback_hosts[i]);
     ca_certify_server(&s->ca, m->name, &hosts, s->end, out);
 }

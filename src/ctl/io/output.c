@@ -3,6 +3,7 @@
 
 #include <err.h>
 #include <inttypes.h>
+#include <stdcountof.h>
 #include <stdio.h>
 
 #include "ctl/io/exit_status.h"
@@ -52,7 +53,7 @@ struct output_text output_time(uint64_t seconds)
     struct output_text out = {"0s"};
     size_t length = 0;
 
-    for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
+    for (size_t i = 0; i < countof(units); i++) {
         const uint64_t count = seconds / units[i].seconds;
 
         seconds %= units[i].seconds;

@@ -1,5 +1,6 @@
 #include "ctl/io/shell.h"
 
+#include <stdcountof.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -29,7 +30,7 @@ static bool begins_with_change(struct view text)
                                           PROGRAM " user add ",        PROGRAM " user remove ",
                                           PROGRAM " user checks ",     PROGRAM " auth enable"};
 
-    for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++)
+    for (size_t i = 0; i < countof(changes); i++)
         if (view_starts_with(text, view_of_text(changes[i])))
             return true;
     return false;

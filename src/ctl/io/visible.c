@@ -1,6 +1,7 @@
 /* Text without the characters that a terminal would obey. */
 #include "ctl/io/visible.h"
 
+#include <stdcountof.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <sys/param.h>
@@ -35,7 +36,7 @@ static bool is_harmless(struct view character)
     if (!text_is_utf8(character))
         return false;
     const uint32_t code = code_point_of(character);
-    for (size_t i = 0; i < sizeof controls / sizeof controls[0]; i++)
+    for (size_t i = 0; i < countof(controls); i++)
         if (code >= controls[i].first && code <= controls[i].last)
             return false;
     return true;

@@ -3,6 +3,7 @@
 #include "ctl/key_sets/mask.h"
 
 #include <ctype.h>
+#include <stdcountof.h>
 
 #include "base/check.h"
 #include "base/text.h"
@@ -249,7 +250,7 @@ static bool is_keyword(const struct scan *s, size_t at)
 {
     static const char *const keywords[] = {"true", "false", "null"};
 
-    for (size_t i = 0; i < sizeof keywords / sizeof keywords[0]; i++) {
+    for (size_t i = 0; i < countof(keywords); i++) {
         const size_t end = at + strlen(keywords[i]);
 
         if (has_at(s, at, keywords[i]))

@@ -1,5 +1,6 @@
 #include "ctl/key_sets/sensitive.h"
 
+#include <stdcountof.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -44,7 +45,7 @@ static bool is_sensitive_at(struct view key, size_t at)
                                            {"secret", ""},   {"token", ""},      {".env", ""}};
     struct view rest = view_of(key.data + at, key.size - at);
 
-    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++)
+    for (size_t i = 0; i < countof(parts); i++)
         if (begins_with_parts(rest, parts[i][0], parts[i][1]))
             return true;
     if (!text_skip(&rest, "pass") && !text_skip(&rest, "pw"))

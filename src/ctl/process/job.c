@@ -6,6 +6,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -118,7 +119,7 @@ sigset_t job_signals(void)
 
     sigemptyset(&signals);
     sigaddset(&signals, SIGCHLD);
-    for (size_t i = 0; i < sizeof ending / sizeof ending[0]; i++) {
+    for (size_t i = 0; i < countof(ending); i++) {
         struct sigaction action;
 
         if (sigaction(ending[i], NULL, &action) == 0 && action.sa_handler != SIG_IGN)

@@ -9,6 +9,7 @@
 #include <err.h>
 #include <errno.h>
 #include <inttypes.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -93,7 +94,7 @@ static bool parse_line(char *text, struct line *out)
 {
     const char *fields[4];
 
-    for (unsigned i = 0; i < sizeof fields / sizeof *fields; i++) {
+    for (unsigned i = 0; i < countof(fields); i++) {
         fields[i] = strsep(&text, " \r\n");
         if (fields[i] == NULL)
             return false;

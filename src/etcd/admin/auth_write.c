@@ -1,5 +1,7 @@
 #include "etcd/admin/auth_write.h"
 
+#include <stdcountof.h>
+
 #include "auth/users.h"
 #include "base/check.h"
 #include "etcd/rpc/rpc_errors.h"
@@ -29,7 +31,7 @@ static const struct {
 
 static bool is_known_to_etcd(enum auth_outcome outcome)
 {
-    return outcome < sizeof errors / sizeof errors[0] && errors[outcome].text != NULL;
+    return outcome < countof(errors) && errors[outcome].text != NULL;
 }
 
 void auth_fail(struct rpc *r, enum auth_outcome outcome)

@@ -1,5 +1,6 @@
 #include "etcd/rpc/internal_request.h"
 
+#include <stdcountof.h>
 #include <stdio.h>
 #include <sys/param.h>
 
@@ -99,7 +100,7 @@ static bool may_work_later(const struct rpc *r)
     static const char *const errors[] = {TIMED_OUT, "etcdserver: no leader", "etcdserver: leader changed",
                                          "etcdserver: too many requests"};
 
-    for (size_t i = 0; i < sizeof errors / sizeof errors[0]; i++)
+    for (size_t i = 0; i < countof(errors); i++)
         if (has_error(r, errors[i]))
             return true;
     return false;

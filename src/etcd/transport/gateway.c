@@ -2,6 +2,7 @@
  * the body. A stream of responses is a line of JSON for each. All of it runs in the event loop.
  *
  * /version and /health are here, too, and the refusal of gRPC's own paths. */
+#include <stdcountof.h>
 #include <sys/param.h>
 
 #include "api_common/cors.h"
@@ -340,7 +341,7 @@ static struct view credentials_of(const struct http_request *request)
                                                   HEADER_METADATA_AUTHORIZATION};
     struct view credentials = view_of_text("");
 
-    for (size_t i = 0; i < sizeof with_token / sizeof with_token[0] && credentials.size == 0; i++)
+    for (size_t i = 0; i < countof(with_token) && credentials.size == 0; i++)
         credentials = request->head.fields.headers[with_token[i]];
     return credentials;
 }
@@ -402,7 +403,7 @@ static bool split_method_path(struct view path, struct view *rest)
 {
     static const char *const versions[] = {"/v3/", "/v3beta/", "/v3alpha/"};
 
-    for (size_t i = 0; i < sizeof versions / sizeof versions[0]; i++) {
+    for (size_t i = 0; i < countof(versions); i++) {
         const struct view version = view_of_text(versions[i]);
 
         if (path.size > version.size && view_starts_with(path, version)) {

@@ -3,6 +3,7 @@
  * where the HTTP API is. */
 #include "etcd/transport/grpc.h"
 
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -313,7 +314,7 @@ bool grpc_is_path(struct view path)
 {
     static const char *const packages[] = {"/etcdserverpb.", "/grpc.health.", "/v3lockpb.", "/v3electionpb."};
 
-    for (size_t i = 0; i < sizeof packages / sizeof packages[0]; i++)
+    for (size_t i = 0; i < countof(packages); i++)
         if (view_starts_with(path, view_of_text(packages[i])))
             return true;
     return false;

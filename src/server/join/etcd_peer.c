@@ -1,6 +1,7 @@
 #include "server/join/etcd_peer.h"
 
 #include <jansson.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -67,7 +68,7 @@ bool etcd_peer_has_route(struct view target)
     if (!text_skip(&target, "/"))
         return false;
     const struct view root = text_cut(&target, '/');
-    for (size_t i = 0; i < sizeof roots / sizeof roots[0]; i++)
+    for (size_t i = 0; i < countof(roots); i++)
         if (view_equal(root, view_of_text(roots[i])))
             return true;
     return false;

@@ -1,6 +1,7 @@
 #include "server/state/availability.h"
 
 #include <inttypes.h>
+#include <stdcountof.h>
 
 #include "base/advice.h"
 #include "base/check.h"
@@ -456,7 +457,7 @@ static void explain(const struct reason *reason, const struct shared *s, struct 
 enum service_code availability_explain(const struct shared *s, enum service_use use, raft_time now, struct why *why)
 {
     CHECK(use < SERVICE_USES);
-    for (size_t i = 0; i < sizeof reasons / sizeof reasons[0]; i++) {
+    for (size_t i = 0; i < countof(reasons); i++) {
         const struct reason *reason = &reasons[i];
 
         /* Every request passes here, so a reason is evaluated only if it matters. */

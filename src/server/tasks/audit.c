@@ -1,6 +1,7 @@
 #include "server/tasks/audit.h"
 
 #include <inttypes.h>
+#include <stdcountof.h>
 
 #include "base/check.h"
 #include "base/log_field.h"
@@ -153,8 +154,7 @@ static const struct {
     [AUTH_ROLE_REVOKE] = {"rights revoked", "role"},
     [AUTH_SET_RATE_LIMITS] = {"limits set", "name"},
 };
-static_assert(sizeof auth_deeds / sizeof *auth_deeds == AUTH_CHANGE_KIND_LAST + 1,
-              "a new kind of change has an event in the server log");
+static_assert(countof(auth_deeds) == AUTH_CHANGE_KIND_LAST + 1, "a new kind of change has an event in the server log");
 
 static void append_permission(struct bytes *details, const struct auth_change *change, const struct auth_permission *p)
 {

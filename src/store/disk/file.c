@@ -5,6 +5,7 @@
 #include <ftw.h>
 #include <libgen.h>
 #include <limits.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -113,7 +114,7 @@ const char *dir_temporary(void)
 
     if (chosen != NULL && chosen[0] != '\0')
         return chosen;
-    for (size_t i = 0; i < sizeof usual / sizeof usual[0]; i++)
+    for (size_t i = 0; i < countof(usual); i++)
         if (access(usual[i], W_OK | X_OK) == 0)
             return usual[i];
     return usual[0];

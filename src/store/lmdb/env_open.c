@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -30,7 +31,7 @@ int env_remove(const char *path)
     /* The log keeps its journal in the directory of its environment (log_journal.h). */
     static const char *const files[] = {"/journal", ENV_DATA, ENV_LOCK};
 
-    for (unsigned i = 0; i < sizeof files / sizeof files[0]; i++) {
+    for (unsigned i = 0; i < countof(files); i++) {
         const int err = file_remove(path_add(path, files[i]).text);
 
         if (err != 0)

@@ -4,6 +4,7 @@
  * at its end, and leave a file with space for old and new content for good. */
 #include <errno.h>
 #include <stdatomic.h>
+#include <stdcountof.h>
 #include <stdio.h>
 
 #include "base/check.h"
@@ -52,7 +53,7 @@ static int move_files(const struct env *e, const struct env *shadow)
 {
     static const char *const files[] = {ENV_DATA, ENV_LOCK};
 
-    for (unsigned i = 0; i < sizeof files / sizeof files[0]; i++) {
+    for (unsigned i = 0; i < countof(files); i++) {
         if (rename(path_add(shadow->path, files[i]).text, path_add(e->path, files[i]).text) != 0)
             return err_from_errno(errno);
         FAILPOINT("store-moving");

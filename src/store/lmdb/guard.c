@@ -4,6 +4,7 @@
 #include <limits.h>
 #include <signal.h>
 #include <stdatomic.h>
+#include <stdcountof.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
@@ -50,7 +51,7 @@ void guard_end(const struct guarded_file *g, const char *what)
         put(fd, g->text);
         (void)fsync(fd);
     }
-    put_line(line, sizeof line / sizeof line[0]);
+    put_line(line, countof(line));
     check_name_entry();
     _exit(EXIT_FAILURE);
 }

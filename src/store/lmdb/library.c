@@ -1,5 +1,6 @@
 #include "store/lmdb/library.h"
 
+#include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -46,7 +47,7 @@ static bool has_written(const struct line *line, const char *path)
 
 int library_check_file(const char *path, struct why *why)
 {
-    for (const struct line *line = lines; line < lines + sizeof lines / sizeof lines[0]; line++) {
+    for (const struct line *line = lines; line < lines + countof(lines); line++) {
         if (line != own_line() && has_written(line, path))
             return why_set(why, ERR_FORMAT,
                            "%s was written with LMDB %s, but this raftd uses LMDB %s, which cannot read it: use a "
@@ -209,7 +210,7 @@ int library_check(struct why *why)
 
     if (p.fd < 0)
         return 0;
-    for (size_t i = 0; rc == 0 && i < sizeof steps / sizeof steps[0]; i++) {
+    for (size_t i = 0; rc == 0 && i < countof(steps); i++) {
         rc = steps[i].run(&p);
         fault = steps[i].fault;
     }

@@ -1,6 +1,7 @@
 #include "wire/auth/permission.h"
 
 #include <ctype.h>
+#include <stdcountof.h>
 #include <stddef.h>
 #include <string.h>
 
@@ -105,7 +106,7 @@ static const struct permission_warning *doubt_about(struct view prefix)
 
     if (prefix.size == 0)
         return NULL;
-    for (size_t i = 0; i < sizeof doubts / sizeof doubts[0]; i++)
+    for (size_t i = 0; i < countof(doubts); i++)
         if (has_mark(prefix, doubts[i].marks))
             return &doubts[i].doubt;
     return has_another_permission(prefix) ? &another_permission : NULL;

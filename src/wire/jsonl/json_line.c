@@ -1,5 +1,6 @@
 #include "wire/jsonl/json_line.h"
 
+#include <stdcountof.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -400,7 +401,7 @@ static const char *csv_fault(struct view line, struct view text)
         return "it is binary data in an unknown format: file FILE may identify it";
     if (has(line, "\":"))
         return NULL;
-    for (size_t i = 0; i < sizeof csv_forms / sizeof csv_forms[0]; i++) {
+    for (size_t i = 0; i < countof(csv_forms); i++) {
         if (has(line, csv_forms[i].delimiter))
             return is_utf8(text) ? csv_forms[i].fault_in_utf8 : csv_forms[i].fault_in_cp1252;
     }
@@ -412,7 +413,7 @@ const char *json_line_document(const struct json_line *c, struct view text)
     struct view line = view_of(text.data, (size_t)(c->end - text.data));
     struct json_line first = {.at = text.data, .end = c->end};
 
-    for (size_t i = 0; i < sizeof documents / sizeof documents[0]; i++)
+    for (size_t i = 0; i < countof(documents); i++)
         if (has_at(text, documents[i].offset, view_of(documents[i].mark, documents[i].size)))
             return documents[i].fault;
     skip_space(&first);

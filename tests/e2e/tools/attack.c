@@ -18,6 +18,7 @@
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <signal.h>
+#include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -151,7 +152,7 @@ static void storm(void)
     unsigned long connected = 0;
 
     while (!is_over()) {
-        const char *opening = openings[connected % (sizeof openings / sizeof openings[0])];
+        const char *opening = openings[connected % countof(openings)];
         int fd = dial(0);
         struct pollfd p = {.fd = fd, .events = POLLOUT};
 

@@ -30,6 +30,7 @@
 #include <fcntl.h>
 #include <fuse3/fuse.h>
 #include <pthread.h>
+#include <stdcountof.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -394,7 +395,7 @@ static void keep_pieces(struct image *i, const struct piece *p, uint32_t percent
 static void decide_content(struct file *f)
 {
     static const uint32_t percents[] = {0, 10, 50, 50, 90, 100};
-    uint32_t percent = disk.loses ? 0 : percents[random_below(sizeof percents / sizeof percents[0])];
+    uint32_t percent = disk.loses ? 0 : percents[random_below(countof(percents))];
     size_t sector = disk.has_blocks || random_below(4) == 0 ? BLOCK : 512;
     size_t size = f->now.size;
 

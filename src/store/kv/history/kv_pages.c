@@ -1,5 +1,6 @@
 #include "store/kv/history/kv_pages.h"
 
+#include <stdcountof.h>
 #include <stdlib.h>
 
 #include "base/check.h"
@@ -40,7 +41,7 @@ static struct bytes name_of(const struct page_query *q, struct page_start start)
     struct bytes name = {.limit = BYTES_NO_LIMIT};
 
     bytes_append(&name, numbers, sizeof numbers);
-    for (size_t i = 0; i < sizeof parts / sizeof parts[0]; i++) {
+    for (size_t i = 0; i < countof(parts); i++) {
         bytes_append(&name, &parts[i].size, sizeof parts[i].size);
         bytes_append(&name, parts[i].data, parts[i].size);
     }
