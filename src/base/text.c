@@ -2,6 +2,7 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <stdckdint.h>
 #include <stdcountof.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -87,9 +88,9 @@ static int scale(const char *digits, uint64_t factor, uint64_t max, uint64_t *ou
 
     errno = 0;
     value = strtoull(digits, NULL, 10);
-    if (errno != 0 || value > max / factor)
+    if (errno != 0 || ckd_mul(&value, value, factor) || value > max)
         return ERR_TOO_LONG;
-    *out = value * factor;
+    *out = value;
     return 0;
 }
 

@@ -3,6 +3,7 @@
 #include <endian.h>
 #include <errno.h>
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -76,7 +77,7 @@ static bool read_head(struct bbolt *b, uint64_t offset, struct bbolt_meta *h)
         return bbolt_corrupt(b, offset, "the checksum of a meta page is wrong");
     if (h->format != BBOLT_FORMAT)
         return bbolt_fail(b, ERR_FORMAT, "this version of raftd does not support its bbolt format");
-    if (h->page_size < PAGE_SIZE_MIN || h->page_size > PAGE_SIZE_MAX || h->pages > UINT64_MAX / h->page_size)
+    if (h->page_size < PAGE_SIZE_MIN || h->page_size > PAGE_SIZE_MAX || ckd_mul(&(uint64_t){0}, h->pages, h->page_size))
         return bbolt_corrupt(b, offset, "the size or the number of its pages is invalid");
     return true;
 }

@@ -1,4 +1,5 @@
 /* Translates etcd's flags, except for the URLs and TLS, into raftd's options. */
+#include <stdckdint.h>
 #include <stdcountof.h>
 #include <stdio.h>
 #include <string.h>
@@ -97,7 +98,9 @@ static int translate_size(const struct as_etcd *e, const char *flag, unsigned fa
         return 0;
     if (text_size(value, UINT64_MAX, &size) != 0)
         return why_set(why, ERR_INVALID, "--%s must be a number of bytes, not \"%s\"", flag, value);
-    options_set_nearest(o, option, MIN(size, UINT64_MAX / factor) * factor);
+    if (ckd_mul(&size, size, factor))
+        size = UINT64_MAX;
+    options_set_nearest(o, option, size);
     return 0;
 }
 

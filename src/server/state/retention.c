@@ -1,5 +1,6 @@
 #include "server/state/retention.h"
 
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -23,7 +24,9 @@ void retention_init(struct shared *s, uint64_t time_ms, uint64_t size)
 
 static uint64_t plus(uint64_t a, uint64_t b)
 {
-    return a + MIN(b, UINT64_MAX - a);
+    uint64_t sum;
+
+    return ckd_add(&sum, a, b) ? UINT64_MAX : sum;
 }
 
 static bool is_short(const struct shared *s, const struct space_report *r)
