@@ -1,5 +1,6 @@
 #!/bin/sh
-# embed-page.sh TABLE FILE...: prints the files of a web page as a C array named TABLE, for make.
+# embed-page.sh TABLE FILE...: prints C source that embeds the files of a web page in an array named
+# TABLE, for make. Their paths are relative to the build directory, where that source is saved.
 set -eu
 table=$1
 shift
@@ -20,9 +21,8 @@ echo '#include "api/page_file.h"'
 number=0
 for file; do
     number=$((number + 1))
-    bytes=$(od -An -v -tu1 "$file")
     echo "static const uint8_t file_${number}[] = {"
-    echo "$bytes" | sed 's/[0-9][0-9]*/&,/g'
+    echo "#embed \"$file\""
     echo '};'
 done
 

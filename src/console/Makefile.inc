@@ -47,4 +47,4 @@ nodist_libapi_a_SOURCES += page_files.c
 CLEANFILES += page_files.c
 EXTRA_DIST += $(console_files) src/console/README scripts/build/embed-page.sh
 page_files.c: $(console_files) $(srcdir)/scripts/build/embed-page.sh
-	$(AM_V_GEN)(cd $(srcdir) && scripts/build/embed-page.sh console_files $(console_files)) >$@.new && mv $@.new $@
+	$(AM_V_GEN)$(srcdir)/scripts/build/embed-page.sh console_files $(console_files:%=$(srcdir)/%) >$@.new && mv $@.new $@

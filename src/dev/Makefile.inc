@@ -39,4 +39,4 @@ nodist_raftd_SOURCES = lesson_files.c
 CLEANFILES += lesson_files.c
 EXTRA_DIST += $(lesson_files) src/dev/README
 lesson_files.c: $(lesson_files) $(srcdir)/scripts/build/embed-page.sh
-	$(AM_V_GEN)(cd $(srcdir) && scripts/build/embed-page.sh lesson_files $(lesson_files)) >$@.new && mv $@.new $@
+	$(AM_V_GEN)$(srcdir)/scripts/build/embed-page.sh lesson_files $(lesson_files:%=$(srcdir)/%) >$@.new && mv $@.new $@
