@@ -126,13 +126,13 @@ AS_IF([test "$enable_hardening" != no],
    AS_IF([test "$enable_sanitizers" = no],
      [AC_MSG_CHECKING([whether libc calls can be fortified])
       raftd_saved_cflags=$CFLAGS
-      CFLAGS="$CFLAGS -Werror -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2"
+      CFLAGS="$CFLAGS -Werror -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3"
       AC_COMPILE_IFELSE([AC_LANG_PROGRAM([[#include <stdio.h>
 #ifndef __OPTIMIZE__
 #error "needs -O"
 #endif]])],
         [AC_MSG_RESULT([yes])
-         RAFTD_CPPFLAGS="$RAFTD_CPPFLAGS -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2"],
+         RAFTD_CPPFLAGS="$RAFTD_CPPFLAGS -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3"],
         [AC_MSG_RESULT([no, CFLAGS do not optimise])])
       CFLAGS=$raftd_saved_cflags])])
 
